@@ -39,7 +39,7 @@ public static class KeyList
     /// <summary>The name under which a page is read.</summary>
     /// <param name="database">Whose keys.</param>
     /// <param name="from">0, or where the page before ended.</param>
-    /// <param name="count">How many keys, roughly; 0: it only says how many there are in all.</param>
+    /// <param name="count">How many keys, roughly; 0: it only says how many there are in all, and with a time to live.</param>
     /// <param name="tag">Any text that lies in the partition that is asked.</param>
     public static string Ask(int database, uint from, int count, string tag) =>
         string.Create(CultureInfo.InvariantCulture, $"{Question}{database} {from} {count} {{{tag}}}");
@@ -61,7 +61,8 @@ public static class KeyList
             return null;
         var items = new List<byte[]>();
         var keys = map.Database(database);
-        var next = count == 0 ? 0 : keys?.Take(from, Math.Min(count, LargestPage), items) ?? 0;
+        var next =
+            count == 0 ? (uint)map.MortalsIn(database) : keys?.Take(from, Math.Min(count, LargestPage), items) ?? 0;
         var json = new MemoryStream();
         json.Write(Encoding.ASCII.GetBytes($"[\"{keys?.Count ?? 0}\",\"{next}\""));
         foreach (var item in items)

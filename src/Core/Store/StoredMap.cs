@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
 
 namespace Failover.Core.Store;
 
@@ -16,6 +17,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     private const int BesideMortal = 150;
 
     private readonly HashTree?[] _databases = new HashTree?[KeyList.Databases];
+    private InlineArray16<int> _mortals;
 
     public static StoredMap Empty { get; } = new();
 
@@ -72,6 +74,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
             Count = Count,
             Size = Size,
             Mortals = Mortals,
+            _mortals = _mortals,
         };
         for (var i = 0; i < _databases.Length; i++)
             copy._databases[i] = _databases[i]?.Copy();
@@ -79,6 +82,8 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     }
 
     internal HashTree? Database(int number) => _databases[number];
+
+    internal int MortalsIn(int database) => _mortals[database];
 
     internal void Set(Bytes key, StoredValue value)
     {
@@ -99,6 +104,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         if (Item.Read(item).Value.Ttl <= TimeSpan.Zero)
             return;
         Mortals += sign;
+        _mortals[KeyList.DatabaseOf(Item.KeyOf(item))] += sign;
         Size += sign * BesideMortal;
     }
 }

@@ -76,6 +76,9 @@ internal sealed partial class NodeHost(
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         LogListens(http.Url);
+        // Before its first client, too, the other nodes ask who listens here. Each PUBSUB would wait for that answer in vain.
+        if (settings.Redis.Port > 0)
+            services.GetRequiredService<Redis.RedisCommands>();
         await _actors!.Introduce(http.Url, cancellationToken);
     }
 

@@ -32,7 +32,7 @@ internal static class CommandTable
         .Select(command => command.Name)
         .ToFrozenSet();
 
-    public static int Count { get; } = Words.Keys.Count(command => command.Subcommand is null);
+    public static FrozenSet<string> Names { get; } = Words.Keys.Select(command => command.Name).ToFrozenSet();
 
     /// <returns>Null if there is such a command, and it may have so many words.</returns>
     public static string? WhyNot(byte[][] request)

@@ -1,13 +1,12 @@
-using System.Security.Cryptography;
 using System.Text;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Redis;
 
 /// <summary>What clients say when they connect, and ask of the server itself.</summary>
-internal sealed class ConnectionCommands(INodeService node, NodeSettings settings, KeyspaceCommands keyspace)
+internal sealed class ConnectionCommands(INodeService node, NodeSettings settings, ServerInfo info)
 {
-    private readonly ServerInfo _info = new(settings, keyspace);
+    private readonly AccessToken _token = new(settings.Http.AuthToken);
 
     /// <returns>Null if it is no such command.</returns>
     public async Task<Reply?> Run(string name, byte[][] args, RedisClient client)
@@ -44,20 +43,22 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
             case ("CLIENT", [var what, ..]):
                 return Client(what, args[1..], client);
             case ("CONFIG", [var what, ..]):
-                return _info.Config(what, args[1..]);
+                return info.Config(what, args[1..]);
             case ("COMMAND", [var what]) when RedisValue.ToWord(what) == "COUNT":
-                return Reply.Integer(CommandTable.Count);
+                return Reply.Integer(CommandTable.Names.Count);
             case ("COMMAND", _):
                 // Clients ask for hints to a person who types, and do without them.
                 return Reply.Array();
             case ("ROLE", []):
                 return Reply.Array(Reply.Bulk(ServerInfo.Role), Reply.Integer(0), Reply.Array());
             case ("INFO", _):
-                return Reply.Bulk(await _info.Describe([.. args.Select(RedisValue.ToWord)], client));
+                return Reply.Verbatim(await info.Describe([.. args.Select(RedisValue.ToWord)], client));
             case ("WAIT", [var replicas, var timeout]):
                 RedisValue.ToNumber(replicas);
                 if (RedisValue.TryNumber(timeout) is null)
                     throw new ErrorReplyException("ERR timeout is not an integer or out of range");
+                if (RedisValue.ToNumber(timeout) < 0)
+                    throw new ErrorReplyException("ERR timeout is negative");
                 // Every write that was answered is on all replicas in sync.
                 return Reply.Integer(node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min());
             default:
@@ -149,12 +150,7 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
     /// <summary>Without a token any password will do, as with Redis' user who has none.</summary>
     private Reply Greet(RedisClient client, byte[] password)
     {
-        var isRight =
-            settings.Http.AuthToken.Length == 0
-            || CryptographicOperations.FixedTimeEquals(
-                SHA256.HashData(password),
-                SHA256.HashData(Encoding.UTF8.GetBytes(settings.Http.AuthToken))
-            );
+        var isRight = settings.Http.AuthToken.Length == 0 || _token.Matches(Encoding.UTF8.GetString(password));
         client.IsKnown |= isRight;
         return isRight ? Reply.Ok : Reply.Error("WRONGPASS invalid username-password pair or user is disabled.");
     }

@@ -4,7 +4,12 @@ namespace Failover.Node.Redis;
 
 /// <summary>The map as commands see it that are carried out together: what was read of it, and over that what they have changed.</summary>
 /// <param name="read">The keys that were read; null: absent.</param>
-internal sealed class Draft(IReadOnlyDictionary<string, StoredValue?> read, HttpSettings limits)
+/// <param name="listed">The names of keys that were looked for.</param>
+internal sealed class Draft(
+    IReadOnlyDictionary<string, StoredValue?> read,
+    IReadOnlyDictionary<KeySearch, List<byte[]>> listed,
+    HttpSettings limits
+)
 {
     public ImmutableDictionary<string, DraftValue> Changes { get; private set; } =
         ImmutableDictionary<string, DraftValue>.Empty;
@@ -14,6 +19,12 @@ internal sealed class Draft(IReadOnlyDictionary<string, StoredValue?> read, Http
 
     /// <summary>A key that a command asked for and that must be read first. Its answer is worth nothing yet.</summary>
     public HashSet<string> Missing { get; } = [];
+
+    /// <summary>The same for names of keys.</summary>
+    public HashSet<KeySearch> Unlisted { get; } = [];
+
+    /// <summary>For random numbers. They are the same when the commands run again, and so are the keys that are named after them.</summary>
+    public required int Seed { get; set; }
 
     /// <summary>Whether all that was read must have been so at one moment.</summary>
     public bool ReadsTogether { get; set; }
@@ -46,6 +57,24 @@ internal sealed class Draft(IReadOnlyDictionary<string, StoredValue?> read, Http
             : TimeToLive.GoingOn(TtlOf(key));
 
     public bool Has(byte[] key) => Find(key).Json is not null;
+
+    /// <summary>The keys of this database that fit a pattern. One that another client adds meanwhile may be missing.</summary>
+    public IEnumerable<byte[]> Matching(byte[] pattern)
+    {
+        var search = new KeySearch(Database, new Bytes(pattern));
+        if (!listed.TryGetValue(search, out var found))
+            Unlisted.Add(search);
+        var added =
+            from change in Changes
+            let key = new Bytes(change.Key)
+            where change.Value.Json is not null && KeyList.DatabaseOf(key.Span) == Database
+            select key.Span[KeyList.PrefixOf(Database).Length..].ToArray();
+        return
+        [
+            .. (found ?? []).Where(key => !Changes.ContainsKey(NameOf(key, Database, limits))),
+            .. added.Where(Glob.Parse(pattern).Matches),
+        ];
+    }
 
     /// <returns>Empty if there is no such key.</returns>
     /// <exception cref="ErrorReplyException">It is no hash.</exception>
@@ -108,6 +137,8 @@ internal sealed class Draft(IReadOnlyDictionary<string, StoredValue?> read, Http
 
     private static ErrorReplyException TooLarge => new("ERR the value is too large (failover.limits.value)");
 }
+
+internal readonly record struct KeySearch(int Database, Bytes Pattern);
 
 /// <param name="Json">Null: there is no such key.</param>
 /// <param name="Ttl">See <see cref="StoredValue.Ttl"/>.</param>

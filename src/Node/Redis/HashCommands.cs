@@ -86,7 +86,7 @@ internal static class HashCommands
         var before = Find(keys, key, field) is { } value
             ? StringCommands.ToFraction(value, "ERR hash value is not a float")
             : 0;
-        var sum = StringCommands.FromFraction(before + more);
+        var sum = StringCommands.SumOf(before, more);
         Set(keys, key, [field, sum]);
         return Reply.Bulk(sum);
     }

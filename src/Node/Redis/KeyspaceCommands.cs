@@ -2,79 +2,61 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Failover.Core.Store;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Redis;
 
-/// <summary>Commands on all keys of a database. They go through it page by page, so none takes long where the map is.</summary>
-internal sealed class KeyspaceCommands(INodeService node, HttpSettings limits, Transactions transactions)
+/// <summary>Commands on all keys of a database.</summary>
+internal sealed class KeyspaceCommands(MapReader map, Transactions transactions)
 {
     private const int DeletedAtOnce = 500;
 
+    private static readonly byte[] Any = "*"u8.ToArray();
+
+    /// <summary>As parts of a transaction or a script. They see what it has changed so far, and what they delete belongs to its one write.</summary>
     /// <returns>Null if it is no such command.</returns>
-    public async Task<Reply?> Run(string name, byte[][] args, RedisClient client)
-    {
-        switch (name, args)
+    public static Func<Draft, Reply>? Find(string name, byte[][] args) =>
+        (name, args) switch
         {
-            case ("DBSIZE", []):
-                return Reply.Integer(await Count(client.Database, client));
-            case ("KEYS", [var pattern]):
-                var glob = Glob.Parse(pattern);
-                var found = new List<Reply>();
-                await ForAll(
-                    client.Database,
-                    KeyList.LargestPage,
-                    client,
-                    page => Add(found, page.Where(glob.Matches))
-                );
-                return Reply.Array(found);
-            case ("SCAN", [var cursor, .. var options]):
-                return await Scan(ScanOptions.Parse(ScanOptions.ToCursor(cursor), options, hasType: true), client);
-            case ("RANDOMKEY", []):
-                return await RandomKey(client);
-            case ("FLUSHDB" or "FLUSHALL", []):
-            case ("FLUSHDB" or "FLUSHALL", [var how]) when RedisValue.ToWord(how) is "ASYNC" or "SYNC":
-                for (var i = 0; i < KeyList.Databases; i++)
-                {
-                    if (name == "FLUSHALL" || i == client.Database)
-                        await Flush(i, client);
-                }
+            ("KEYS", [var pattern]) => keys => Reply.Array([.. keys.Matching(pattern).Select(Reply.Bulk)]),
+            ("FLUSHDB" or "FLUSHALL", _) => keys => Flush(keys, Flushed(name, args, keys.Database)),
+            _ => null,
+        };
 
-                return Reply.Ok;
-            case ("FLUSHDB" or "FLUSHALL", _):
-                throw Lifetime.SyntaxError;
-            default:
-                return null;
-        }
-    }
-
-    /// <param name="isStale">As this node has them, without waiting for a primary.</param>
-    /// <exception cref="ErrorReplyException">Nobody could answer.</exception>
-    public async Task<long> Count(int database, RedisClient client, bool isStale = false)
+    /// <summary><c>SCAN</c> in a script has one page: for each further one the script would have to run again from its start.</summary>
+    public static Reply ScanAll(Draft keys, byte[] cursor, byte[][] options)
     {
-        var count = 0L;
-        for (var partition = 0; partition < Partitions; partition++)
-            count += (await Read(database, partition, 0, 0, client, isStale)).Count;
-        return count;
+        var wanted = ScanOptions.Parse(ScanOptions.ToCursor(cursor), options, hasType: true);
+        var found = keys.Matching(wanted.Match ?? Any)
+            .Where(key => wanted.Type is null || KeyCommands.TypeOf(keys.Find(key).Json) == wanted.Type);
+        return Reply.Array(Reply.Bulk("0"), Reply.Array([.. found.Select(Reply.Bulk)]));
     }
 
-    private int Partitions => Math.Max(1, node.Current.Partitions.Length);
-
-    private static Task Add(List<Reply> found, IEnumerable<byte[]> keys)
-    {
-        found.AddRange(keys.Select(Reply.Bulk));
-        return Task.CompletedTask;
-    }
+    /// <returns>Null if it is no such command.</returns>
+    public async Task<Reply?> Run(string name, byte[][] args, RedisClient client) =>
+        (name, args) switch
+        {
+            ("DBSIZE", []) => Reply.Integer((await map.Count(client.Database, client)).Keys),
+            ("KEYS", [var pattern]) => Reply.Array([
+                .. (await map.List(new(client.Database, new Bytes(pattern)), client)).Select(Reply.Bulk),
+            ]),
+            ("SCAN", [var cursor, .. var options]) => await Scan(
+                ScanOptions.Parse(ScanOptions.ToCursor(cursor), options, hasType: true),
+                client
+            ),
+            ("RANDOMKEY", []) => await RandomKey(client),
+            ("FLUSHDB" or "FLUSHALL", _) => await Flush(Flushed(name, args, client.Database), client),
+            _ => null,
+        };
 
     private async Task<Reply> Scan(ScanOptions wanted, RedisClient client)
     {
         var (partition, from) = ((int)(wanted.Cursor >> 32), (uint)wanted.Cursor);
-        if (partition >= Partitions)
+        if (partition >= map.Partitions)
             return Reply.Array(Reply.Bulk("0"), Reply.Array());
-        var page = await Read(client.Database, partition, from, wanted.Count, client);
+        var page = await map.Page(client.Database, partition, from, wanted.Count, client);
         var next =
             page.Next != 0 ? ((ulong)partition << 32) + page.Next
-            : partition + 1 < Partitions ? (ulong)(partition + 1) << 32
+            : partition + 1 < map.Partitions ? (ulong)(partition + 1) << 32
             : 0;
         var keys = new List<Reply>();
         foreach (var key in page.Keys.Where(wanted.Takes))
@@ -87,18 +69,18 @@ internal sealed class KeyspaceCommands(INodeService node, HttpSettings limits, T
     }
 
     private async Task<bool> IsOf(string type, byte[] key, RedisClient client) =>
-        KeyCommands.TypeOf((await transactions.Read(NameOf(key, client.Database), client))?.Json) == type;
+        KeyCommands.TypeOf((await map.Read(NameOf(key, client.Database), client))?.Json) == type;
 
     private static string NameOf(byte[] key, int database) => KeyList.KeyIn(database, key).ToString();
 
     private async Task<Reply> RandomKey(RedisClient client)
     {
-        var first = RandomNumberGenerator.GetInt32(Partitions);
-        for (var i = 0; i <= Partitions; i++)
+        var first = RandomNumberGenerator.GetInt32(map.Partitions);
+        for (var i = 0; i <= map.Partitions; i++)
         {
             // The one that was asked first is asked again at last: its keys may all stand in front.
             var from = i == 0 ? (uint)RandomNumberGenerator.GetInt32(int.MaxValue) * 2 : 0;
-            var page = await Read(client.Database, (first + i) % Partitions, from, 1, client);
+            var page = await map.Page(client.Database, (first + i) % map.Partitions, from, 1, client);
             if (page.Keys.Length > 0)
                 return Reply.Bulk(page.Keys[RandomNumberGenerator.GetInt32(page.Keys.Length)]);
         }
@@ -106,55 +88,47 @@ internal sealed class KeyspaceCommands(INodeService node, HttpSettings limits, T
         return Reply.Null;
     }
 
-    private Task Flush(int database, RedisClient client) =>
-        ForAll(
-            database,
-            DeletedAtOnce,
-            client,
-            async keys =>
+    /// <returns>The databases that are to be emptied.</returns>
+    private static IEnumerable<int> Flushed(string name, byte[][] args, int selected) =>
+        Array.ConvertAll(args, RedisValue.ToWord) is not ([] or ["ASYNC" or "SYNC"]) ? throw Lifetime.SyntaxError
+        : name == "FLUSHALL" ? Enumerable.Range(0, KeyList.Databases)
+        : [selected];
+
+    private async Task<Reply> Flush(IEnumerable<int> databases, RedisClient client)
+    {
+        foreach (var database in databases)
+        {
+            await foreach (var keys in map.Pages(database, DeletedAtOnce, client))
             {
                 foreach (var some in keys.Chunk(2 * DeletedAtOnce))
                     await transactions.Delete(some.Select(key => NameOf(key, database)), client);
             }
-        );
-
-    private async Task ForAll(int database, int count, RedisClient client, Func<byte[][], Task> act)
-    {
-        for (var partition = 0; partition < Partitions; partition++)
-        {
-            var from = 0u;
-            do
-            {
-                var page = await Read(database, partition, from, count, client);
-                if (page.Keys.Length > 0)
-                    await act(page.Keys);
-                from = page.Next;
-            } while (from != 0);
         }
+
+        return Reply.Ok;
     }
 
-    private async Task<KeyPage> Read(
-        int database,
-        int partition,
-        uint from,
-        int count,
-        RedisClient client,
-        bool isStale = false
-    )
+    private static Reply Flush(Draft keys, IEnumerable<int> databases)
     {
-        var question = KeyPage.Question(database, partition, Partitions, from, count);
-        if (KeyPage.Of(await transactions.Read(question, client, isStale), database) is { } page)
-            return page;
-        var all = await node.ReadAll("primary", limits.RequestTimeout, client.Left);
-        return all.Refusal is { } refusal
-            ? throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}")
-            : KeyPage.Of(all.Value!, database, partition, Partitions);
+        var selected = keys.Database;
+        foreach (var database in databases)
+        {
+            keys.Database = database;
+            foreach (var key in keys.Matching(Any))
+                keys.Change(key, default);
+        }
+
+        keys.Database = selected;
+        return Reply.Ok;
     }
 }
 
 /// <summary>A client's wishes for a collection that it goes through part by part.</summary>
 internal sealed record ScanOptions(ulong Cursor, int Count, Glob? Pattern, string? Type)
 {
+    /// <summary><see cref="Pattern"/> as the client wrote it.</summary>
+    public byte[]? Match { get; private init; }
+
     public bool Takes(string name) => Pattern?.Matches(name) != false;
 
     public bool Takes(byte[] name) => Pattern?.Matches(name) != false;
@@ -179,7 +153,7 @@ internal sealed record ScanOptions(ulong Cursor, int Count, Glob? Pattern, strin
                         Count = (int)Math.Min(number, KeyList.LargestPage),
                     }
                     : throw Lifetime.SyntaxError,
-                ("MATCH", [_, var pattern]) => wanted with { Pattern = Glob.Parse(pattern) },
+                ("MATCH", [_, var pattern]) => wanted with { Pattern = Glob.Parse(pattern), Match = pattern },
                 ("TYPE", [_, var type]) when hasType => wanted with
                 {
                     Type = Encoding.UTF8.GetString(type).ToLowerInvariant(),

@@ -6,6 +6,9 @@ internal static class Lifetime
     /// <summary>The time that was given is over.</summary>
     private static readonly TimeSpan Over = TimeSpan.MinValue;
 
+    /// <summary>Programs say "never" with the largest number that they have. This is about the largest one here.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(29_000 * 365);
+
     public static ErrorReplyException SyntaxError => new("ERR syntax error");
 
     /// <returns>Null if it is no such command, or has other arguments.</returns>
@@ -63,13 +66,17 @@ internal static class Lifetime
 
     private static TimeSpan Parse(Draft keys, byte[] number, string unit, string command)
     {
-        var ticks = (Int128)RedisValue.ToNumber(number);
-        ticks *= unit[0] == 'E' ? TimeSpan.TicksPerSecond : TimeSpan.TicksPerMillisecond;
-        if (unit.EndsWith("AT", StringComparison.Ordinal))
-            ticks -= keys.Now.Ticks - DateTime.UnixEpoch.Ticks;
-        return ticks >= TimeSpan.MaxValue.Ticks ? throw Invalid(command)
-            : ticks <= 0 ? Over
-            : TimeToLive.Anew(new TimeSpan((long)ticks));
+        var milliseconds = (Int128)RedisValue.ToNumber(number) * (unit[0] == 'E' ? 1000 : 1);
+        var isMoment = unit.EndsWith("AT", StringComparison.Ordinal);
+        if (
+            milliseconds < long.MinValue
+            || milliseconds + (isMoment ? 0 : keys.Now.ToUnixTimeMilliseconds()) > long.MaxValue
+        )
+            throw Invalid(command);
+        var ticks =
+            (milliseconds * TimeSpan.TicksPerMillisecond)
+            - (isMoment ? (keys.Now - DateTimeOffset.UnixEpoch).Ticks : 0);
+        return ticks <= 0 ? Over : TimeToLive.Anew(new TimeSpan((long)Int128.Min(ticks, Longest.Ticks)));
     }
 
     private static ErrorReplyException Invalid(string command) =>
@@ -119,7 +126,7 @@ internal static class Lifetime
         );
 
     private static double EndOf(Draft keys, TimeSpan ttl) =>
-        (keys.Now + ttl - DateTimeOffset.UnixEpoch).TotalMilliseconds;
+        (keys.Now - DateTimeOffset.UnixEpoch).TotalMilliseconds + ttl.TotalMilliseconds;
 
     private static long Seconds(double milliseconds) => (long)((milliseconds + 500) / 1000);
 }

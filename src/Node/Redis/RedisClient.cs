@@ -17,6 +17,9 @@ internal sealed class RedisClient
     public string Name { get; set; } = "";
     public RequestParser Parser { get; init; } = new(long.MaxValue);
 
+    /// <summary>How many it has sent. Any thread may read.</summary>
+    public long Requests { get; set; }
+
     /// <summary>Whether it has told the password, if there is one.</summary>
     public bool IsKnown { get; set; }
     public bool IsLeaving { get; set; }

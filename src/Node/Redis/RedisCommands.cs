@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Node.Redis.Scripting;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Redis;
@@ -7,6 +8,7 @@ namespace Failover.Node.Redis;
 internal sealed class RedisCommands
 {
     private readonly HttpSettings _limits;
+    private readonly ClientCounts _clients = new();
     private readonly PubSub _news;
     private readonly ConnectionCommands _connection;
     private readonly SentinelCommands _sentinel;
@@ -27,14 +29,22 @@ internal sealed class RedisCommands
         _plain = new PlainCommands(node, _limits);
         _news = system is null ? new PubSub() : PubSub.Among(system, node);
         _sentinel = new SentinelCommands(node, settings.Service.Name, _news);
-        _transactions = new Transactions(node, _limits, _news, time ?? TimeProvider.System);
-        _keyspace = new KeyspaceCommands(node, _limits, _transactions);
-        _connection = new ConnectionCommands(node, settings, _keyspace);
-        _scripts = new Scripts(OnKeys);
+        var map = new MapReader(node, _limits);
+        _transactions = new Transactions(node, map, _limits, _news, time ?? TimeProvider.System);
+        _keyspace = new KeyspaceCommands(map, _transactions);
+        _connection = new ConnectionCommands(node, settings, new ServerInfo(settings, map, _clients));
+        _scripts = new Scripts(InScript);
     }
 
+    /// <summary>The client has connected.</summary>
+    public void Enter(RedisClient client) => _clients.Enter(client);
+
     /// <summary>The client is gone.</summary>
-    public void Leave(RedisClient client) => _news.Leave(client);
+    public void Leave(RedisClient client)
+    {
+        _news.Leave(client);
+        _clients.Leave(client);
+    }
 
     public Task<Reply> Run(byte[][] request, RedisClient client) =>
         _plain.Run(request, client) ?? RunAny(request, client);
@@ -73,18 +83,36 @@ internal sealed class RedisCommands
                 : Enqueue(command, args, client);
         if (client.Queue is null || name is "QUIT" or "RESET")
             return await RunOther(name, args, client);
-        // It would delete what the transaction has set before and after it.
-        if (name is "FLUSHDB" or "FLUSHALL")
-            return Fail(client, "ERR Command not allowed inside a transaction");
-        return Enqueue(_ => Reply.Late(async () => await Late(name, args, client)), args, client);
+        return Enqueue(KeyspaceCommands.Find(name, args) ?? Late(name, args, client), args, client);
     }
 
     /// <returns>Null if it does something else than to read and change keys.</returns>
     private Func<Draft, Reply>? OnKeys(string name, byte[][] args) =>
         KeyCommands.Find(name, args) ?? _news.Find(name, args);
 
-    private async Task<Reply> Late(string name, byte[][] args, RedisClient client)
+    /// <returns>Null if scripts may not call it.</returns>
+    private Func<Draft, Reply>? InScript(string name, byte[][] args) =>
+        (name, args) switch
+        {
+            ("PING", []) => _ => Reply.Simple("PONG"),
+            ("PING" or "ECHO", [var text]) => _ => Reply.Bulk(text),
+            ("SCAN", [var cursor, .. var options]) => keys => KeyspaceCommands.ScanAll(keys, cursor, options),
+            // Its answer comes from other nodes, when the script has ended.
+            ("PUBSUB", _) => null,
+            _ => OnKeys(name, args) ?? KeyspaceCommands.Find(name, args),
+        };
+
+    /// <summary>A command of a transaction that runs after its write, in the database that was selected at its place.</summary>
+    private Func<Draft, Reply> Late(string name, byte[][] args, RedisClient client) =>
+        keys =>
+        {
+            var database = keys.Database;
+            return Reply.Late(() => RunIn(database, name, args, client));
+        };
+
+    private async Task<Reply> RunIn(int database, string name, byte[][] args, RedisClient client)
     {
+        client.Database = database;
         try
         {
             return await RunOther(name, args, client)

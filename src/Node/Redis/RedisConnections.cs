@@ -30,6 +30,7 @@ internal sealed class RedisConnections(RedisCommands commands, NodeSettings sett
             Wake = input.CancelPendingRead,
         };
         var underWay = new UnderWay(output, client);
+        commands.Enter(client);
         try
         {
             while (!client.IsLeaving)
@@ -42,6 +43,7 @@ internal sealed class RedisConnections(RedisCommands commands, NodeSettings sett
                 {
                     if (request.Length == 0)
                         continue;
+                    client.Requests++;
                     var kind = PlainCommands.KindOf(request, client);
                     if (!underWay.MayJoin(kind, request))
                         await underWay.Answer();

@@ -33,11 +33,10 @@ internal sealed class Reply
     /// <summary>What gives the answer once the transaction is through that it was asked in.</summary>
     public Func<Task<Reply>>? Later { get; private init; }
 
-    public static Reply Simple(string text) => new('+', Encoding.UTF8.GetBytes(text));
+    public static Reply Simple(string text) => new('+', OneLine(text));
 
     /// <param name="text">Its first word says the kind of error to programs.</param>
-    public static Reply Error(string text) =>
-        new('-', Encoding.UTF8.GetBytes(text.Replace('\r', ' ').Replace('\n', ' ')));
+    public static Reply Error(string text) => new('-', OneLine(text));
 
     public static Reply Late(Func<Task<Reply>> answer) => new('\0', items: []) { Later = answer };
 
@@ -47,6 +46,9 @@ internal sealed class Reply
     public static Reply Bulk(string text) => Bulk(Encoding.UTF8.GetBytes(text));
 
     public static Reply Bulk(byte[]? bytes) => bytes is null ? Null : new('$', bytes);
+
+    /// <summary>Text that is shown to a person as it is.</summary>
+    public static Reply Verbatim(string text) => new('=', Encoding.UTF8.GetBytes(text));
 
     public static Reply Array(params IReadOnlyCollection<Reply> items) => new('*', items: items);
 
@@ -70,7 +72,11 @@ internal sealed class Reply
                     : "*-1\r\n"u8
                 );
                 return;
-            case ('$', { } text, _):
+            case ('=', { } text, _) when isResp3:
+                Begin(output, '=', "txt:".Length + text.Length);
+                output.Write([.. "txt:"u8, .. text, .. "\r\n"u8]);
+                return;
+            case ('$' or '=', { } text, _):
                 Begin(output, '$', text.Length);
                 output.Write(text);
                 output.Write("\r\n"u8);
@@ -91,6 +97,9 @@ internal sealed class Reply
         foreach (var item in Items!)
             item.WriteTo(output, isResp3);
     }
+
+    /// <summary>A client would take a second line for the answer to its next request.</summary>
+    private static byte[] OneLine(string text) => Encoding.UTF8.GetBytes(text.Replace('\r', ' ').Replace('\n', ' '));
 
     private static void Begin(IBufferWriter<byte> output, char kind, int count)
     {

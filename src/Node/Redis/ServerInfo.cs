@@ -7,7 +7,7 @@ using Failover.Node.Hosting;
 namespace Failover.Node.Redis;
 
 /// <summary>The server's description of itself: <c>INFO</c> and <c>CONFIG</c>.</summary>
-internal sealed class ServerInfo(NodeSettings settings, KeyspaceCommands keyspace)
+internal sealed class ServerInfo(NodeSettings settings, MapReader map, ClientCounts clients)
 {
     /// <summary>
     /// What every node says it is, for each takes writes and brings them to the primary. A client that was told of one master alone
@@ -103,21 +103,38 @@ internal sealed class ServerInfo(NodeSettings settings, KeyspaceCommands keyspac
                 $"failover_version:{NodeVersion.Text}",
             ]
         );
+        var (connected, connections, requests) = clients.Read();
+        yield return ("Clients", [$"connected_clients:{connected}", "blocked_clients:0"]);
+        var memory = GC.GetTotalMemory(false);
         yield return (
             "Memory",
             [
-                $"used_memory:{GC.GetTotalMemory(false)}",
+                $"used_memory:{memory}",
+                FormattableString.Invariant($"used_memory_human:{memory / 1048576.0:0.00}M"),
                 $"used_memory_rss:{Environment.WorkingSet}",
                 "maxmemory:0",
                 "maxmemory_policy:noeviction",
             ]
         );
         yield return ("Persistence", ["loading:0", $"aof_enabled:{(settings.Replication.Durable ? 1 : 0)}"]);
+        yield return (
+            "Stats",
+            [$"total_connections_received:{connections}", $"total_commands_processed:{requests}", "evicted_keys:0"]
+        );
         yield return ("Replication", [$"role:{Role}", "connected_slaves:0"]);
+        var used = Environment.CpuUsage;
+        yield return (
+            "CPU",
+            [
+                FormattableString.Invariant($"used_cpu_sys:{used.PrivilegedTime.TotalSeconds:F6}"),
+                FormattableString.Invariant($"used_cpu_user:{used.UserTime.TotalSeconds:F6}"),
+            ]
+        );
         yield return ("Cluster", ["cluster_enabled:0"]);
     }
 
     /// <summary>Clients ask for it to find out whether a server is ready, and must not wait for a primary.</summary>
+    /// <remarks>An <c>avg_ttl</c> of 0 is Redis' way to say that it has no estimate.</remarks>
     private async Task<string[]> Keyspace(RedisClient client)
     {
         var lines = new List<string>();
@@ -125,8 +142,8 @@ internal sealed class ServerInfo(NodeSettings settings, KeyspaceCommands keyspac
         {
             for (var i = 0; i < KeyList.Databases; i++)
             {
-                if (await keyspace.Count(i, client, isStale: true) is > 0 and var keys)
-                    lines.Add($"db{i}:keys={keys}");
+                if (await map.Count(i, client, isStale: true) is (> 0 and var keys, var mortals))
+                    lines.Add($"db{i}:keys={keys},expires={mortals},avg_ttl=0");
             }
         }
         catch (ErrorReplyException)

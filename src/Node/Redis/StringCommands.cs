@@ -51,9 +51,12 @@ internal static class StringCommands
     public static decimal ToFraction(byte[] text, string error = "ERR value is not a valid float") =>
         Fraction(text) ?? throw new ErrorReplyException(error);
 
-    /// <summary>As Redis prints them: no exponent, no zeros at the end.</summary>
-    public static byte[] FromFraction(decimal number) =>
-        Encoding.ASCII.GetBytes(number.ToString("0.#################", CultureInfo.InvariantCulture));
+    /// <returns>As Redis prints fractions: no exponent, no zeros at the end.</returns>
+    /// <exception cref="ErrorReplyException">It has too many digits.</exception>
+    public static byte[] SumOf(decimal one, decimal other) =>
+        Math.Sign(one) == Math.Sign(other) && Math.Abs(one) > decimal.MaxValue - Math.Abs(other)
+            ? throw new ErrorReplyException("ERR increment would produce NaN or Infinity")
+            : Encoding.ASCII.GetBytes((one + other).ToString("0.#################", CultureInfo.InvariantCulture));
 
     private static decimal? Fraction(byte[] text)
     {
@@ -166,7 +169,7 @@ internal static class StringCommands
 
     private static Reply AddFraction(Draft keys, byte[] key, byte[] amount)
     {
-        var sum = FromFraction((keys[key] is { } before ? ToFraction(before) : 0) + ToFraction(amount));
+        var sum = SumOf(keys[key] is { } before ? ToFraction(before) : 0, ToFraction(amount));
         keys.Set(key, sum, keys.SameTtlOf(key));
         return Reply.Bulk(sum);
     }

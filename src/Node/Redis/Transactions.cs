@@ -8,9 +8,16 @@ namespace Failover.Node.Redis;
 /// The commands run here, on the values that were read from the map. Their changes are one write that is carried out only if nothing that they have
 /// read has changed meanwhile; otherwise they run again. A write that is sent again after a failover gets its first answer.
 /// </remarks>
-internal sealed class Transactions(INodeService node, HttpSettings limits, PubSub news, TimeProvider time)
+internal sealed class Transactions(
+    INodeService node,
+    MapReader map,
+    HttpSettings limits,
+    PubSub news,
+    TimeProvider time
+)
 {
     private const int ReadAtOnce = 1000;
+    private const int RunsWithClock = 4;
 
     /// <returns>Null if it is no such command.</returns>
     public async Task<Reply?> Run(string name, byte[][] args, RedisClient client)
@@ -26,7 +33,7 @@ internal sealed class Transactions(INodeService node, HttpSettings limits, PubSu
                 if (client.Queue is not null)
                     return Reply.Error("ERR WATCH inside MULTI is not allowed");
                 foreach (var key in args.Select(key => Draft.NameOf(key, client.Database, limits)))
-                    client.Watched.TryAdd(key, VersionOf(await Read(key, client)));
+                    client.Watched.TryAdd(key, VersionOf(await map.Read(key, client)));
                 return Reply.Ok;
             case ("UNWATCH", []) when client.Queue is null:
                 client.Watched.Clear();
@@ -56,12 +63,14 @@ internal sealed class Transactions(INodeService node, HttpSettings limits, PubSu
     {
         var read = new Dictionary<string, StoredValue?>();
         IEnumerable<string> missing = watched.Keys;
+        var listed = new Dictionary<KeySearch, List<byte[]>>();
+        var (seed, now, runs) = (Random.Shared.Next(), default(DateTimeOffset), 0);
         while (true)
         {
             foreach (var some in missing.Chunk(ReadAtOnce))
             {
                 foreach (
-                    var (key, value) in await Task.WhenAll(some.Select(async key => (key, await Read(key, client))))
+                    var (key, value) in await Task.WhenAll(some.Select(async key => (key, await map.Read(key, client))))
                 )
                     read[key] = value;
             }
@@ -69,21 +78,29 @@ internal sealed class Transactions(INodeService node, HttpSettings limits, PubSu
             if (watched.Any(key => VersionOf(read[key.Key]) != key.Value))
                 return null;
 
-            var draft = new Draft(read, limits)
+            // Then the clock stands still: a script that names a key after the time would never have read all that it needs.
+            if (++runs <= RunsWithClock)
+                now = time.GetUtcNow();
+            var draft = new Draft(read, listed, limits)
             {
                 Database = client.Database,
-                Now = time.GetUtcNow(),
+                Now = now,
+                Seed = seed,
                 ReadsTogether = commands.Count > 1,
             };
             var replies = commands.Select(draft.Try).ToArray();
             missing = draft.Missing;
-            if (draft.Missing.Count > 0)
+            foreach (var search in draft.Unlisted)
+                listed[search] = await map.List(search, client);
+            if (draft.Missing.Count + draft.Unlisted.Count > 0)
                 continue;
             // A write of nothing finds out whether what was read is still so.
             var isRead = draft.Changes.IsEmpty && (read.Count < 2 || !draft.ReadsTogether);
             if (isRead || await Write(read, draft.Changes, client))
                 return await End(draft, replies, client);
             read.Clear();
+            listed.Clear();
+            runs = 0;
             missing = watched.Keys;
         }
     }
@@ -103,21 +120,11 @@ internal sealed class Transactions(INodeService node, HttpSettings limits, PubSu
     public Task Delete(IEnumerable<string> keys, RedisClient client) =>
         Write(new Command.Transaction([], [.. keys.Select(key => new KeyChange(key, null))]), client);
 
-    /// <param name="isStale">As this node has it, without waiting for a primary.</param>
-    /// <exception cref="ErrorReplyException">Nobody could answer.</exception>
-    public async Task<StoredValue?> Read(string key, RedisClient client, bool isStale = false) =>
-        await node.Read(key, isStale, limits.RequestTimeout, client.Left) switch
-        {
-            { Refusal: { } refusal } => throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}"),
-            var answer => answer.Value,
-        };
-
     private static long VersionOf(StoredValue? stored) => stored?.Version ?? 0;
 
     /// <summary>The changes are written: now comes the work that follows from them, or that has nothing to do with keys.</summary>
     private async Task<Reply[]> End(Draft draft, Reply[] replies, RedisClient client)
     {
-        client.Database = draft.Database;
         foreach (var (channel, message) in draft.Published)
             news.Publish(channel, message);
         for (var i = 0; i < replies.Length; i++)
@@ -126,6 +133,7 @@ internal sealed class Transactions(INodeService node, HttpSettings limits, PubSu
                 replies[i] = await later();
         }
 
+        client.Database = draft.Database;
         return replies;
     }
 

@@ -6,7 +6,7 @@ namespace Failover.Node.Routing;
 
 /// <summary>Some keys of one database in one partition, as <see cref="KeyList"/> names them.</summary>
 /// <param name="Count">How many keys the partition has of this database.</param>
-/// <param name="Next">Where the next page begins; 0: there is none.</param>
+/// <param name="Next">Where the next page begins; 0: there is none. If no keys were asked for: how many have a time to live.</param>
 internal sealed record KeyPage(long Count, uint Next, byte[][] Keys)
 {
     /// <summary>The key under which a page is read.</summary>

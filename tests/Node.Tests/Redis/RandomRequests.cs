@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>Requests as clients might send them, some of them wrong, the same for the same seed.</summary>
@@ -5,16 +8,17 @@ namespace Failover.Node.Tests.Redis;
 /// No two lifetimes end within days of each other, whether they are given as a duration or as a moment. So which of two is longer
 /// does not depend on how fast the test runs.
 /// </remarks>
-internal sealed class RandomRequests(int seed)
+internal sealed class RandomRequests(int seed, string[] forms)
 {
     private const long Step = 1_000_000;
 
     /// <summary>
     /// What each word stands for: <c>k</c> a key, <c>v</c> a value, <c>f</c> a field, <c>i</c> a number that may be none, <c>s</c> a
     /// small one, <c>t</c> seconds and <c>m</c> milliseconds of a long time, <c>T</c> and <c>M</c> the moment when one ends, <c>x</c> a
-    /// fraction, <c>d</c> a database, <c>p</c> a pattern. Parts in brackets may be missing; a plus: several times.
+    /// fraction, <c>d</c> a database, <c>p</c> a pattern, <c>l</c> a script, <c>h</c> its hash, <c>c</c> a setting.
+    /// Parts in brackets may be missing; a plus: several times.
     /// </summary>
-    private static readonly string[] Forms =
+    public static readonly string[] OnKeys =
     [
         "GET k",
         "GET k",
@@ -92,6 +96,75 @@ internal sealed class RandomRequests(int seed)
         "PUBLISH k v",
     ];
 
+    /// <summary>Commands on the server, on the connection and on all keys, and some that give them something to find.</summary>
+    public static readonly string[] OnServer =
+    [
+        "MSET kv+",
+        "MSET kv+",
+        "HSET k fv+",
+        "SETEX k t v",
+        "SELECT d",
+        "SCAN 0 [MATCH_p] [COUNT_s] [TYPE_hash] [TYPE_string]",
+        "RANDOMKEY",
+        "FLUSHALL [ASYNC] [SYNC]",
+        "TIME",
+        "INFO keyspace",
+        "ROLE",
+        "WAIT 0 s",
+        "EVAL l 1 k v",
+        "EVAL l i k v",
+        "EVALSHA h 1 k v",
+        "SCRIPT LOAD l",
+        "SCRIPT EXISTS h+",
+        "SCRIPT FLUSH [ASYNC] [SYNC]",
+        "AUTH default v",
+        "HELLO i [SETNAME_f]",
+        "RESET",
+        "CLIENT SETNAME f",
+        "CLIENT GETNAME",
+        "CLIENT ID",
+        "CLIENT NO-EVICT [on] [v]",
+        "CONFIG GET c+",
+        "CONFIG RESETSTAT",
+        "COMMAND COUNT",
+        "QUIT [v]",
+    ];
+
+    public static readonly string[] OfListener =
+    [
+        "SUBSCRIBE k+",
+        "PSUBSCRIBE p+",
+        "UNSUBSCRIBE k k k",
+        "PUNSUBSCRIBE p p p",
+    ];
+
+    public static readonly string[] OfPublisher =
+    [
+        "PUBLISH k v",
+        "PUBSUB CHANNELS [p]",
+        "PUBSUB NUMSUB k+",
+        "PUBSUB NUMPAT",
+    ];
+
+    private static readonly string[] Scripts =
+    [
+        "return {KEYS, ARGV}",
+        "return cjson.encode({ARGV[1], nil, KEYS[1]})",
+        "return cmsgpack.pack(KEYS, ARGV)",
+        "return string.upper(ARGV[1] or '') .. string.lower(KEYS[1] or '')",
+        "return redis.status_reply(redis.sha1hex(ARGV[1] or ''))",
+        "local all = redis.call('keys', '?') for _, key in ipairs(all) do redis.call('del', key) end return #all",
+    ];
+    private static readonly string[] Settings =
+    [
+        "databases",
+        "maxmemory",
+        "maxmemory-pol*",
+        "timeout",
+        "save",
+        "nothing",
+    ];
+
     private static readonly string[] Keys = ["a", "b", "c", "k:1", "k:2", "{t}1", "{t}2", "gr\u00c3\u00bcn"];
     private static readonly string[] Fields = ["f", "g", "h", "", "1", "gr\u00c3\u00bcn", "a\"b\\c", "+1"];
     private static readonly string[] Patterns = ["*", "a", "k:*", "?", "[a-b]", "[^a]", "\\a", "*1", "gr??n", "k:[12]"];
@@ -144,7 +217,7 @@ internal sealed class RandomRequests(int seed)
     /// <summary>Its words, of which each letter is a byte.</summary>
     public string[] Next()
     {
-        var request = Pick(Forms).Split(' ').SelectMany(Words).ToList();
+        var request = Pick(forms).Split(' ').SelectMany(Words).ToList();
         // Now and then there is a word too many, or one is missing.
         if (_random.Next(50) == 0 && request[0] is not ("EXEC" or "DISCARD"))
             request.Add("x");
@@ -174,6 +247,11 @@ internal sealed class RandomRequests(int seed)
             's' => $"{_random.Next(-1, 20)}",
             'x' => Pick(Fractions),
             'p' => Pick(Patterns),
+            'l' => Pick(Scripts),
+#pragma warning disable CA5350 // The protocol names scripts so.
+            'h' => Convert.ToHexStringLower(SHA1.HashData(Encoding.ASCII.GetBytes(Pick(Scripts)))),
+#pragma warning restore CA5350
+            'c' => Pick(Settings),
             'd' => $"{_random.Next(0, 20) switch { < 15 => 0, < 18 => 1, 18 => 15, _ => 16 }}",
             't' => _random.Next(10) == 0 ? Pick(["0", "-1", "x"]) : $"{NextTime()}",
             'm' => _random.Next(10) == 0 ? Pick(["0", "-1", "x"]) : $"{NextTime() * 1000}",

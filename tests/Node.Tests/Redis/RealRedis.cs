@@ -6,7 +6,9 @@ namespace Failover.Node.Tests.Redis;
 /// <summary>Redis itself, as it is installed on this machine, in a process of its own.</summary>
 internal sealed class RealRedis : IDisposable
 {
-    private const string Program = "/usr/bin/redis-server";
+    /// <summary><c>REDIS_SERVER</c> names that of another version.</summary>
+    private static readonly string Program =
+        Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "/usr/bin/redis-server";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("redis-");
     private readonly Process _server;
@@ -47,16 +49,6 @@ internal sealed class RealRedis : IDisposable
 }
 
 /// <summary>A test that needs Redis itself.</summary>
-internal sealed class RealRedisFactAttribute : FactAttribute
-{
-    public RealRedisFactAttribute()
-    {
-        if (!RealRedis.IsInstalled)
-            Skip = "redis-server is not installed";
-    }
-}
-
-/// <inheritdoc cref="RealRedisFactAttribute"/>
 internal sealed class RealRedisTheoryAttribute : TheoryAttribute
 {
     public RealRedisTheoryAttribute()

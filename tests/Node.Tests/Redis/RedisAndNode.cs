@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Failover.Node.Redis;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
@@ -15,9 +16,9 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
     private RealRedis? _redis;
     private WebApplication? _node;
 
-    internal EndPoint Redis => _redis!.Address;
+    private UnixDomainSocketEndPoint Redis => _redis!.Address;
 
-    internal EndPoint Node => new IPEndPoint(IPAddress.Loopback, new Uri(_node!.Urls.Single()).Port);
+    private IPEndPoint Node => new(IPAddress.Loopback, new Uri(_node!.Urls.Single()).Port);
 
     public async Task InitializeAsync()
     {
@@ -31,6 +32,16 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
         builder.WebHost.ConfigureKestrel(s => s.Listen(IPAddress.Loopback, 0, on => on.Run(connections.Serve)));
         _node = builder.Build();
         await _node.StartAsync();
+    }
+
+    /// <returns>A new connection to each, both emptied.</returns>
+    internal async Task<(RedisConversation Redis, RedisConversation Node)> Both(List<IDisposable> used)
+    {
+        var (redis, node) = (await RedisConversation.With(Redis), await RedisConversation.With(Node));
+        used.AddRange([redis, node]);
+        redis.Ask("FLUSHALL");
+        node.Ask("FLUSHALL");
+        return (redis, node);
     }
 
     public async Task DisposeAsync()

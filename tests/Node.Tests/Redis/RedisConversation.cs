@@ -22,6 +22,9 @@ internal sealed class RedisConversation : IDisposable
     public static string Show(string bytes) =>
         string.Concat(bytes.Select(letter => letter is >= ' ' and <= '~' ? $"{letter}" : $"\\x{(int)letter:x2}"));
 
+    public static string Tell(string what, string expected, string actual) =>
+        $"{Show(what)}\n  Redis: {Show(expected)}\n  here:  {Show(actual)}";
+
     public static async Task<RedisConversation> With(System.Net.EndPoint server)
     {
         var socket = new Socket(
@@ -57,7 +60,7 @@ internal sealed class RedisConversation : IDisposable
             var line = ReadLine();
             answer.Append(line).Append('|');
             var size = line.Length > 1 && int.TryParse(line.AsSpan(1), out var number) ? number : 0;
-            if (line[0] == '$' && size >= 0)
+            if (line[0] is '$' or '=' && size >= 0)
                 answer.Append(ReadText(size)).Append('|');
             else if (line[0] is '*' or '>' && size > 0)
                 missing += size;

@@ -1,89 +1,13 @@
-using System.Globalization;
+using static Failover.Node.Tests.Redis.RedisConversation;
 
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>The same requests go to Redis itself and to a node. The answers are the same, but for a list of differences.</summary>
 public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<RedisAndNode>, IDisposable
 {
-    private const int Requests = 1000;
-
-    private static readonly string[] MayDelete =
-    [
-        "DEL",
-        "UNLINK",
-        "GETDEL",
-        "HDEL",
-        "RENAME",
-        "RENAMENX",
-        "EXPIRE",
-        "PEXPIRE",
-        "EXPIREAT",
-        "PEXPIREAT",
-        "FLUSHDB",
-    ];
-
     private readonly List<IDisposable> _used = [];
 
-    /// <summary>The first ones. <c>REDIS_SEEDS=200</c> tries so many.</summary>
-    public static TheoryData<int> Seeds =>
-        [
-            .. Enumerable.Range(
-                1,
-                int.Parse(Environment.GetEnvironmentVariable("REDIS_SEEDS") ?? "8", CultureInfo.InvariantCulture)
-            ),
-        ];
-
-    public void Dispose()
-    {
-        foreach (var used in _used)
-            used.Dispose();
-    }
-
-    [RealRedisTheory]
-    [MemberData(nameof(Seeds))]
-    public async Task Answers_are_those_of_Redis(int seed)
-    {
-        var (redis, node) = await Both();
-        // Half of them in the newer version of the protocol.
-        foreach (var server in (RedisConversation[])[redis, node])
-            server.Ask("HELLO", seed % 2 == 0 ? "3" : "2");
-        var requests = new RandomRequests(seed);
-        var (inTransaction, watches) = (false, false);
-        var differences = new List<string>();
-        var transaction = new List<string>();
-        for (var i = 0; i < Requests; i++)
-        {
-            var request = requests.Next();
-            var name = request[0].ToUpperInvariant();
-            // See the other answers and their reasons.
-            if ((inTransaction && name is "DBSIZE" or "KEYS" or "FLUSHDB") || (watches && MayDelete.Contains(name)))
-                continue;
-            if (!inTransaction && !watches)
-                transaction.Clear();
-            transaction.Add(string.Join(' ', request));
-            var (expected, actual) = (redis.Ask(request), node.Ask(request));
-            if (name == "KEYS")
-                (expected, actual) = (Sorted(expected), Sorted(actual));
-            // Without a transaction, these two end nothing.
-            var ends = inTransaction && name is "EXEC" or "DISCARD";
-            watches = !ends && (watches || name == "WATCH");
-            inTransaction = !ends && (inTransaction || (name == "MULTI" && expected == "+OK"));
-            if (AreSame(expected, actual))
-                continue;
-            differences.Add(Tell($"request {i}: {string.Join('|', transaction)}", expected, actual));
-            // What follows from it is no other difference.
-            foreach (var server in (RedisConversation[])[redis, node])
-            {
-                server.Ask("DISCARD");
-                server.Ask("FLUSHALL");
-                server.Ask("SELECT", "0");
-            }
-
-            (inTransaction, watches) = (false, false);
-        }
-
-        Assert.True(differences.Count == 0, $"seed {seed}\n{string.Join('\n', differences)}");
-    }
+    public void Dispose() => _used.ForEach(used => used.Dispose());
 
     /// <param name="why">The reason.</param>
     /// <param name="requests">The last one is answered differently.</param>
@@ -97,10 +21,41 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "*2|:1|+OK"
     )]
     [InlineData(
-        "it would delete what the transaction sets",
-        "MULTI|FLUSHDB",
-        "+QUEUED",
-        "-ERR Command not allowed inside a transaction"
+        "a script is one write, and this counts all keys",
+        "EVAL \"return redis.pcall('dbsize')\" 0",
+        ":0",
+        "-ERR This Redis command is not allowed from script"
+    )]
+    [InlineData(
+        "each run has libraries of its own",
+        "EVAL 'return (pcall(function() redis.mine = 1 end))' 0",
+        "$-1",
+        ":1"
+    )]
+    [InlineData(
+        "scripts have no struct and no coroutine",
+        "EVAL \"return type(rawget(_G, 'struct'))\" 0",
+        "$5|table",
+        "$3|nil"
+    )]
+    [InlineData(
+        "a key lives for up to 29,000 years",
+        "SET a 1 EX 1000000000000|TTL a",
+        ":1000000000000",
+        ":914544000000"
+    )]
+    [InlineData(
+        "a number has up to 28 digits",
+        "SET a 79228162514264337589248983040|INCRBYFLOAT a 4294967296",
+        "$29|79228162514264337593543950336",
+        "-ERR increment would produce NaN or Infinity"
+    )]
+    [InlineData("clients do without descriptions of commands", "COMMAND LIST FILTERBY PATTERN get", "*1|$3|get", "*0")]
+    [InlineData(
+        "each node is a Sentinel, too",
+        "SENTINEL master x",
+        "-ERR unknown command 'SENTINEL', with args beginning with: 'master' 'x' ",
+        "-ERR No such master with that name"
     )]
     [InlineData("a script is one write, too", "EVAL \"redis.call('set','a',1) error('no')\" 0|GET a", "$1|1", "$-1")]
     [InlineData(
@@ -108,6 +63,12 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "SUBSCRIBE news|ECHO hi",
         "-ERR Can't execute 'echo': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
         "$2|hi"
+    )]
+    [InlineData(
+        "there is one password, under any name",
+        "AUTH me x",
+        "-WRONGPASS invalid username-password pair or user is disabled.",
+        "+OK"
     )]
     [InlineData("the key is as it was", "WATCH a|SET a 1|DEL a|MULTI|EXEC", "*-1", "*0")]
     [InlineData("replicas that are in sync have every write", "WAIT 0 0", ":0", ":1")]
@@ -144,7 +105,7 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     )]
     public async Task Other_answers_have_their_reason(string why, string requests, string expected, string actual)
     {
-        var (redis, node) = await Both();
+        var (redis, node) = await servers.Both(_used);
         var (last, other) = ("", "");
         foreach (var request in requests.Split('|'))
             (last, other) = (redis.Say($"{request}\r\n"), node.Say($"{request}\r\n"));
@@ -232,9 +193,16 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "INCRBYFLOAT g 3|INCRBYFLOAT g .5|INCRBYFLOAT g x|SET g abc|INCRBYFLOAT g 1|INCRBYFLOAT g x|HSET h f abc|HINCRBYFLOAT h f 1|HINCRBYFLOAT h f x|HINCRBYFLOAT g f x"
     )]
     [InlineData("HSCAN missing 0 COUNT 0|SET s 1|HSCAN s 0 FOO|HSCAN s x|HSET h f 1|HSCAN h 0 FOO 1|HSCAN h 0 COUNT 0")]
+    [InlineData(
+        "SET a 1|MULTI|SET b 1|FLUSHDB|SET c 1|KEYS *|EXEC|KEYS *|MULTI|DBSIZE|SELECT 1|DBSIZE|EXEC|MULTI|FLUSHALL|EXEC|SELECT 0|DBSIZE"
+    )]
+    [InlineData(
+        "SET a 1|PEXPIREAT a 9223372036854775807|EXISTS a|EXPIRE a -9223372036854776|PEXPIRE a 9223372036854775807"
+    )]
+    [InlineData("SELECT 5|SET x 1|WATCH x|SELECT 1|SET x 2|SELECT 5|MULTI|PING|EXEC")]
     public async Task Typed_commands_are_answered_as_by_Redis(string requests)
     {
-        var (redis, node) = await Both();
+        var (redis, node) = await servers.Both(_used);
         foreach (var request in requests.Split('|'))
         {
             var (expected, actual) = (
@@ -245,23 +213,58 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         }
     }
 
-    [RealRedisFact]
-    public async Task Subscribers_are_told_as_by_Redis()
+    [RealRedisTheory]
+    [InlineData(
+        "return {table.getn({1, 2}), table.maxn({[7] = 1}), math.mod(7, 3), math.log10(100), loadstring('return 1')()}"
+    )]
+    [InlineData(
+        "return {string.len(123), string.sub(12345, 2, 3), string.rep('x', -1), ('ab'):rep(2), string.find(1234, '3')}"
+    )]
+    [InlineData("return string.format('%% %d %5.2f %x %s', 3.7, 2.5, 255.5, 1.5)")]
+    [InlineData("return {string.gsub('a b', '%w', function(word) return word:upper() end)}")]
+    [InlineData("local all = {} for word in string.gmatch('a b', '%S+') do all[#all + 1] = word end return all")]
+    [InlineData(
+        "return {cjson.encode({1, nil, 3}), cjson.encode({1, a = 2}), cjson.encode({[2] = 'x'}), cjson.encode(1e15)}"
+    )]
+    [InlineData("return {(pcall(cjson.encode, 0 / 0)), (pcall(cjson.encode, {[99] = 1}))}")]
+    [InlineData("return {cjson.decode('[1,null,3]'), cjson.encode(cjson.decode('{\"a\":null}')), type(cjson.null)}")]
+    [InlineData("return {cmsgpack.pack({['1'] = 'a'}), cmsgpack.pack({[2] = 'b', [1] = 'a'})}")]
+    [InlineData("return {bit.tohex(255, 2), bit.tohex(255, -4), bit.bswap(1)}")]
+    [InlineData("return {pcall(redis.call, 'incrby', 'a', 'x')}")]
+    [InlineData("return {ok = 'two\\r\\nlines'}")]
+    [InlineData("return {map = {a = 1}}")]
+    [InlineData("redis.setresp(2) return redis.REDIS_VERSION_NUM >= 0x070000")]
+    [InlineData("math.randomseed(1) local a = math.random() math.randomseed(2) return a ~= math.random()")]
+    [InlineData("return redis.call('incr', 'n' .. math.random(1e9))")]
+    [InlineData("return redis.call('incr', table.concat(redis.call('time')))")]
+    [InlineData(
+        "redis.call('set', 'a', 1) redis.call('hset', 'h', 'f', 1) return redis.call('scan', 0, 'type', 'hash')"
+    )]
+    public async Task Scripts_are_answered_as_by_Redis(string script)
     {
-        var (redisListener, nodeListener) = await Both();
-        var (redis, node) = await Both();
-        foreach (var request in new[] { "SUBSCRIBE one", "SUBSCRIBE two", "PSUBSCRIBE t*", "PSUBSCRIBE o*" })
-            Assert.Equal(redisListener.Say($"{request}\r\n"), nodeListener.Say($"{request}\r\n"));
+        var (redis, node) = await servers.Both(_used);
 
-        foreach (
-            var request in "CHANNELS o*|CHANNELS x*|NUMSUB one three two|NUMSUB|NUMPAT"
-                .Split('|')
-                .Select(r => $"PUBSUB {r}")
-        )
-        {
-            var (expected, actual) = (redis.Say($"{request}\r\n"), node.Say($"{request}\r\n"));
-            Assert.True(expected == actual, Tell(request, expected, actual));
-        }
+        Assert.Equal(redis.Ask("EVAL", script, "0"), node.Ask("EVAL", script, "0"));
+    }
+
+    [RealRedisTheory]
+    [InlineData("connected_clients", 1)]
+    [InlineData("total_connections_received", 1)]
+    [InlineData("total_commands_processed", 2)]
+    public async Task Info_counts_as_that_of_Redis(string field, int more)
+    {
+        // No client of another test comes or goes here.
+        using var own = new RedisAndNode();
+        await own.InitializeAsync();
+        var (redis, node) = await own.Both(_used);
+        var before = (Redis: Read(redis), Node: Read(node));
+
+        await own.Both(_used);
+
+        Assert.Equal((more, more), (Read(redis) - before.Redis, Read(node) - before.Node));
+        await own.DisposeAsync();
+
+        int Read(RedisConversation server) => int.Parse(server.Ask("INFO").Split($"\n{field}:")[1].Split('\r')[0]);
     }
 
     [RealRedisTheory]
@@ -273,46 +276,13 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     [InlineData("SET \"a b\r\n")]
     public async Task Bytes_that_are_no_request_end_the_connection_as_with_Redis(string bytes)
     {
-        var (redis, node) = await Both();
+        var (redis, node) = await servers.Both(_used);
 
         Assert.Equal(redis.Say(bytes), node.Say(bytes));
         Assert.Throws<EndOfStreamException>(node.Read);
     }
 
-    private async Task<(RedisConversation Redis, RedisConversation Node)> Both()
-    {
-        var redis = await RedisConversation.With(servers.Redis);
-        _used.Add(redis);
-        var node = await RedisConversation.With(servers.Node);
-        _used.Add(node);
-        redis.Ask("FLUSHALL");
-        node.Ask("FLUSHALL");
-        return (redis, node);
-    }
-
-    private static string Tell(string what, string expected, string actual) =>
-        $"{RedisConversation.Show(what)}\n  Redis: {RedisConversation.Show(expected)}\n  here:  {RedisConversation.Show(actual)}";
-
     /// <summary>Where a script returns what a command answers, its interpreter does not know the line of the call.</summary>
     private static string WithoutLine(string answer) =>
         answer.EndsWith(" on @user_script:1.", StringComparison.Ordinal) ? answer[..^3] + "." : answer;
-
-    private static string Sorted(string list) => string.Join('|', list.Split('|').Order(StringComparer.Ordinal));
-
-    /// <summary>Times that are left differ by how long the test took between two requests: all of them are much longer.</summary>
-    private static bool AreSame(string expected, string actual)
-    {
-        if (expected == actual)
-            return true;
-        var (lines, others) = (expected.Split('|'), actual.Split('|'));
-        return lines.Length == others.Length
-            && lines.Zip(others).All(pair => pair.First == pair.Second || AreTimes(pair.First, pair.Second));
-    }
-
-    private static bool AreTimes(string one, string other) =>
-        one is [':', ..]
-        && other is [':', ..]
-        && long.Parse(one.AsSpan(1), CultureInfo.InvariantCulture) is > 500_000 and < 100_000_000_000_000 and var a
-        && long.Parse(other.AsSpan(1), CultureInfo.InvariantCulture) is > 500_000 and < 100_000_000_000_000 and var b
-        && Math.Abs(a - b) < 500_000;
 }

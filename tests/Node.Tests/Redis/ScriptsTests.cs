@@ -53,7 +53,7 @@ public sealed class ScriptsTests
     [InlineData("return redis.pcall('lpush').err", "$44|ERR Unknown Redis command called from script")]
     [InlineData(
         "return {pcall(redis.call, 'incr')}",
-        "*2|$-1|-ERR Wrong number of args calling Redis command from script"
+        "*2|$-1|$58|ERR Wrong number of args calling Redis command from script"
     )]
     [InlineData("redis.call('hset', 'h', 'f', 1) return redis.call('hgetall', 'h')", "*2|$1|f|$1|1")]
     [InlineData("redis.call('select', 5) redis.call('set', 'k', 1) return redis.call('select', 0)", "+OK")]
@@ -83,6 +83,10 @@ public sealed class ScriptsTests
     [InlineData("redis.call('set', 'k', 1) return nothing.there", "nonexistent global variable 'nothing'")]
     [InlineData("redis.call('set', 'k', 1) global = 1", "Attempt to modify a readonly table")]
     [InlineData("redis.call('set', 'k', 1) return cjson.decode('{')", "ERR")]
+    [InlineData(
+        "redis.call('set', 'k', 1) local function f() return string.gsub('a', 'a', f) end f()",
+        "C stack overflow"
+    )]
     [InlineData("this is no Lua", "Error compiling script")]
     public async Task A_script_that_fails_changes_nothing(string script, string error)
     {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Lua;
 
-namespace Failover.Node.Redis;
+namespace Failover.Node.Redis.Scripting;
 
 /// <summary>Values of scripts as MessagePack, and back: <c>cmsgpack</c>.</summary>
 /// <remarks>Text is bytes, of which each is a character.</remarks>
@@ -57,16 +57,16 @@ internal static class LuaMessagePack
     private static void WriteTable(List<byte> bytes, LuaTable table, int depth)
     {
         KeyValuePair<LuaValue, LuaValue>[] members = [.. table];
-        var isList = members.Index().All(m => m.Item.Key.TryRead<double>(out var key) && key == m.Index + 1);
+        var isList = Enumerable.Range(1, members.Length).All(i => table[i].Type != LuaValueType.Nil);
         if (isList)
             WriteSize(bytes, members.Length, (0x90, 16), null, 0xdc);
         else
             WriteSize(bytes, members.Length, (0x80, 16), null, 0xde);
-        foreach (var (key, value) in members)
+        foreach (var (i, (key, value)) in members.Index())
         {
             if (!isList)
                 Write(bytes, key, depth + 1);
-            Write(bytes, value, depth + 1);
+            Write(bytes, isList ? table[i + 1] : value, depth + 1);
         }
     }
 

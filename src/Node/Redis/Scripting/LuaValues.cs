@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Lua;
 
-namespace Failover.Node.Redis;
+namespace Failover.Node.Redis.Scripting;
 
 /// <summary>What commands take and answer, as scripts see it.</summary>
 internal static class LuaValues
@@ -36,11 +36,15 @@ internal static class LuaValues
         : value.TryRead<double>(out var number) ? Encoding.ASCII.GetBytes(Format(number))
         : throw new ErrorReplyException("ERR Lua redis lib command arguments must be strings or integers");
 
-    /// <summary>As Redis gives numbers to commands: with 17 digits.</summary>
+    /// <exception cref="ErrorReplyException">It is neither a number nor the text of one.</exception>
+    public static double ToNumber(LuaValue value) =>
+        value.TryRead<double>(out var number) ? number : throw new ErrorReplyException("ERR number expected");
+
+    /// <summary>As Redis 7.2 gives numbers to commands: with as many digits as tell it from any other.</summary>
     public static string Format(double number) =>
         number == (long)number
             ? ((long)number).ToString(CultureInfo.InvariantCulture)
-            : number.ToString("G17", CultureInfo.InvariantCulture).ToLowerInvariant();
+            : number.ToString("R", CultureInfo.InvariantCulture).ToLowerInvariant();
 
     /// <summary>As Redis does it: a number loses its fraction, false is no value, and a list ends at its first gap.</summary>
     public static Reply ToReply(LuaValue value, int depth)
@@ -59,6 +63,10 @@ internal static class LuaValues
             return Reply.Error(error);
         if (table["ok"].TryRead<string>(out var status))
             return Reply.Simple(Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(status)));
+        if (table["map"].TryRead<LuaTable>(out var map))
+            return Reply.Map([
+                .. map.SelectMany(m => new[] { m.Key, m.Value }).Select(each => ToReply(each, depth + 1)),
+            ]);
         var items = new List<Reply>();
         for (var i = 1; table[i].Type != LuaValueType.Nil; i++)
             items.Add(ToReply(table[i], depth + 1));

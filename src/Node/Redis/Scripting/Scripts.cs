@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 
-namespace Failover.Node.Redis;
+namespace Failover.Node.Redis.Scripting;
 
 /// <summary>Commands that are scripts. Libraries for locks free them by one: only if the lock is still their own.</summary>
 /// <param name="commands">Finds the commands that scripts may call.</param>
@@ -16,11 +16,12 @@ internal sealed class Scripts(Func<string, byte[][], Func<Draft, Reply>?> comman
     public Func<Draft, Reply>? Find(string name, byte[][] args) =>
         (name, args) switch
         {
-            ("EVAL", [var script, var count, .. var rest]) => keys => Keep(script).Run(count, rest, keys),
-            ("EVALSHA", [var hash, var count, .. var rest]) => keys =>
-                _byHash.TryGetValue(RedisValue.ToWord(hash), out var script)
-                    ? script.Run(count, rest, keys)
-                    : Reply.Error("NOSCRIPT No matching script. Please use EVAL."),
+            ("EVAL" or "EVALSHA", [var script, var count, .. var rest]) => keys =>
+            {
+                var split = KeysAmong(count, rest.Length);
+                var known = name == "EVAL" ? Keep(script) : _byHash.GetValueOrDefault(RedisValue.ToWord(script));
+                return known?.Run(split, rest, keys) ?? Reply.Error("NOSCRIPT No matching script. Please use EVAL.");
+            },
             _ => null,
         };
 
@@ -45,6 +46,14 @@ internal sealed class Scripts(Func<string, byte[][], Func<Draft, Reply>?> comman
                 return null;
         }
     }
+
+    private static int KeysAmong(byte[] count, int args) =>
+        RedisValue.ToNumber(count) switch
+        {
+            < 0 => throw new ErrorReplyException("ERR Number of keys can't be negative"),
+            var keys when keys <= args => (int)keys,
+            _ => throw new ErrorReplyException("ERR Number of keys can't be greater than number of args"),
+        };
 
     /// <returns>With its hash, by which clients call it.</returns>
     /// <exception cref="ErrorReplyException">It is no Lua.</exception>

@@ -1,8 +1,7 @@
 using System.Text;
 using Lua;
-using Lua.Standard;
 
-namespace Failover.Node.Redis;
+namespace Failover.Node.Redis.Scripting;
 
 /// <summary>A script. It runs on a draft: what it changes is written at once, or not at all if it fails.</summary>
 /// <remarks>Lua's strings are bytes, and this interpreter's are .NET's: each character stands for one byte.</remarks>
@@ -25,30 +24,19 @@ internal sealed class LuaScript
     /// <summary>Of its text, as clients spell it.</summary>
     public string Hash { get; }
 
-    /// <param name="count">How many of the arguments are keys.</param>
+    /// <param name="split">How many of the arguments are keys.</param>
     /// <param name="args">First the keys.</param>
     /// <param name="keys">The keys that it works on.</param>
     /// <exception cref="ErrorReplyException">It failed, or takes too long.</exception>
-    public Reply Run(byte[] count, byte[][] args, Draft keys)
+    public Reply Run(int split, byte[][] args, Draft keys)
     {
-        var split = RedisValue.ToNumber(count);
-        if (split > args.Length)
-            throw new ErrorReplyException("ERR Number of keys can't be greater than number of args");
-        if (split < 0)
-            throw new ErrorReplyException("ERR Number of keys can't be negative");
         keys.ReadsTogether = true;
         var database = keys.Database;
         using var lua = LuaState.Create();
-        lua.OpenBasicLibrary();
-        lua.OpenMathLibrary();
-        lua.OpenStringLibrary();
-        lua.OpenTableLibrary();
+        LuaDialect.Open(lua, keys.Seed++);
         var globals = lua.Environment;
-        foreach (var outside in (string[])["dofile", "loadfile", "print"])
-            globals[outside] = LuaValue.Nil;
-        globals["unpack"] = globals["table"].Read<LuaTable>()["unpack"];
-        globals["KEYS"] = LuaValues.ToTable(args[..(int)split].Select(LuaValues.ToLua));
-        globals["ARGV"] = LuaValues.ToTable(args[(int)split..].Select(LuaValues.ToLua));
+        globals["KEYS"] = LuaValues.ToTable(args[..split].Select(LuaValues.ToLua));
+        globals["ARGV"] = LuaValues.ToTable(args[split..].Select(LuaValues.ToLua));
         globals["redis"] = LuaLibraries.Redis(lua, words => Call(words, keys));
         globals["cjson"] = LuaLibraries.Json(lua);
         globals["cmsgpack"] = LuaLibraries.MessagePack(lua);
@@ -118,5 +106,8 @@ internal sealed class LuaScript
                     : "ERR Wrong number of args calling Redis command from script"
             )
         : _commands(RedisValue.ToWord(name), args) is { } command ? keys.Try(command)
+        // The table of commands does not know that these take pairs, or one argument at most.
+        : RedisValue.ToWord(name) is "MSET" or "MSETNX" or "HSET" or "HMSET" or "PING"
+            ? Reply.Error(CommandTable.WrongNumber(name))
         : Reply.Error("ERR This Redis command is not allowed from script");
 }

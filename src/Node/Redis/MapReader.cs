@@ -1,0 +1,73 @@
+using Failover.Core.Store;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Redis;
+
+/// <summary>Reads values and names of keys for a client. Names come page by page, so nothing takes long where the map is.</summary>
+/// <remarks>If nobody can answer, each method throws <see cref="ErrorReplyException"/>.</remarks>
+internal sealed class MapReader(INodeService node, HttpSettings limits)
+{
+    public int Partitions => Math.Max(1, node.Current.Partitions.Length);
+
+    /// <param name="isStale">As this node has it, without waiting for a primary.</param>
+    public async Task<StoredValue?> Read(string key, RedisClient client, bool isStale = false) =>
+        await node.Read(key, isStale, limits.RequestTimeout, client.Left) switch
+        {
+            { Refusal: { } refusal } => throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}"),
+            var answer => answer.Value,
+        };
+
+    /// <returns>How many keys there are, and how many of them have a time to live.</returns>
+    public async Task<(long Keys, long Mortals)> Count(int database, RedisClient client, bool isStale = false)
+    {
+        var (keys, mortals) = (0L, 0L);
+        for (var partition = 0; partition < Partitions; partition++)
+        {
+            var counts = await Page(database, partition, 0, 0, client, isStale);
+            (keys, mortals) = (keys + counts.Count, mortals + counts.Next);
+        }
+
+        return (keys, mortals);
+    }
+
+    public async Task<List<byte[]>> List(KeySearch search, RedisClient client)
+    {
+        var (pattern, found) = (Glob.Parse(search.Pattern.Span.ToArray()), new List<byte[]>());
+        await foreach (var keys in Pages(search.Database, KeyList.LargestPage, client))
+            found.AddRange(keys.Where(pattern.Matches));
+        return found;
+    }
+
+    /// <summary>All keys of a database. Those of one page lie in one partition.</summary>
+    public async IAsyncEnumerable<byte[][]> Pages(int database, int count, RedisClient client)
+    {
+        for (var partition = 0; partition < Partitions; partition++)
+        {
+            var from = 0u;
+            do
+            {
+                var page = await Page(database, partition, from, count, client);
+                yield return page.Keys;
+                from = page.Next;
+            } while (from != 0);
+        }
+    }
+
+    public async Task<KeyPage> Page(
+        int database,
+        int partition,
+        uint from,
+        int count,
+        RedisClient client,
+        bool isStale = false
+    )
+    {
+        var question = KeyPage.Question(database, partition, Partitions, from, count);
+        if (KeyPage.Of(await Read(question, client, isStale), database) is { } page)
+            return page;
+        var all = await node.ReadAll("primary", limits.RequestTimeout, client.Left);
+        return all.Refusal is { } refusal
+            ? throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}")
+            : KeyPage.Of(all.Value!, database, partition, Partitions);
+    }
+}
