@@ -13,6 +13,7 @@ internal sealed class ActorLog : LoggerFactoryLogger
     [
         "AssociationError [",
         "Tried to associate with unreachable remote address",
+        "Quarantined address [",
         "Removing receive buffers for",
     ];
 

@@ -32,6 +32,9 @@ public sealed class ActorLogTests : IDisposable
 
         _system.EventStream.Publish(new Error(lost, "remoting", typeof(OneForOneStrategy), "Disassociated"));
         Logging.GetLogger(_system, typeof(ActorLogTests)).Warning("connection lost: [{0}]", lost);
+        Logging
+            .GetLogger(_system, typeof(ActorLogTests))
+            .Info("Quarantined address [{0}] is still unreachable", "app1");
         _system.EventStream.Publish(new Error(lost, "remoting", typeof(ActorLogTests), "quarantined\n  at its stack"));
 
         Assert.Equal("connection lost: [Disassociated]", _lines.Next());
