@@ -1,4 +1,4 @@
-# Which nodes hold all that was acknowledged: whoever is missing here must not lead. The formation's own map remembers it, for a
+# Which nodes hold all that was acknowledged: a node that is missing here must not lead. The formation's own map remembers it, for a
 # majority guards the map, and a former primary cannot change it behind its successor's back.
 
 # The last line that a handler prints is the reason in `failover status`.
@@ -8,7 +8,7 @@ fail() {
 }
 
 # The token comes on standard input, so that no other user sees it in the list of processes. The node is never behind a proxy.
-map() { echo "Authorization: Bearer $FAILOVER_TOKEN" | curl -sS --noproxy "*" --max-time 5 -H @- "$@" "$FAILOVER_ENDPOINTS/kv-store/v1/kv/application-in-sync"; }
+map() { printf 'Authorization: Bearer %s\n' "$FAILOVER_TOKEN" | curl -sS --noproxy "*" --max-time 5 -H @- "$@" "$FAILOVER_ENDPOINTS/kv-store/v1/kv/application-in-sync"; }
 
 version_in() { echo "$1" | sed -n 's/.*"version":\([0-9]*\).*/\1/p'; }
 

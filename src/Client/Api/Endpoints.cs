@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Failover.Client.Local;
 using Failover.Messages;
 
@@ -40,9 +42,7 @@ internal static class Endpoints
             endpoints = [.. formation.Running.Select(node => node.Endpoint)];
             if (endpoints.Length == 0)
                 throw new CommandException("no node of this formation runs; start it with: failover up");
-            token ??= formation
-                .Settings.LastOrDefault(each => each.StartsWith(TokenSetting, StringComparison.Ordinal))
-                ?[TokenSetting.Length..].Trim(' ', '"');
+            token ??= TokenOf(formation);
         }
 
         var handler = FormationClient.Handler();
@@ -59,6 +59,22 @@ internal static class Endpoints
                 Failure = message => new CommandException(message),
             }
         );
+    }
+
+    /// <summary>As the nodes read it: in quotes it may have escapes, and any other is taken as it is.</summary>
+    private static string? TokenOf(FormationDocument formation)
+    {
+        var value = formation
+            .Settings.LastOrDefault(each => each.StartsWith(TokenSetting, StringComparison.Ordinal))
+            ?[TokenSetting.Length..].Trim();
+        try
+        {
+            return value is ['"', ..] ? (string?)JsonNode.Parse(value) : value;
+        }
+        catch (JsonException)
+        {
+            return value;
+        }
     }
 
     private static CertificateCheck Authorities(string? file)

@@ -88,7 +88,8 @@ internal sealed class FormationClient : IDisposable
         _options = options ?? new FailoverClientOptions();
         _time = time ?? TimeProvider.System;
         _http = new HttpClient(_options.Handler ?? Handler()) { Timeout = Timeout.InfiniteTimeSpan };
-        if (_options.Token is { } token)
+        // One that was read from a file may have a byte-order mark and the end of its line.
+        if (_options.Token?.Trim('\uFEFF', '\r', '\n') is { } token)
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 

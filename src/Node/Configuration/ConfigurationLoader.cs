@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using Akka.Configuration;
 
 namespace Failover.Node.Configuration;
@@ -53,17 +51,7 @@ internal static partial class ConfigurationLoader
     {
         try
         {
-            using var reader = new StreamReader(file, new UTF8Encoding(false, throwOnInvalidBytes: true));
-            return FromEnvironment(reader.ReadToEnd());
-        }
-        catch (DecoderFallbackException)
-        {
-            var line =
-                1
-                + File.ReadLines(file, Encoding.Latin1)
-                    .TakeWhile(l => Utf8.IsValid(Encoding.Latin1.GetBytes(l)))
-                    .Count();
-            throw new SettingsException($"--config {file}:{line}: this is not UTF-8; save it as UTF-8");
+            return FromEnvironment(File.ReadAllText(file));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -108,6 +96,7 @@ internal static partial class ConfigurationLoader
 
     private static Config Parse(string text, string origin)
     {
+        CheckEncoding(text, origin);
         CheckBrackets(text, origin);
         try
         {
@@ -115,8 +104,21 @@ internal static partial class ConfigurationLoader
         }
         catch (Exception malformed) when (malformed is ConfigurationException or FormatException)
         {
-            throw new SettingsException($"{origin}: {malformed.Message}");
+            var help = malformed.Message.Contains("escape", StringComparison.Ordinal)
+                ? @"; within quotes, write \ as \\"
+                : "";
+            throw new SettingsException($"{origin}: {malformed.Message}{help}");
         }
+    }
+
+    /// <summary>In files, arguments and variables, .NET turns bytes that it cannot decode into U+FFFD. In a comment that does no harm.</summary>
+    private static void CheckEncoding(string text, string origin)
+    {
+        var settings = TextOrComment.Replace(text, found => found.Value is ['"', ..] ? found.Value : "").AsSpan();
+        if (settings.IndexOfAny('\uFFFD', '\0') is >= 0 and var at)
+            throw new SettingsException(
+                $"{origin}:{1 + settings[..at].Count('\n')}: this is not UTF-8 but probably {(settings[at] == 0 ? "UTF-16" : "Windows-1252")}; save it as UTF-8"
+            );
     }
 
     /// <summary>Akka's parser closes what is left open at the end by itself: the node would start with half of its settings.</summary>

@@ -105,7 +105,7 @@ internal sealed record NodeSettings
                 Host: isOpen ? failover.Required("http.host") : OwnMachine,
                 AnnouncedHost: isOpen ? Announced(failover, "http.host", _ => true) : OwnMachine,
                 Port: isOpen ? failover.Int("http.port", 0, 65_535) : 0,
-                AuthToken: failover.Text("http.auth-token"),
+                AuthToken: AccessToken.Bare(failover.Text("http.auth-token")),
                 RequestTimeout: failover.Duration("http.request-timeout"),
                 KeyBytes: failover.Bytes("limits.key", "1 B", "1 MiB"),
                 ValueBytes: failover.Bytes("limits.value", "1 B", "1 GiB"),

@@ -73,6 +73,14 @@ internal sealed class HttpAddress
     {
         var (http, redis) = (_settings.Http, _settings.Redis);
         server.AddServerHeader = false;
+        // Clients encode such a token in different ways, and the server would refuse all but UTF-8.
+        if (!Ascii.IsValid(http.AuthToken))
+        {
+            var others = server.RequestHeaderEncodingSelector;
+            server.RequestHeaderEncodingSelector = name =>
+                name.Equals("Authorization", StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1 : others(name);
+        }
+
         // A key may be all percent escapes.
         server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)http.KeyBytes * 3 + 1024);
         foreach (var url in _urls.Select(BindingAddress.Parse).Where(url => url.Port != http.Port))

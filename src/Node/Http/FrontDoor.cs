@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
-using System.Text;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
 using Microsoft.AspNetCore.Authorization;
@@ -23,8 +21,8 @@ internal sealed partial class FrontDoor(
     private const int ClientClosedRequest = 499;
 
     private readonly string _name = Uri.EscapeDataString(node.Self.Value);
+    private readonly AccessToken _token = new(settings.Http.AuthToken);
     private bool? _isGuest;
-    private readonly byte[] _token = Digest($"Bearer {settings.Http.AuthToken}");
 
     public async Task Invoke(HttpContext context)
     {
@@ -85,14 +83,11 @@ internal sealed partial class FrontDoor(
             );
     }
 
-    /// <summary>Compares digests, in constant time: neither the token's length nor a common beginning shows.</summary>
     private bool HasToken(HttpRequest request) =>
         request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
             is [var scheme, var token]
         && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
-        && CryptographicOperations.FixedTimeEquals(Digest($"Bearer {token}"), _token);
-
-    private static byte[] Digest(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+        && _token.Matches(token);
 
     /// <summary>A browser names the page a change comes from; a page of elsewhere must not reach a node on localhost.</summary>
     private static bool IsCrossSite(HttpRequest request) =>

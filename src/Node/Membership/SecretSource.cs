@@ -52,6 +52,8 @@ internal sealed class SecretSource : IDisposable
     private Secrets Check(string text)
     {
         var name = _file is null ? "failover.secret" : $"failover.secret-file {_file}";
+        if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
+            throw new SettingsException($"{name} is not UTF-8; save it as UTF-8, and random bytes in base64");
         foreach (var secret in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         {
             if (secret.Length < ShortestSecret)
