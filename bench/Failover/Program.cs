@@ -53,25 +53,39 @@ Scenario[] scenarios =
     new("sites", "SIGKILL of a whole site; the other takes over, and hands the role back", 10, 4, Sites.Run),
     new(
         "redis",
-        "two Redis under their handler: SIGKILL of the master with its node, then of the replica",
+        "two Redis under their handler: SIGKILL of the master with its node, then of the replica; then a node stalls",
         10,
         1,
         o => Servers.Run("redis", new RedisServers(), losesNothing: false, o)
     ),
     new(
         "postgresql",
-        "two PostgreSQL that speak German and warn: SIGKILL of the primary with its node, then of the standby",
+        "two PostgreSQL that speak German and warn: SIGKILL of the primary with its node, then of the standby; then a node stalls",
         10,
         1,
         o => Servers.Run("postgresql", new PostgresServers(), losesNothing: true, o)
     ),
     new(
         "postgresql-busy",
-        "the same, while each write brings 100 kB",
+        "the same under 10 MB of writes a second",
         10,
         1,
-        o => Servers.Run("postgresql-busy", new PostgresServers(bytesPerWrite: 100_000), losesNothing: true, o)
+        o =>
+            Servers.Run(
+                "postgresql-busy",
+                new PostgresServers(bytesPerWrite: 100_000),
+                losesNothing: true,
+                o,
+                perSecond: 100
+            )
     ),
+    .. Balancer.Kinds.Select(kind => new Scenario(
+        $"balancer-{kind}",
+        $"a kill, a restart and a rollout behind the shipped file for {kind}: no request with a session fails",
+        3,
+        8,
+        o => Balancers.Run(kind, o)
+    )),
     new("site-cuts", "as root: the ways between two sites and their witness are cut", 2, 1, SiteCuts.Run),
     new("following", "writes per second of a site that another one follows, or does not", 12, 64, Following.Run),
     new("blackout", "SIGKILL of all processes at once, and a start of all", 5, 8, Blackout.Run),

@@ -8,8 +8,28 @@ public sealed class ServerHandlerTests
         Survives_a_kill(new RedisServers());
 
     [InstalledFact(PostgresServers.Package, PostgresServers.Program)]
-    public Task Postgresql_keeps_every_commit_when_its_primary_is_killed_and_the_former_primary_comes_back() =>
+    public Task Postgresql_keeps_every_commit_and_a_killed_primary_or_standby_comes_back_without_a_copy() =>
         Survives_a_kill(new PostgresServers());
+
+    /// <summary>A script stands in for redis-cli.</summary>
+    [Theory]
+    [InlineData("6.0.16", "7.0.15", "redis-cli 6.0.16 is too old: the handler needs 6.2 or newer\n")]
+    [InlineData("7.0.15", "5.0.7", "redis-server 5.0.7 is too old: the handler needs 6.2 or newer\n")]
+    [InlineData("10.0.1", "6.2.0", "")]
+    public async Task A_Redis_before_6_2_is_unhealthy_and_is_named(string client, string server, string said)
+    {
+        var script = $"""
+            bin=$(mktemp -d)
+            trap 'rm -r "$bin"' EXIT
+            echo 'case $1 in --version) echo redis-cli {client} ;; *) echo redis_version:{server} ;; esac' >"$bin/redis-cli"
+            chmod +x "$bin/redis-cli"
+            PATH=$bin:$PATH FAILOVER_NODE=app1 deploy/handlers/redis/health
+            """;
+
+        var health = await CommandLine.Run("sh", ["-c", script], Patience);
+
+        Assert.Equal((said, said is "" ? 0 : 1), (health.Output, health.ExitCode));
+    }
 
     private static async Task Survives_a_kill(HandledServers servers)
     {
@@ -27,8 +47,18 @@ public sealed class ServerHandlerTests
 
         await servers.BringBack(first);
         Assert.Equal((second, first), await servers.BothInSync());
-        Assert.Equal(Enumerable.Range(1, 101), (await servers.NumbersAt(first)).Order());
         await Assert.ThrowsAsync<IOException>(() => servers.Add(first, 0));
+
+        servers.Kill(first);
+        await servers.Alone();
+        await servers.Add(second, 102);
+        await servers.BringBack(first);
+        Assert.Equal((second, first), await servers.BothInSync());
+
+        // A standby is in sync when it has everything on disk. It shows that to readers a moment later.
+        await Until(async () => (await servers.NumbersAt(first)).Count >= 102, "the standby has all again");
+        Assert.Equal(Enumerable.Range(1, 102), (await servers.NumbersAt(first)).Order());
+        Assert.True(servers.Copies == 0, servers.Logs);
     }
 
     private static async Task<bool> Takes(HandledServers servers, string node, int number)

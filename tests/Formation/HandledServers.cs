@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Failover.Formation;
@@ -10,15 +8,27 @@ public abstract class HandledServers : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    private readonly Dictionary<string, int> _ports = new() { ["app1"] = FreePort(), ["app2"] = FreePort() };
+    private readonly Dictionary<string, int> _ports = new() { ["app1"] = FreePort.Take(), ["app2"] = FreePort.Take() };
     private LocalFormation? _formation;
 
     protected string Folder { get; } = Directory.CreateTempSubdirectory("failover-").FullName;
 
     private LocalFormation Formation => _formation ?? throw new InvalidOperationException("not started");
 
+    /// <summary>Their version and language, where these may differ from run to run.</summary>
+    public string Kind { get; protected set; } = "-";
+
     /// <summary>How often a server that came back had to copy all data from the other one.</summary>
     public virtual int Copies => 0;
+
+    /// <summary>What nodes, handlers and servers have written last, for a run that has gone wrong.</summary>
+    public string Logs =>
+        string.Join(
+            '\n',
+            from file in Directory.GetFiles(Folder, "*.log").Concat(Directory.GetFiles(Formation.Directory, "*.log"))
+            from line in File.ReadLines(file).Where(IsNews).TakeLast(60).Prepend($"--- {file}")
+            select line
+        );
 
     public abstract Task Start();
 
@@ -35,28 +45,26 @@ public abstract class HandledServers : IAsyncDisposable
         ProcessSignal.Kill(ServerOf(node));
     }
 
+    /// <summary>Freezes the primary's node until it has lost its role, as an overloaded machine does. Its server goes on meanwhile.</summary>
+    public async Task Stall(string node)
+    {
+        Formation.Freeze(node);
+        await Formation.Until("monitor1", c => c.Serves() && c.Primary() != node, "there is a successor", Patience);
+        Formation.Thaw(node);
+        await InSync(nodes => nodes[0] != node);
+    }
+
     public virtual Task BringBack(string node) => Formation.StartNode(node);
 
     /// <returns>The primary's node and the standby's, once the map says that both servers have all data.</returns>
     public async Task<(string Primary, string Standby)> BothInSync()
     {
-        var start = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            using var found = await Formation.Http.GetAsync(
-                $"{Formation.Node("monitor1").Http}/kv-store/v1/kv/application-in-sync"
-            );
-            using var entry = JsonDocument.Parse(await found.Content.ReadAsStreamAsync());
-            if (
-                entry.RootElement.TryGetProperty("value", out var value)
-                && value.GetString()!.Split(' ') is [_, var primary, var standby]
-            )
-                return (primary, standby);
-            if (Stopwatch.GetElapsedTime(start) > Patience)
-                throw new TimeoutException($"both servers in sync: not so. The map says {entry.RootElement}");
-            await Task.Delay(20);
-        }
+        var nodes = await InSync(nodes => nodes.Length == 2);
+        return (nodes[0], nodes[1]);
     }
+
+    /// <summary>Ends when the map says that the primary goes on alone.</summary>
+    public Task Alone() => InSync(nodes => nodes.Length == 1);
 
     public async ValueTask DisposeAsync()
     {
@@ -80,10 +88,13 @@ public abstract class HandledServers : IAsyncDisposable
 
     protected abstract int ServerOf(string node);
 
+    /// <summary>Whether a line of a log is worth showing.</summary>
+    protected virtual bool IsNews(string line) => true;
+
     /// <summary>Ends those that must not simply be killed.</summary>
     protected virtual Task StopServers() => Task.CompletedTask;
 
-    /// <summary>Starts a formation that uses a copy of the handler, with settings for servers that share a machine.</summary>
+    /// <summary>Starts a formation that uses a copy of the handler as its README says, with settings for servers that share a machine.</summary>
     protected async Task StartFormation(string handler, string settings, params string[] user)
     {
         await Run("cp", "-r", Path.Combine(AppContext.BaseDirectory, "deploy", "handlers"), Folder);
@@ -98,7 +109,13 @@ public abstract class HandledServers : IAsyncDisposable
             "--set",
             $"failover.application.become-standby={Program("become-standby")}",
             "--set",
-            "failover.application.repeat=500ms"
+            $"failover.health.command={Program("health")}",
+            "--set",
+            "failover.health.interval=1s",
+            "--set",
+            "failover.application.repeat=1s",
+            "--set",
+            "failover.application.wait=3s"
         );
 
         string Program(string name) => JsonSerializer.Serialize<string[]>([.. user, $"{scripts}/{name}"]);
@@ -122,6 +139,29 @@ public abstract class HandledServers : IAsyncDisposable
             : throw new IOException($"{string.Join(' ', command)}: {output}{await error}");
     }
 
+    private async Task<string[]> InSync(Func<string[], bool> expected)
+    {
+        var start = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            using var found = await Formation.Http.GetAsync(
+                $"{Formation.Node("monitor1").Http}/kv-store/v1/kv/application-in-sync"
+            );
+            using var entry = JsonDocument.Parse(await found.Content.ReadAsStreamAsync());
+            if (
+                entry.RootElement.TryGetProperty("value", out var value)
+                && value.GetString()!.Split(' ') is [_, .. var nodes]
+                && expected(nodes)
+            )
+                return nodes;
+            if (Stopwatch.GetElapsedTime(start) > Patience)
+                throw new TimeoutException(
+                    $"the servers in sync are not as expected. The map says {entry.RootElement}\n{Logs}"
+                );
+            await Task.Delay(20);
+        }
+    }
+
     private bool IsOurs(string commandLine) =>
         commandLine.Contains(Folder, StringComparison.Ordinal)
         && !commandLine.Contains("bin/postgres", StringComparison.Ordinal);
@@ -136,24 +176,6 @@ public abstract class HandledServers : IAsyncDisposable
         catch (IOException)
         {
             return "";
-        }
-    }
-
-    /// <summary>Below the range of outgoing connections: one of those could take it while the server is down.</summary>
-    private static int FreePort()
-    {
-        while (true)
-        {
-            try
-            {
-                using var listener = new TcpListener(IPAddress.Loopback, Random.Shared.Next(10_240, 32_768));
-                listener.Start();
-                return ((IPEndPoint)listener.LocalEndpoint).Port;
-            }
-            catch (SocketException)
-            {
-                // Taken: try another.
-            }
         }
     }
 }

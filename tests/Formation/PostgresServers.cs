@@ -1,70 +1,88 @@
+using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
 using Npgsql;
 
 namespace Failover.Formation;
 
+/// <summary>Two PostgreSQL in hard surroundings: they speak German, warn each new session, and their handlers are told of a proxy that is not there.</summary>
 public sealed class PostgresServers : HandledServers
 {
-    public const string Package = "postgresql-15";
-    public const string Program = $"{Bin}/postgres";
+    public const string Package = "postgresql-15 locales";
+    public const string Program = "/usr/lib/postgresql/15/bin/postgres";
 
-    private const string Bin = "/usr/lib/postgresql/15/bin";
+    /// <summary><c>POSTGRESQL_BIN</c> names the programs of another version.</summary>
+    private static readonly string Bin =
+        Environment.GetEnvironmentVariable("POSTGRESQL_BIN") ?? Path.GetDirectoryName(Program)!;
 
     private readonly Dictionary<string, NpgsqlDataSource> _clients;
-    private readonly int _bytesPerWrite;
+    private readonly byte[] _filler;
+    private Process? _bystander;
 
     /// <param name="bytesPerWrite">The size of the bytes that each write carries besides its number, so that a standby may fall behind.</param>
     public PostgresServers(int bytesPerWrite = 0)
     {
-        _bytesPerWrite = bytesPerWrite;
+        // Random bytes cannot be compressed.
+        _filler = RandomNumberGenerator.GetBytes(bytesPerWrite);
         _clients = Nodes.ToDictionary(
             n => n,
             n => NpgsqlDataSource.Create($"Host={Folder};Port={PortOf(n)};Username=postgres;Timeout=10")
         );
     }
 
-    /// <summary>The old data is kept beside a new copy of all.</summary>
-    public override int Copies => Directory.GetDirectories(Folder, "*.former").Length;
+    /// <summary>Without the copy that makes the first standby.</summary>
+    public override int Copies =>
+        Nodes
+            .SelectMany(node => File.ReadLines($"{Folder}/{node}.log"))
+            .Count(line => line.Contains("copies all data", StringComparison.Ordinal)) - 1;
 
     /// <summary>PostgreSQL does not run as root.</summary>
-    private static string[] AsPostgres =>
-        Environment.UserName == "root" ? ["/usr/sbin/runuser", "-u", "postgres", "--"] : [];
+    private string[] AsPostgres =>
+        [
+            .. Environment.IsPrivilegedProcess
+                ? "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups".Split(' ')
+                : [],
+            .. "/usr/bin/env -C / -u LC_ALL -u LANGUAGE -u no_proxy -u NO_PROXY LANG=de_DE.UTF-8".Split(' '),
+            $"LOCPATH={Folder}",
+            $"HOME={Folder}",
+            $"http_proxy=http://127.0.0.1:{FreePort.Take()}",
+        ];
 
     public override async Task Start()
     {
-        if (AsPostgres.Length > 0)
+        if (Environment.IsPrivilegedProcess)
             await Run("chown", "postgres", Folder);
-        // PostgreSQL speaks German here, and warns each new session, as after an update of the library that sorts.
-        await Run([
-            .. AsPostgres,
-            $"{Bin}/initdb",
-            .. "-U postgres -A trust --locale-provider=icu --icu-locale=de -D".Split(' '),
-            $"{Folder}/app1",
-        ]);
+        await Run("localedef", "-i", "de_DE", "-f", "UTF-8", $"{Folder}/de_DE.UTF-8");
+        await Run([.. AsPostgres, $"{Bin}/initdb", .. "-N -U postgres -A trust -D".Split(' '), $"{Folder}/app1"]);
         var settings = $"""
             bin={Bin}
             data={Folder}/$FAILOVER_NODE
             config=$data/postgresql.conf
             socket={Folder}
-            role=postgres
+            role=failover
             """;
-        await StartFormation("postgresql", settings, [.. AsPostgres, "/usr/bin/env", "LANG=C.UTF-8", "LANGUAGE=de"]);
-        await using var create = _clients[(await BothInSync()).Primary]
-            .CreateCommand(
-                "update pg_database set datcollversion = '1'; create table numbers (number int, filler bytea)"
-            );
-        await create.ExecuteNonQueryAsync();
+        await Prepare();
+        await StartFormation("postgresql", settings, AsPostgres);
+    }
+
+    /// <summary>As after a restart of the machine, another process of the same user has the number that the killed server has left behind.</summary>
+    public override async Task BringBack(string node)
+    {
+        _bystander ??= Process.Start(AsPostgres[0], [.. AsPostgres[1..], "sleep", "infinity"]);
+        foreach (var file in (string[])[$"{Folder}/{node}/postmaster.pid", $"{Folder}/.s.PGSQL.{PortOf(node)}.lock"])
+            await File.WriteAllLinesAsync(file, [$"{_bystander.Id}", .. (await File.ReadAllLinesAsync(file))[1..]]);
+        await base.BringBack(node);
+        await BothInSync();
+        if (_bystander.HasExited)
+            throw new InvalidOperationException("the handler has taken another process for its server, and ended it");
     }
 
     public override async Task Add(string node, int number)
     {
         try
         {
-            await using var insert = _clients[node]
-                .CreateCommand(
-                    // Bytes that cannot be packed.
-                    $"insert into numbers select {number}, string_agg(sha512(random()::text::bytea), '') from generate_series(1, {_bytesPerWrite / 64})"
-                );
+            await using var insert = _clients[node].CreateCommand($"insert into numbers values ({number}, $1)");
+            insert.Parameters.AddWithValue(_filler);
             await insert.ExecuteNonQueryAsync();
         }
         catch (NpgsqlException refused)
@@ -85,16 +103,62 @@ public sealed class PostgresServers : HandledServers
         return numbers;
     }
 
+    /// <summary>The clients are refused many times a second, and each session is warned.</summary>
+    protected override bool IsNews(string line) =>
+        !"Sortierfolge|INSERT|insert into|Datenbanksystem startet|noch keine Verbindungen|Konsistenter Wiederherstellungszustand wurde noch|work_mem"
+            .Split('|')
+            .Any(line.Contains);
+
     protected override int ServerOf(string node) =>
         int.Parse(File.ReadLines($"{Folder}/{node}/postmaster.pid").First(), CultureInfo.InvariantCulture);
 
     protected override async Task StopServers()
     {
+        _bystander?.Kill();
+        await (_bystander?.WaitForExitAsync() ?? Task.CompletedTask);
         foreach (var (node, client) in _clients)
         {
             await client.DisposeAsync();
-            if (File.Exists($"{Folder}/{node}/postmaster.pid"))
-                await Run([.. AsPostgres, $"{Bin}/pg_ctl", "-D", $"{Folder}/{node}", "-m", "immediate", "stop"]);
+            // One that was killed cannot be stopped.
+            if (File.Exists($"{Folder}/{node}/postmaster.pid") && Directory.Exists($"/proc/{ServerOf(node)}"))
+                await Control(node, "-m", "immediate", "stop");
         }
     }
+
+    /// <summary>The database as its owner has it before there is a handler, and the role from the handler's README.</summary>
+    private async Task Prepare()
+    {
+        var guide = await File.ReadAllTextAsync($"{AppContext.BaseDirectory}/deploy/handlers/postgresql/README.md");
+        var role = guide.Split("```sql")[1].Split("```")[0];
+        var version = int.Parse(await File.ReadAllTextAsync($"{Folder}/app1/PG_VERSION"), CultureInfo.InvariantCulture);
+        // As after an update of the C library. Before version 15 nothing warns of that, but a wrong setting does.
+        var warning =
+            version >= 15
+                ? "update pg_database set datcollversion = '1'"
+                : "insert into pg_db_role_setting values (0, 0, '{work_mem=much}')";
+        string[] sql =
+        [
+            .. AsPostgres[1..],
+            $"{Bin}/psql",
+            "-h",
+            Folder,
+            "-p",
+            $"{PortOf("app1")}",
+            "-U",
+            "postgres",
+            "-c",
+        ];
+
+        await Control("app1", "-l", $"{Folder}/app1.log", "-o", $"-p {PortOf("app1")} -k {Folder}", "start");
+        await Run([AsPostgres[0], .. sql, $"{role} {warning}; create table numbers (number int, filler bytea)"]);
+        var next = await CommandLine.Run(AsPostgres[0], [.. sql, "select 1"], TimeSpan.FromMinutes(1));
+        await Control("app1", "stop");
+        if (!next.Error.Contains("WARN", StringComparison.Ordinal))
+            throw new InvalidOperationException($"a new session is not warned: {next.Error}");
+        // Some builds and small images have no translations.
+        Kind = $"{version}, {(next.Error.Contains("WARNUNG", StringComparison.Ordinal) ? "German" : "English")}";
+    }
+
+    private Task<string> Control(string node, params string[] what) =>
+        Run([.. AsPostgres, $"{Bin}/pg_ctl", "-D", $"{Folder}/{node}", .. what]);
 }

@@ -42,6 +42,9 @@ public sealed class SessionClient(string name, IReadOnlyList<string> endpoints) 
     /// <summary>How often a request was sent again because its answer was lost or was no answer.</summary>
     public int Retries { get; private set; }
 
+    /// <summary>Why the last of them was; null if none was.</summary>
+    public string? LastFailure { get; private set; }
+
     /// <param name="key">The key.</param>
     /// <param name="value">Its new value.</param>
     /// <param name="ifVersion">Only if the key has this version, 0: only if it is absent; null: always.</param>
@@ -107,6 +110,7 @@ public sealed class SessionClient(string name, IReadOnlyList<string> endpoints) 
 
             // Whoever did not answer may be dead: the next node is asked. It may get the request a second time.
             Retries++;
+            LastFailure = why;
             _endpoint++;
             await Task.Delay(Pause, CancellationToken.None);
         }

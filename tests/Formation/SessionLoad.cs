@@ -58,6 +58,9 @@ public sealed class SessionLoad : IAsyncDisposable
 
     public int Retries => _clients.Sum(c => c.Retries);
 
+    /// <summary>Some of the reasons for <see cref="Retries"/>.</summary>
+    public IEnumerable<string> Failures => _clients.Select(c => c.LastFailure).OfType<string>().Distinct();
+
     public int Operations => _history.Count;
 
     /// <summary>When a write was first acknowledged in a later epoch.</summary>

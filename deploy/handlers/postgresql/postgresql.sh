@@ -7,7 +7,7 @@ PGCONNECT_TIMEOUT=3
 export PATH PGCONNECT_TIMEOUT
 port=$(port_of "$FAILOVER_NODE")
 
-# Whoever copies or rewinds the data holds this lock: see `rejoin`.
+# The run that copies or rewinds the data holds this lock: see `rejoin`.
 exec 9>"$data.lock"
 
 # Runs SQL on this node's server, and prints the answer, or why there is none. A warning is neither. What takes longer is tried again with
@@ -24,9 +24,29 @@ sql() {
 # Whether there is a database here, and a whole one: see `rejoin`.
 has_data() { [ -s "$data/PG_VERSION" ] && [ ! -e "$data.torn" ]; }
 
+# Whether a server works in this node's data. After a crash of the machine its lock file is still there, and any process may have the
+# number in it: pg_ctl would take that one for the server, and stop it.
+runs() {
+    { read -r pid <"$data/postmaster.pid"; } 2>/dev/null || return 1
+    pid=${pid#-} # In single-user mode it is negative.
+    if place=$(readlink "/proc/$pid/cwd"); then
+        [ "$place" = "$(readlink -f "$data")" ]
+    else
+        # A living process of this user that does not show its directory may be the server.
+        kill -0 "$pid" 2>/dev/null && ! grep -qs "^State:.Z" "/proc/$pid/status"
+    fi
+}
+
+# PostgreSQL would not start beside such a process either. Only for the holder of this handler's lock: nobody else starts a server.
+remove_stale_locks() {
+    if runs; then return; fi
+    rm -f "$data/postmaster.pid"
+    if [ "$(sed -n 2p "$socket/.s.PGSQL.$port.lock" 2>/dev/null)" = "$data" ]; then rm -f "$socket/.s.PGSQL.$port.lock"; fi
+}
+
 # Prints "primary", "standby" or "stopped".
 state() {
-    if ! pg_ctl -D "$data" status >/dev/null; then echo stopped
+    if ! runs; then echo stopped
     elif [ -e "$data/standby.signal" ]; then echo standby
     else echo primary; fi
 }
@@ -40,6 +60,7 @@ configure() {
 # The server always starts as a standby. Only `become-primary` lets it take writes, and decides who has to confirm them.
 # One that has much to recover goes on with that after 5 s: a run that takes too long is killed with its children.
 start() {
+    remove_stale_locks
     touch "$data/standby.signal"
     configure synchronous_standby_names ""
     configure wal_log_hints on # For pg_rewind, which starts the server itself.

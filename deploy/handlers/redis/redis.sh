@@ -18,9 +18,22 @@ role() {
     echo "$said" | tr '\n' ' '
 }
 
+# Fails if redis-cli or this node's server is too old: `redis-cli -e` and `CLIENT PAUSE … WRITE` came with 6.2.
+check_versions() {
+    for found in "$(redis-cli --version)" "$(on "$FAILOVER_NODE" 127.0.0.1 info server | tr -d '\r' | sed -n 's/^redis_version:/redis-server /p')"; do
+        case ${found#* } in [0-5].* | 6.[01].*) fail "$found is too old: the handler needs 6.2 or newer" ;; esac
+    done
+}
+
+# Ends a run in which this node's server gave no answer.
+unanswered() {
+    check_versions
+    fail "redis does not answer"
+}
+
 # What Garnet does in another way: see garnet.sh.
 leads() { case $(role "$@") in master*) ;; *) return 1 ;; esac }
-pause() { on "$@" client pause 2000 write >/dev/null; }
+pause() { answer=$(on "$@" client pause 2000 write) || { check_versions && fail "the redis of $1 refuses: $answer"; }; }
 promote() { tell "$@" replicaof no one; }
 
 # Makes the server of node $1 at host $2 a replica of node $3's at host $4. Of nobody, without the two: no server listens on port 1, and the
