@@ -44,6 +44,18 @@ public sealed class GatewayTests
         Assert.StartsWith("event 2 (line 3) ", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("latin1", "Windows-1252")]
+    [InlineData("utf-16", "UTF-16")]
+    public async Task Another_encoding_is_refused_by_name(string encoding, string name)
+    {
+        var refused = await Assert.ThrowsAsync<BadHttpRequestException>(() =>
+            Read("""{"level":"INFO","source":"a","message":"grün"}""", encoding)
+        );
+
+        Assert.EndsWith(name, refused.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_byte_order_mark_in_front_is_no_event() =>
         Assert.Single(await Read("\uFEFF" + """{"level":"INFO","source":"a","message":"b"}"""));
@@ -58,10 +70,10 @@ public sealed class GatewayTests
             StringComparison.Ordinal
         );
 
-    private static Task<List<LogEvent>> Read(string body)
+    private static Task<List<LogEvent>> Read(string body, string encoding = "utf-8")
     {
         var context = new DefaultHttpContext();
-        context.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(body));
+        context.Request.Body = new MemoryStream(Encoding.GetEncoding(encoding).GetBytes(body));
         return EventReader.Read(context.Request, Events.Noon);
     }
 

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Confluent.Kafka;
 using Failover.Logs.Sources;
 
 namespace Failover.Logs.Tests;
@@ -40,6 +42,54 @@ public sealed class KafkaTests : IDisposable
         Assert.Equal(["3"], (await _source.Take(1)).Ids);
     }
 
+    /// <summary>Kafka's own bytes around an event count, too.</summary>
+    [Fact]
+    public async Task An_event_near_the_limit_is_accepted_or_refused_as_too_large()
+    {
+        const int limit = 2000;
+        using var source = new KafkaSource(
+            "near",
+            new() { ["bootstrap.servers"] = _broker.Address, ["message.max.bytes"] = $"{limit}" }
+        );
+        var empty = Events.One("1") with { Message = "" };
+        var beside =
+            JsonSerializer.SerializeToUtf8Bytes(empty, LogDocuments.Relaxed.LogEvent).Length + empty.Source.Length;
+        var refusals = new List<Exception?>();
+
+        for (var size = limit - 150; size <= limit + 1; size++)
+            refusals.Add(
+                await Record.ExceptionAsync(() =>
+                    source.Append([empty, empty with { Message = new string('x', size - beside) }], default)
+                )
+            );
+
+        Assert.Equal([null, typeof(EventTooLargeException)], refusals.Select(refusal => refusal?.GetType()).Distinct());
+        var partitions = await source.Measure(new Dictionary<string, long>(), default);
+        Assert.Equal(2 * refusals.Count(refusal => refusal is null), partitions.Sum(each => each.Lag));
+    }
+
+    /// <summary>Some producers give microseconds or nanoseconds where Kafka expects milliseconds.</summary>
+    [Theory]
+    [InlineData(CompressionType.Gzip, 1_797_000_000_000)]
+    [InlineData(CompressionType.Snappy, 1_797_000_000_000_000)]
+    [InlineData(CompressionType.Lz4, 1_797_000_000_000_000_000)]
+    [InlineData(CompressionType.Zstd, -1)]
+    public async Task A_record_of_another_producer_is_read_whatever_its_compression_and_its_time(
+        CompressionType compression,
+        long time
+    )
+    {
+        using var other = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = _broker.Address, CompressionType = compression }
+        ).Build();
+        await other.ProduceAsync(
+            new TopicPartition("log-events", 0),
+            new() { Value = new string('x', 1000), Timestamp = new(time, TimestampType.CreateTime) }
+        );
+
+        Assert.Equal(["log-events-0:0"], (await _source.Take(1)).Ids);
+    }
+
     /// <summary>Rights to produce at all, to the topic, and for the numbers that a producer without duplicates needs.</summary>
     [Theory]
     [InlineData(MockBroker.Produce, MockBroker.TopicAuthorizationFailed)]
@@ -47,7 +97,7 @@ public sealed class KafkaTests : IDisposable
     public async Task A_right_that_was_missing_is_used_as_soon_as_it_is_there(short request, int error)
     {
         _broker.Refuse(request, error, times: 1);
-        await Assert.ThrowsAsync<Confluent.Kafka.KafkaException>(() => _source.Append(Events.Of("refused"), default));
+        await Assert.ThrowsAsync<KafkaException>(() => _source.Append(Events.Of("refused"), default));
 
         await _source.Append(Events.Of("accepted"), default);
 
@@ -60,8 +110,8 @@ public sealed class KafkaTests : IDisposable
         await _source.Append(Events.Of("first"), default);
         _broker.Refuse("log-events", MockBroker.TopicAuthorizationFailed);
         using var other = NewSource();
-        await Assert.ThrowsAsync<Confluent.Kafka.KafkaException>(() => other.Append(Events.Of("refused"), default));
-        await Assert.ThrowsAsync<Confluent.Kafka.KafkaException>(() => other.Take(1));
+        await Assert.ThrowsAsync<KafkaException>(() => other.Append(Events.Of("refused"), default));
+        await Assert.ThrowsAsync<KafkaException>(() => other.Take(1));
 
         _broker.Refuse("log-events", 0);
         await other.Append(Events.Of("accepted"), default);

@@ -71,9 +71,10 @@ public abstract class Pipeline : IAsyncLifetime
         await Formation.Until("monitor1", cluster => cluster.InSync().Length == 2, "both in sync", Patience);
     }
 
-    protected async Task Start(params string[] settings) =>
+    protected async Task Start(string[] settings, params string[] options) =>
         _formation = await LocalFormation.Start([
             "--logs",
+            .. options,
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ]);
 }

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Reflection;
 using Npgsql;
 using Xunit.Sdk;
@@ -20,7 +18,7 @@ public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncL
         : null;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("failover-postgres-").FullName;
-    private readonly int _port = FreePort();
+    private readonly int _port = FreePort.Take();
 
     public static bool IsInstalled => Programs is not null;
 
@@ -102,24 +100,20 @@ public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncL
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"{program} {string.Join(' ', arguments)}: {string.Concat(said)}");
     }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 }
 
 /// <summary>The same test with PostgreSQL; it is skipped, and says why, where there is none.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class InPostgresAttribute : DataAttribute
 {
-    public InPostgresAttribute() =>
+    /// <param name="kinds">The test's argument, for each of its runs.</param>
+    public InPostgresAttribute(params string[] kinds)
+    {
+        Kinds = kinds is [] ? ["PostgreSQL"] : kinds;
         Skip = PostgresServer.IsInstalled ? null! : "NOT RUN: this test needs PostgreSQL (apt-get install postgresql)";
+    }
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
-        [
-            ["PostgreSQL"],
-        ];
+    public string[] Kinds { get; }
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Kinds.Select(kind => new object[] { kind });
 }

@@ -86,7 +86,7 @@ public sealed class SeveralMachinesTests(SeveralMachines pipeline)
 
 public sealed class OneMachine : Pipeline
 {
-    public override Task InitializeAsync() => Start();
+    public override Task InitializeAsync() => Start([]);
 }
 
 public sealed class SeveralMachines(PostgresServer postgres) : Pipeline

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace Failover.Logs.Gateway;
 
@@ -19,9 +20,15 @@ internal static class EventReader
             read = await request.BodyReader.ReadAsync(request.HttpContext.RequestAborted);
         }
 
-        var events = Parse(read.Buffer.IsSingleSegment ? read.Buffer.FirstSpan : read.Buffer.ToArray(), now);
-        request.BodyReader.AdvanceTo(read.Buffer.End);
-        return events;
+        try
+        {
+            return Parse(read.Buffer.IsSingleSegment ? read.Buffer.FirstSpan : read.Buffer.ToArray(), now);
+        }
+        finally
+        {
+            // Otherwise the server drops the connection, and the client's next request with it.
+            request.BodyReader.AdvanceTo(read.Buffer.End);
+        }
     }
 
     private static List<LogEvent> Parse(ReadOnlySpan<byte> body, DateTimeOffset now)
@@ -50,8 +57,13 @@ internal static class EventReader
         {
             var blank = Math.Max(0, body[(int)start..].IndexOfAnyExcept(" \t\r\n,"u8));
             var line = 1 + body[..((int)start + blank)].Count((byte)'\n');
+            var why =
+                body is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [0, ..] or [_, 0, ..]
+                    ? "the body is not UTF-8 but probably UTF-16"
+                : !Utf8.IsValid(body) ? "the body is not UTF-8 but probably Windows-1252"
+                : broken.Message.Split(" | LineNumber")[0];
             throw new BadHttpRequestException(
-                $"event {events.Count + 1} (line {line}) cannot be accepted, and so none is: {broken.Message.Split(" | LineNumber")[0]}"
+                $"event {events.Count + 1} (line {line}) cannot be accepted, and so none is: {why}"
             );
         }
 

@@ -17,6 +17,9 @@ internal sealed class KafkaSource : ISource, IDisposable
     /// <summary>What librdkafka allows if it is not told otherwise.</summary>
     private const int LargestMessage = 1_000_000;
 
+    /// <summary>What librdkafka adds to key and value before it compares a message with its limit.</summary>
+    private const int Framing = 36;
+
     private readonly string _topic;
     private readonly int _largest;
     private readonly ConsumerConfig _reading;
@@ -143,7 +146,7 @@ internal sealed class KafkaSource : ISource, IDisposable
     private Message<string, byte[]> Message(LogEvent one, int index)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(one, LogDocuments.Relaxed.LogEvent);
-        var size = json.Length + Encoding.UTF8.GetByteCount(one.Source);
+        var size = Framing + json.Length + Encoding.UTF8.GetByteCount(one.Source);
         return size <= _largest
             ? new() { Key = one.Source, Value = json }
             : throw new EventTooLargeException(
@@ -246,7 +249,7 @@ internal sealed class KafkaSource : ISource, IDisposable
                             message.Message.Value,
                             $"{message.Topic}-{Name(partition.Key)}",
                             message.Offset,
-                            message.Message.Timestamp.UtcDateTime,
+                            TimeOf(message.Message.Timestamp),
                             refused
                         )
                     )
@@ -255,6 +258,12 @@ internal sealed class KafkaSource : ISource, IDisposable
                 return new Batch(Name(partition.Key), partition.Last().Offset.Value + 1, events) { Refused = refused };
             });
     }
+
+    /// <summary>A producer may give any number, or none. If it is no date, the time of reading stands for it.</summary>
+    private static DateTimeOffset TimeOf(Timestamp written) =>
+        written.UnixTimestampMs > 0 && written.UnixTimestampMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(written.UnixTimestampMs)
+            : TimeProvider.System.GetUtcNow();
 
     /// <exception cref="KafkaException">No broker answers, or there is no such topic.</exception>
     private Task<TopicPartition[]> Partitions(CancellationToken cancellation) =>
