@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createKeyv } from '@keyv/redis';
 import { createAdapter } from '@socket.io/redis-adapter';
+import { Queue } from 'bullmq';
+import { createCache } from 'cache-manager';
 import { RedisStore } from 'connect-redis';
 import express from 'express';
 import session from 'express-session';
 import { Redis } from 'ioredis';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
 import { createClient, createSentinel } from 'redis';
+import Redlock from 'redlock';
 import { Server } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 
@@ -131,6 +135,31 @@ const tests = {
     storeClient.disconnect();
   },
 
+  async 'redlock'() {
+    const redis = new Redis(monitor);
+    const locks = new Redlock([redis], { retryCount: 0 });
+    const held = await locks.lock('redlock', 60_000);
+    await acrossAKill(() => assert.rejects(locks.lock('redlock', 60_000)));
+    await (await held.extend(60_000)).unlock();
+    await locks.lock('redlock', 60_000);
+    redis.disconnect();
+  },
+
+  async 'cache-manager with Keyv'() {
+    const cache = createCache({ stores: [createKeyv(`redis://${monitor.host}:${monitor.port}/3`, { namespace: 'cache' })] });
+    await acrossAKill(i => cache.set(`key-${i}`, { i }, 60_000));
+    for (let i = 0; i < steps; i++) assert.deepEqual(await cache.get(`key-${i}`), { i });
+    await cache.clear();
+    assert.equal(await cache.get('key-1'), undefined);
+    await cache.disconnect();
+  },
+
+  async 'BullMQ is refused'() {
+    const queue = new Queue('jobs', { connection: monitor });
+    await assert.rejects(queue.add('job', {}), /Unknown Redis command/);
+    await queue.close();
+  },
+
   async 'publish and subscribe, at different nodes'() {
     const [listener, speaker] = [new Redis(monitor), new Redis(addresses[1])];
     const heard = new Promise(done => listener.on('message', (channel, text) => done([channel, text])));
@@ -144,6 +173,8 @@ const tests = {
   async 'Socket.IO, two servers at different nodes'() {
     const clients = [monitor, monitor, addresses[1], addresses[1]].map(node => new Redis(node));
     const servers = [0, 2].map(i => new Server(0, { adapter: createAdapter(clients[i], clients[i + 1]) }));
+    // The adapters have sent their subscriptions, and wait for no answer.
+    await Promise.all(clients.map(client => client.ping()));
     const browser = connect(`http://127.0.0.1:${servers[0].httpServer.address().port}`);
     await new Promise(done => browser.on('connect', done));
     const heard = new Promise(done => browser.on('news', done));

@@ -7,8 +7,14 @@ import sys
 import time
 import traceback
 
+import celery
+import django.conf
+import flask
+import flask_caching
+import flask_limiter
 import hiredis
 import redis
+import rq
 from redis.sentinel import Sentinel
 
 STEPS = 60
@@ -18,6 +24,7 @@ with open(f"{directory}/formation.json", encoding="utf-8") as file:
     addresses = [node["redis"].split(":") for node in json.load(file)["nodes"]]
 # It holds no data and is not killed.
 monitor = {"host": addresses[0][0], "port": int(addresses[0][1])}
+url = f"redis://{':'.join(addresses[0])}"
 
 
 def run(*command):
@@ -79,11 +86,83 @@ def lock():
     across_a_kill(step)
 
 
+def without_hiredis():
+    pool = redis.ConnectionPool(**monitor, parser_class=redis.connection.PythonParser)
+    client = redis.Redis(connection_pool=pool)
+    across_a_kill(lambda i: client.hset("plain", i, i))
+    assert client.hlen("plain") == STEPS
+
+
+def keeps_and_clears(cache):
+    """For the caches of Django and Flask, with more keys than one page of SCAN has."""
+    across_a_kill(lambda i: cache.set(f"key-{i}", {"i": i}))
+    assert [cache.get(f"key-{i}") for i in range(STEPS)] == [{"i": i} for i in range(STEPS)]
+    cache.set_many({f"many-{i}": i for i in range(1500)})
+    assert cache.get("many-1499") == 1499
+    cache.clear()
+    assert all(cache.get(f"many-{i}") is None for i in range(1500))
+
+
+def django_cache_and_session():
+    caches = {name: {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": f"{url}/{db}"} for name, db in [("default", 6), ("sessions", 7)]}
+    django.conf.settings.configure(SECRET_KEY="x", CACHES=caches, SESSION_CACHE_ALIAS="sessions")
+    # These read the settings.
+    from django.contrib.sessions.backends.cache import SessionStore
+    from django.core.cache import cache
+
+    session = SessionStore()
+    session["user"] = "Núñez"
+    session.save()
+    keeps_and_clears(cache)
+    assert SessionStore(session.session_key)["user"] == "Núñez"
+
+
+def flask_cache():
+    config = {"CACHE_TYPE": "RedisCache", "CACHE_REDIS_URL": f"{url}/8"}
+    keeps_and_clears(flask_caching.Cache(flask.Flask("shop"), config=config))
+
+
+def flask_limit():
+    def browser(strategy):
+        app = flask.Flask("shop")
+        app.testing = True
+        app.route("/")(lambda: "hello")
+        flask_limiter.Limiter(lambda: strategy, app=app, default_limits=["30/hour"], storage_uri=url, strategy=strategy)
+        return app.test_client()
+
+    fixed, answers = browser("fixed-window"), []
+    across_a_kill(lambda _: answers.append(fixed.get("/").status_code))
+    assert answers == [200] * 30 + [429] * (STEPS - 30)
+    is_refused(lambda: browser("moving-window").get("/"))
+
+
+def celery_results():
+    app = celery.Celery(broker=url, backend=url)
+    across_a_kill(lambda i: app.backend.mark_as_done(f"task-{i}", i))
+    assert [app.AsyncResult(f"task-{i}").get(timeout=5) for i in range(STEPS)] == list(range(STEPS))
+    is_refused(lambda: app.send_task("work", retry=False))
+
+
+def is_refused(use):
+    try:
+        use()
+    except Exception as refusal:  # pylint: disable=broad-except
+        assert re.search("unknown (redis )?command", str(refusal), re.IGNORECASE), refusal
+    else:
+        raise AssertionError("it was not refused")
+
+
 failed = 0
 for name, test in {
     f"redis-py {redis.__version__} with hiredis {hiredis.__version__}, told one node": told_one_node,
     "redis-py, by Sentinel": by_sentinel,
     "redis-py's lock": lock,
+    "redis-py without hiredis": without_hiredis,
+    "Django's cache and sessions": django_cache_and_session,
+    "Flask-Caching": flask_cache,
+    "Flask-Limiter's fixed window; the moving one is refused": flask_limit,
+    "Celery's results; its broker is refused": celery_results,
+    "RQ is refused": lambda: is_refused(lambda: rq.Queue(connection=redis.Redis(**monitor)).enqueue("os.getcwd")),
 }.items():
     try:
         test()

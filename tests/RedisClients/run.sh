@@ -1,20 +1,43 @@
 #!/bin/bash
 # Client libraries and frameworks of other languages against a formation whose primary is killed while they work.
-# Needs node and npm (which fetches the packages of package.json), and Debian's python3-redis and python3-hiredis.
+# Needs node and npm (which fetches the packages of package.json), and Debian's packages of ../debian-packages.txt.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 failover=$here/../../failover
-for program in npm node /usr/bin/python3; do
-    command -v $program >/dev/null || { echo "NOT RUN: there is no $program" >&2; exit 2; }
+for program in npm node /usr/bin/python3 php ruby gcc jq; do
+    command -v $program >/dev/null || { echo "NOT RUN: there is no $program; see tests/debian-packages.txt" >&2; exit 2; }
 done
-/usr/bin/python3 -c 'import redis, hiredis' || { echo "NOT RUN: apt-get install python3-redis python3-hiredis" >&2; exit 2; }
 
 work=$(mktemp -d)
-trap '"$failover" down --dir "$work/formation" >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
+formation=$work/formation
+trap '"$failover" down --dir "$formation" >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 cp "$here"/package.json "$here"/clients.mjs "$work"
 npm install --prefix "$work" --silent --no-audit --no-fund
-"$failover" up --detach --http-port 0 --dir "$work/formation" >/dev/null
+gcc -Wall -Werror -o "$work/hiredis" "$here/clients.c" -lhiredis
+"$failover" up --detach --http-port 0 --dir "$formation" >/dev/null
 result=0
-node "$work/clients.mjs" "$failover" "$work/formation" || result=1
-/usr/bin/python3 "$here/clients.py" "$failover" "$work/formation" || result=1
+
+# Runs a program with the port of a node that is not killed, and a command that kills the primary. Afterwards that node is back.
+across_a_kill() {
+    local name=$1 port killed
+    shift
+    port=$(jq -r '.nodes[0].redis | split(":")[1]' "$formation/formation.json")
+    : >"$work/killed"
+    if "$@" "$port" "$(printf '%q kill-primary --dir %q >%q' "$failover" "$formation" "$work/killed")"; then
+        echo "passed  $name"
+    else
+        echo "FAILED  $name"
+        result=1
+    fi
+    read -r _ killed _ <"$work/killed"
+    "$failover" start "$killed" --dir "$formation" >/dev/null
+    curl --silent --fail --noproxy '*' --retry 30 --retry-delay 1 --retry-all-errors --output /dev/null \
+        "$(jq -r --arg node "$killed" '.nodes[] | select(.name == $node).http' "$formation/formation.json")/sync"
+}
+
+node "$work/clients.mjs" "$failover" "$formation" || result=1
+/usr/bin/python3 "$here/clients.py" "$failover" "$formation" || result=1
+across_a_kill "hiredis, told one node and by Sentinel" "$work/hiredis"
+across_a_kill "phpredis, and PHP's sessions" php -d zend.assertions=1 "$here/clients.php"
+across_a_kill "redis-rb by Sentinel, and redis-store" ruby "$here/clients.rb"
 exit $result
