@@ -65,6 +65,9 @@ internal sealed partial class NodeHost(
             _actors.StartProxy(actor);
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites };
         _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
+        var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
+        Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
+        _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
         _system.ActorOf(Desk.DeskActor.Props(_service), ActorNames.Desk);
         // However the node comes to its end, its primary roles go first, then its clients, then its membership.
         CoordinatedShutdown

@@ -78,7 +78,7 @@ internal sealed class Transactions(
             if (watched.Any(key => VersionOf(read[key.Key]) != key.Value))
                 return null;
 
-            // Then the clock stands still: a script that names a key after the time would never have read all that it needs.
+            // After some runs the clock stands still: a script that names a key after the time would never have read all that it needs.
             if (++runs <= RunsWithClock)
                 now = time.GetUtcNow();
             var draft = new Draft(read, listed, limits)

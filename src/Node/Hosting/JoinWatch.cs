@@ -1,0 +1,51 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>Ends a run of a node whose joining the cluster has lost. Akka.NET lets an actor system join only once.</summary>
+/// <remarks>
+/// 1. A member welcomes this node. 2. That member dies before it has told another one. 3. The others ignore the gossip of a node that they do not
+/// know, so it is joining for ever. It serves all the same, but can neither host the Monitor nor leave.
+/// </remarks>
+internal sealed class JoinWatch : ReceiveActor, IWithTimers
+{
+    /// <summary>For so many rounds of gossip in a row no member must have answered.</summary>
+    private const int Rounds = 50;
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private int _ignored;
+
+    /// <param name="round">How often members gossip.</param>
+    /// <param name="canBeSpared">Whether the formation goes on while this node starts again.</param>
+    public JoinWatch(TimeSpan round, Func<bool> canBeSpared)
+    {
+        Receive<Look>(_ =>
+        {
+            if (_cluster.SelfMember.Status == MemberStatus.Up)
+                Context.Stop(Self);
+            _ignored = IsIgnored(_cluster.State) && canBeSpared() ? _ignored + 1 : 0;
+            if (_ignored == Rounds)
+                End();
+        });
+        Timers.StartPeriodicTimer(nameof(Look), new Look(), round);
+    }
+
+    /// <summary>Set by the base class.</summary>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private bool IsIgnored(ClusterEvent.CurrentClusterState state) =>
+        _cluster.SelfMember.Status == MemberStatus.Joining
+        && state.Members.Except(state.Unreachable).Where(m => m.Status == MemberStatus.Up).ToArray() is [_, ..] members
+        && !members.Any(member => state.SeenBy.Contains(member.Address));
+
+    private static void End()
+    {
+        Context.GetLogger().Warning("no member of the cluster has heard that this node joined");
+        EndGuard.EndWithin(EndGuard.Orderly);
+        CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+    }
+
+    private sealed record Look;
+}
