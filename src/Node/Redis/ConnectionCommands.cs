@@ -75,7 +75,7 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
                 ?? throw new ErrorReplyException("ERR Protocol version is not an integer or out of range");
         if (version is not (2 or 3))
             return Reply.Error("NOPROTO unsupported protocol version");
-        byte[]? name = null;
+        var name = client.Name;
         for (var i = 1; i < args.Length; i++)
         {
             switch (RedisValue.ToWord(args[i]))
@@ -86,7 +86,7 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
                     i += 2;
                     break;
                 case "SETNAME" when i + 1 < args.Length:
-                    name = args[++i];
+                    name = ToName(args[++i]);
                     break;
                 default:
                     return Reply.Error($"ERR Syntax error in HELLO option '{Encoding.UTF8.GetString(args[i])}'");
@@ -97,8 +97,7 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
             return Reply.Error(
                 "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
             );
-        if (name is not null && SetName(client, name) is { IsError: true } wrong)
-            return wrong;
+        client.Name = name;
         client.SpeaksResp3 = version == 3;
         return Reply.Map(
             Reply.Bulk("server"),
@@ -123,7 +122,8 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
         switch (RedisValue.ToWord(subcommand), args)
         {
             case ("SETNAME", [var name]):
-                return SetName(client, name);
+                client.Name = ToName(name);
+                return Reply.Ok;
             case ("GETNAME", []):
                 return client.Name.Length > 0 ? Reply.Bulk(client.Name) : Reply.Null;
             case ("ID", []):
@@ -139,13 +139,10 @@ internal sealed class ConnectionCommands(INodeService node, NodeSettings setting
         }
     }
 
-    private static Reply SetName(RedisClient client, byte[] name)
-    {
-        if (name.Any(letter => letter is < (byte)'!' or > (byte)'~'))
-            return Reply.Error("ERR Client names cannot contain spaces, newlines or special characters.");
-        client.Name = Encoding.UTF8.GetString(name);
-        return Reply.Ok;
-    }
+    private static string ToName(byte[] name) =>
+        name.Any(letter => letter is < (byte)'!' or > (byte)'~')
+            ? throw new ErrorReplyException("ERR Client names cannot contain spaces, newlines or special characters.")
+            : Encoding.UTF8.GetString(name);
 
     /// <summary>Without a token any password will do, as with Redis' user who has none.</summary>
     private Reply Greet(RedisClient client, byte[] password)
