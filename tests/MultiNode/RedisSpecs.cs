@@ -4,7 +4,7 @@ using Failover.Node.Redis;
 
 namespace Failover.MultiNode;
 
-/// <summary>What nodes ask each other for their clients of Redis.</summary>
+/// <summary>The questions that nodes ask each other for their clients of Redis.</summary>
 public sealed class RedisSpecs : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("failover-").FullName;

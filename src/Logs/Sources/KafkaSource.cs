@@ -17,7 +17,7 @@ internal sealed class KafkaSource : ISource, IDisposable
     /// <summary>What librdkafka allows if it is not told otherwise.</summary>
     private const int LargestMessage = 1_000_000;
 
-    /// <summary>What librdkafka adds to key and value before it compares a message with its limit.</summary>
+    /// <summary>The bytes that librdkafka adds to key and value before it compares a message with its limit.</summary>
     private const int Framing = 36;
 
     private readonly string _topic;

@@ -74,7 +74,7 @@ public sealed class RandomRequestsTests(RedisAndNode servers) : IClassFixture<Re
             if (AreSame(expected, actual))
                 continue;
             differences.Add(Tell($"request {i}: {string.Join('|', transaction)}", expected, actual));
-            // What follows from it is no other difference.
+            // Both start anew, so that one difference does not cause others.
             foreach (var server in (RedisConversation[])[redis, node])
             {
                 server.Ask("DISCARD");

@@ -5,7 +5,7 @@ using Lua;
 
 namespace Failover.Node.Redis.Scripting;
 
-/// <summary>What scripts find beside Lua's own libraries.</summary>
+/// <summary>The libraries that Redis gives scripts beside Lua's own.</summary>
 internal static class LuaLibraries
 {
     /// <param name="lua">Where the script runs.</param>
