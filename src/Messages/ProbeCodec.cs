@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Views;
@@ -25,6 +26,9 @@ public static class ProbeCodec
                 {
                     Report = ToWire(heartbeat.Report),
                     SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
+                    Terms = heartbeat.Terms is { } terms
+                        ? new() { RelianceTicks = terms.Reliance.Ticks, DurationTicks = terms.Duration.Ticks }
+                        : null,
                 },
             }
         );
@@ -33,6 +37,10 @@ public static class ProbeCodec
     public static byte[] Encode(Votes votes)
     {
         var wire = new VotesPb { Voter = votes.Voter.Value, SentAtTicks = votes.SentAt.SinceStart.Ticks };
+        if (votes.Reliance is { } reliance)
+            wire.RelianceTicks = reliance.Ticks;
+        if (votes.AnsweredAt is { } answeredAt)
+            wire.AnsweredAtTicks = answeredAt.SinceStart.Ticks;
         foreach (var (partition, epoch, granted) in votes.Answers)
             wire.Answers.Add(
                 new LeaseAnswerPb
@@ -78,12 +86,21 @@ public static class ProbeCodec
                 ProbeFramePb.FrameOneofCase.Heartbeat => new Heartbeat(
                     FromWire(wire.Heartbeat.Report),
                     At(wire.Heartbeat.SentAtTicks)
-                ),
+                )
+                {
+                    Terms = wire.Heartbeat.Terms is { } terms
+                        ? new LeaseTerms(new(terms.RelianceTicks), new(terms.DurationTicks))
+                        : null,
+                },
                 ProbeFramePb.FrameOneofCase.Votes => new Votes(
                     new(wire.Votes.Voter),
                     At(wire.Votes.SentAtTicks),
                     [.. wire.Votes.Answers.Select(a => new LeaseAnswer(new(a.Partition), new(a.Epoch), a.Granted))]
-                ),
+                )
+                {
+                    Reliance = wire.Votes.HasRelianceTicks ? new TimeSpan(wire.Votes.RelianceTicks) : null,
+                    AnsweredAt = wire.Votes.HasAnsweredAtTicks ? At(wire.Votes.AnsweredAtTicks) : null,
+                },
                 ProbeFramePb.FrameOneofCase.Register => RegisterCodec.FromWire(wire.Register),
                 _ => throw new InvalidDataException("a probe frame of an unknown kind"),
             };
@@ -119,7 +136,18 @@ public static class ProbeCodec
             Signs = report.Signs,
             Stopping = report.IsStopping,
             WasStopped = report.WasStopped,
+            NoVotes = report.HasNoVotes,
+            Settings = { report.Settings },
+            Alarms = { report.Alarms },
+            Warnings = { report.Warnings },
         };
+        if (report.Timing is { } timing)
+            wire.Timing = new NodeTimingPb
+            {
+                IntervalTicks = timing.Interval.Ticks,
+                Misses = timing.Misses,
+                HungAfterTicks = timing.HungAfter.Ticks,
+            };
         if (report.Formation is { } formation)
             wire.Formation = CommandCodec.ToWire(formation.Value);
         if (report.Figures is { } figures)
@@ -149,6 +177,13 @@ public static class ProbeCodec
             Signs = wire.Signs,
             IsStopping = wire.Stopping,
             WasStopped = wire.WasStopped,
+            HasNoVotes = wire.NoVotes,
+            Settings = wire.Settings.ToImmutableSortedDictionary(),
+            Alarms = [.. wire.Alarms],
+            Warnings = [.. wire.Warnings],
+            Timing = wire.Timing is { IntervalTicks: > 0, Misses: > 0 } timing
+                ? new NodeTiming(new(timing.IntervalTicks), timing.Misses, new(timing.HungAfterTicks))
+                : null,
             Figures = wire.Figures is { } figures
                 ? new NodeFigures(figures.Writes, new TimeSpan(figures.WriteTicks), figures.Data, figures.MaxData)
                 : null,
@@ -166,6 +201,8 @@ public static class ProbeCodec
             Commit = report.Commit,
             Released = report.Released,
             IdleTicks = report.Idle.Ticks,
+            Unconfirmed = report.IsUnconfirmed,
+            Obstacle = (int)report.Obstacle,
         };
         if (report.Trouble is { } trouble)
             wire.Trouble = trouble;
@@ -183,5 +220,9 @@ public static class ProbeCodec
             wire.Released,
             new(wire.IdleTicks),
             wire.HasTrouble ? wire.Trouble : null
-        );
+        )
+        {
+            IsUnconfirmed = wire.Unconfirmed,
+            Obstacle = (Obstacle)wire.Obstacle,
+        };
 }

@@ -24,6 +24,7 @@ internal static class RegisterCodec
         {
             wire.Leases.AddRange(promise.Leases.Select(ToWire));
             wire.Forgetful = promise.Forgetful;
+            wire.Founded = promise.IsFounded;
         }
 
         if (envelope.Message is RegisterMessage.Leased leased)
@@ -46,6 +47,7 @@ internal static class RegisterCodec
             )
             {
                 Forgetful = wire.Forgetful,
+                IsFounded = wire.Founded,
             },
             RegisterKindPb.RegisterAccept => new RegisterMessage.Accept(ballot, state),
             RegisterKindPb.RegisterAccepted => new RegisterMessage.Accepted(ballot),

@@ -75,6 +75,7 @@ public static class StateCodec
             LeasesNeed = state.LeasesNeed,
             Level = state.Level.Value,
             Signed = state.IsSigned,
+            Limits = { state.Limits.Select(l => ToWire(l.Key, l.Value)) },
         };
         if (state.Site is { } site)
             wire.Site = ToWire(site);
@@ -97,6 +98,10 @@ public static class StateCodec
             LeasesNeed = state.LeasesNeed,
             Level = new(state.Level),
             IsSigned = state.Signed,
+            Limits = state.Limits.ToImmutableSortedDictionary(
+                l => new NodeId(l.Node),
+                l => new NodeLimits(new(l.RelianceTicks), new(l.NoticesTicks), new(l.StopsTicks))
+            ),
             Site = state.Site is { } site ? FromWire(site) : null,
         };
 
@@ -117,6 +122,15 @@ public static class StateCodec
             IsCeded = site.Ceded,
         };
 
+    private static NodeLimitsPb ToWire(NodeId node, NodeLimits limits) =>
+        new()
+        {
+            Node = node.Value,
+            RelianceTicks = limits.Reliance.Ticks,
+            NoticesTicks = limits.NoticesWithin.Ticks,
+            StopsTicks = limits.StopsWithin.Ticks,
+        };
+
     private static ViewPb ToWire(PartitionId partition, View view) =>
         new()
         {
@@ -125,12 +139,16 @@ public static class StateCodec
             Primary = CommandCodec.ToWire(view.Primary),
             InSync = { view.InSync.Select(CommandCodec.ToWire) },
             Follows = view.Follows,
+            PrimaryRun = view.PrimaryRun.Value,
+            Unclean = { view.Unclean.Select(e => e.Value) },
         };
 
     private static View FromWire(ViewPb view) =>
         new(new(view.Epoch), CommandCodec.FromWire(view.Primary), [.. view.InSync.Select(CommandCodec.FromWire)])
         {
             Follows = view.Follows,
+            PrimaryRun = new(view.PrimaryRun),
+            Unclean = [.. view.Unclean.Select(e => new Epoch(e))],
         };
 
     private static HistoryEventPb ToWire(HistoryEvent entry)

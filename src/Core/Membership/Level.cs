@@ -12,7 +12,10 @@ public readonly record struct Level(int Value) : IComparable<Level>
     /// <summary>Each message says which process sent it, and of which formation.</summary>
     public static readonly Level Named = new(1);
 
-    public static readonly Level Newest = Named;
+    /// <summary>The register records each node's time limits, and the promotions that may have lost entries.</summary>
+    public static readonly Level Measured = new(2);
+
+    public static readonly Level Newest = Measured;
 
     public int CompareTo(Level other) => Value.CompareTo(other.Value);
 

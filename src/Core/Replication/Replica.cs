@@ -79,6 +79,9 @@ public sealed partial class Replica
 
     public string? Trouble { get; private set; }
 
+    /// <summary>The log was read from disk at start-up, and no primary has confirmed since that it is complete.</summary>
+    internal bool IsUnconfirmed { get; private set; }
+
     /// <summary>The replica's part of the node's heartbeats.</summary>
     public ReplicaStatus Status(Instant now) =>
         new(_options.Partition, _options.Self, Role, Epoch, Last, Commit, Released, Trouble, now);

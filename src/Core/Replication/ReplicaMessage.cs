@@ -17,6 +17,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
         bool Confirm = false
     ) : ReplicaMessage(Epoch)
     {
+        /// <summary>The follower's process as the primary knows it; null from a release that does not track it.</summary>
+        internal Incarnation? For { get; init; }
+
         public bool Equals(Replicate? other) =>
             other is not null
             && Epoch == other.Epoch
@@ -29,7 +32,11 @@ public abstract record ReplicaMessage(Epoch Epoch)
     }
 
     /// <summary>The sender holds, durably, everything up to <paramref name="Through"/> as the primary of this epoch sent it.</summary>
-    public sealed record Ack(Epoch Epoch, ReplicaId From, long Through) : ReplicaMessage(Epoch);
+    public sealed record Ack(Epoch Epoch, ReplicaId From, long Through) : ReplicaMessage(Epoch)
+    {
+        /// <summary>The sender's process.</summary>
+        internal Incarnation Run { get; init; }
+    }
 
     /// <summary>A replica asks the primary to bring it up to date, and says what it has.</summary>
     /// <param name="Epochs">The epochs its log has seen; empty if it wants everything anew.</param>
@@ -39,6 +46,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
     {
         /// <summary>It reads <see cref="Part"/>; the first releases do not.</summary>
         public bool TakesParts { get; init; } = true;
+
+        /// <summary>The sender's process.</summary>
+        internal Incarnation Run { get; init; }
 
         public bool Equals(Attach? other) =>
             other is not null

@@ -42,6 +42,13 @@ public sealed record FormationState(
     /// <summary>Every member signs what it says with the secret that they share: nothing else is heard.</summary>
     public bool IsSigned { get; init; }
 
+    /// <summary>Has no entry for a node that needs none, and none at all below <see cref="Level.Measured"/>.</summary>
+    internal ImmutableSortedDictionary<NodeId, NodeLimits> Limits { get; init; } =
+        ImmutableSortedDictionary<NodeId, NodeLimits>.Empty;
+
+    /// <summary>The bounds that hold for every node.</summary>
+    internal NodeLimits LongestLimits => Limits.Values.Aggregate(default(NodeLimits), (all, one) => all.AtLeast(one));
+
     /// <summary>Whose majority decides.</summary>
     public Electorate Electorate => new(Voters, Former);
 
@@ -57,7 +64,7 @@ public sealed record FormationState(
     {
         var epoch =
             Site is { IsActive: true } site && site.FirstEpoch > former.Epoch ? site.FirstEpoch : former.Epoch.Next;
-        return new View(epoch, primary, inSync) { Follows = Site is { IsActive: false } };
+        return new View(epoch, primary, inSync) { Follows = Site is { IsActive: false }, Unclean = former.Unclean };
     }
 
     /// <summary>The next version of the state, with a decision in its history.</summary>

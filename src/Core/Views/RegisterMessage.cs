@@ -22,6 +22,9 @@ public abstract record RegisterMessage
         /// The acceptor has no memory, and may have had one: its promise binds it from now on and says nothing about before.
         /// </summary>
         public bool Forgetful { get; init; }
+
+        /// <summary>The acceptor knows that a state was committed, so an empty voter may be one that has lost its votes.</summary>
+        internal bool IsFounded { get; init; }
     }
 
     /// <summary>Asks to accept a state; null confirms that no formation exists yet.</summary>

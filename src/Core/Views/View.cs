@@ -6,8 +6,23 @@ namespace Failover.Core.Views;
 /// <param name="InSync">Ordered by node; always contains the primary.</param>
 public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<ReplicaId> InSync)
 {
+    private const int UncleanKept = 8;
+
     /// <summary>The log is a copy of another site's: the primary reads it there, and acknowledges nothing.</summary>
     public bool Follows { get; init; }
+
+    /// <summary>The process whose log the promotion was decided on; default if unknown. A later process must be promoted again.</summary>
+    internal Incarnation PrimaryRun { get; init; }
+
+    /// <summary>The latest epochs whose primaries may have lacked acknowledged entries: they were forced, or had restarted.</summary>
+    internal ImmutableArray<Epoch> Unclean { get; init; } = [];
+
+    internal View AsUnclean() => this with { Unclean = [.. Unclean.TakeLast(UncleanKept - 1), Epoch] };
+
+    /// <summary>Whether an epoch in this range may be unclean. That includes epochs too old to be listed.</summary>
+    internal bool MayBeUnclean(Epoch after, Epoch through) =>
+        Unclean.Any(epoch => epoch > after && epoch <= through)
+        || (Unclean.Length == UncleanKept && after < Unclean[0]);
 
     public bool Contains(ReplicaId replica) => InSync.Contains(replica);
 

@@ -31,6 +31,22 @@ public sealed record NodeReport(
     /// <summary>Null until the node has counted.</summary>
     public NodeFigures? Figures { get; init; }
 
+    /// <summary>The settings by which its peers judge it; null from a release that does not send them.</summary>
+    internal NodeTiming? Timing { get; init; }
+
+    /// <summary>It started with an empty data directory, and may not vote until it has recovered its votes from the others.</summary>
+    internal bool HasNoVotes { get; init; }
+
+    /// <summary>The settings that operators compare between nodes, by name. No decision depends on them.</summary>
+    internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
+        ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Lasting conditions on this node that need an operator.</summary>
+    internal ImmutableArray<string> Alarms { get; init; } = [];
+
+    /// <summary>Assumptions of the protocol that its voter has found to be violated.</summary>
+    internal ImmutableArray<string> Warnings { get; init; } = [];
+
     public ReplicaReport? Of(PartitionId partition)
     {
         foreach (var replica in Replicas)
@@ -61,6 +77,27 @@ public sealed record NodeReport(
     }
 }
 
+/// <summary>A node's <c>failover.heartbeat</c> settings, as in <see cref="Detection.DetectionOptions"/>.</summary>
+internal sealed record NodeTiming(TimeSpan Interval, int Misses, TimeSpan HungAfter);
+
+/// <summary>Why a primary fails some or all requests.</summary>
+internal enum Obstacle
+{
+    None,
+
+    /// <summary>No majority of the voters grants its lease: reads and writes wait.</summary>
+    NoLease,
+
+    /// <summary>Fewer replicas are in sync than <c>min-in-sync</c>: writes are refused.</summary>
+    TooFewInSync,
+
+    /// <summary>Entries in its log do not commit: writes wait.</summary>
+    Stalled,
+
+    /// <summary>The store is full: writes that add data are refused.</summary>
+    Full,
+}
+
 /// <summary>A node's counts since its start. People look at them, and no decision depends on them.</summary>
 /// <param name="Writes">Writes that it has acknowledged as primary.</param>
 /// <param name="WriteTime">How long they took, added up.</param>
@@ -86,6 +123,11 @@ public sealed record ReplicaReport(
     string? Trouble
 )
 {
+    /// <inheritdoc cref="Replication.Replica.IsUnconfirmed"/>
+    internal bool IsUnconfirmed { get; init; }
+
+    internal Obstacle Obstacle { get; init; }
+
     /// <summary>
     /// Whether the sender claims the primary's lease with this report. One that hangs does not: the heartbeat of its node
     /// goes on, and renewing its lease would keep every successor away for as long as it hangs.
@@ -95,5 +137,6 @@ public sealed record ReplicaReport(
 
     /// <inheritdoc cref="NodeReport.DiffersFrom"/>
     public bool DiffersFrom(ReplicaReport told) =>
-        (Replica, Role, Epoch, Released, Trouble) != (told.Replica, told.Role, told.Epoch, told.Released, told.Trouble);
+        (Replica, Role, Epoch, Released, Trouble) != (told.Replica, told.Role, told.Epoch, told.Released, told.Trouble)
+        || IsUnconfirmed != told.IsUnconfirmed;
 }

@@ -15,7 +15,16 @@ public sealed record ReplicaStatus(
     bool Released,
     string? Trouble,
     Instant ActiveAt
-);
+)
+{
+    /// <inheritdoc cref="Replication.Replica.IsUnconfirmed"/>
+    internal bool IsUnconfirmed { get; init; }
+
+    internal Obstacle Obstacle { get; init; }
+
+    /// <summary>When a primary counts as <see cref="Obstacle.Stalled"/> unless it commits; null while nothing waits.</summary>
+    internal Instant? StallsAt { get; init; }
+}
 
 /// <summary>
 /// The state that the parts of one node share without a message. Each replica posts its status, the voter reads it
@@ -27,6 +36,9 @@ public sealed class StatusBoard(int partitions)
     private readonly ReplicaStatus?[] _replicas = new ReplicaStatus?[partitions];
     private readonly LeaseSlot[] _leases = [.. Enumerable.Range(0, partitions).Select(_ => new LeaseSlot())];
     private long _siteHeldUntil = Instant.Never.SinceStart.Ticks;
+    private long _allowance;
+    private volatile bool _limitsArePending;
+    private volatile string[] _alarms = [];
     private volatile bool _signs;
     private volatile bool _isStopping;
     private volatile NodeFigures? _figures;
@@ -51,6 +63,27 @@ public sealed class StatusBoard(int partitions)
     {
         get => Volatile.Read(ref _siteHeldUntil) is var ticks and >= 0 ? new Instant(TimeSpan.FromTicks(ticks)) : null;
         set => Volatile.Write(ref _siteHeldUntil, value?.SinceStart.Ticks ?? -1);
+    }
+
+    /// <summary>What a timeout adds for each round trip to the farthest live peer. Zero on a LAN.</summary>
+    internal TimeSpan Allowance
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _allowance));
+        set => Volatile.Write(ref _allowance, value.Ticks);
+    }
+
+    /// <summary>The register does not yet record how long this node's application takes to stop, so it must not start.</summary>
+    internal bool LimitsArePending
+    {
+        get => _limitsArePending;
+        set => _limitsArePending = value;
+    }
+
+    /// <inheritdoc cref="NodeReport.Alarms"/>
+    internal ImmutableArray<string> Alarms
+    {
+        get => ImmutableArray.Create(_alarms);
+        set => _alarms = [.. value];
     }
 
     /// <summary>This node knows a secret, and signs what it says.</summary>
@@ -133,6 +166,10 @@ public sealed class StatusBoard(int partitions)
                     now > status.ActiveAt ? now - status.ActiveAt : TimeSpan.Zero,
                     status.Trouble ?? Ailment
                 )
+                {
+                    IsUnconfirmed = status.IsUnconfirmed,
+                    Obstacle = now >= status.StallsAt ? Obstacle.Stalled : status.Obstacle,
+                }
             );
         }
 

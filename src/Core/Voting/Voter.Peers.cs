@@ -12,7 +12,11 @@ public sealed record PeerSight(
     double Phi,
     ProbeState Probe,
     Verdict Verdict
-);
+)
+{
+    /// <summary>The median of the last heartbeat round trips; null until one is measured.</summary>
+    internal TimeSpan? RoundTrip { get; init; }
+}
 
 /// <summary>Which nodes live, and who is told of it.</summary>
 public sealed partial class Voter

@@ -1,4 +1,5 @@
 using Failover.Core.Detection;
+using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Views;
@@ -7,11 +8,22 @@ namespace Failover.Core.Voting;
 
 /// <summary>A node says that it lives, and claims the leases of what it leads.</summary>
 /// <param name="SentAt">On the sender's clock; the answer gives it back unchanged.</param>
-public sealed record Heartbeat(NodeReport Report, Instant SentAt);
+public sealed record Heartbeat(NodeReport Report, Instant SentAt)
+{
+    /// <summary>Null from a release that states none.</summary>
+    internal LeaseTerms? Terms { get; init; }
+}
 
 /// <summary>A voter's answer to the claims of a heartbeat.</summary>
 /// <param name="SentAt">The heartbeat's instant.</param>
-public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers);
+public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
+{
+    /// <summary>The claim's <see cref="LeaseTerms.Reliance"/>, which the voter will honour; null from a release that ignores terms.</summary>
+    internal TimeSpan? Reliance { get; init; }
+
+    /// <summary>On the voter's clock, to compare clock rates.</summary>
+    internal Instant? AnsweredAt { get; init; }
+}
 
 /// <summary>What happened, as a voter is told.</summary>
 public abstract record VoterInput
