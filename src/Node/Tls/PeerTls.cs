@@ -6,7 +6,11 @@ using Akka.Configuration;
 namespace Failover.Node.Tls;
 
 /// <summary>TLS between the nodes: each shows the other a certificate (<c>akka.remote.dot-netty.tcp.ssl</c>).</summary>
-/// <remarks>Any thread may use it. Any failure of the other side is an <see cref="IOException"/> with the reason.</remarks>
+/// <remarks>
+/// Any thread may use it. Any failure of the other side is an <see cref="IOException"/> with the reason.
+/// Sessions are never resumed: a ticket holds the client's certificate without its intermediates, so the server cannot validate it.
+/// Both sides refuse, because the peer may run an older release.
+/// </remarks>
 internal sealed class PeerTls
 {
     private const string PathKey = "akka.remote.dot-netty.tcp.ssl.certificate.path";
@@ -43,6 +47,7 @@ internal sealed class PeerTls
                     {
                         TargetHost = host,
                         ClientCertificateContext = _certificate.Shown,
+                        AllowTlsResume = false,
                         CertificateChainPolicy = CertificateCheck.Policy(),
                         RemoteCertificateValidationCallback = check,
                     },
@@ -61,6 +66,7 @@ internal sealed class PeerTls
                     {
                         ServerCertificateContext = _certificate.Shown,
                         ClientCertificateRequired = _isMutual,
+                        AllowTlsResume = false,
                         CertificateChainPolicy = CertificateCheck.Policy(),
                         RemoteCertificateValidationCallback = _isMutual ? check : null,
                     },
