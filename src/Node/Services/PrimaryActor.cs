@@ -31,7 +31,7 @@ internal sealed class PrimaryActor(IEnumerable<PrimaryActorType> actors, ActorSy
     }
 }
 
-/// <param name="Ended">By the proxy, when neither the actor nor any child of it is left. Fails if the actor could not go on.</param>
+/// <param name="Ended">By the proxy, when the actor and its children have stopped and their handlers have finished. Fails if the actor could not go on.</param>
 internal sealed record PrimaryActorRun(Props Props, TaskCompletionSource Ended);
 
 /// <summary>The term is lost: the actor works off what it has, and ends.</summary>

@@ -26,9 +26,10 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Queue<(object Message, IActorRef Sender)> _held = [];
     private readonly HashSet<NodeId> _silent = [];
+    private readonly HandlerTracking _tracking = HandlerTracking.For(Context.System);
     private View? _view;
     private Epoch _newest;
-    private PrimaryActorRun? _run;
+    private (TaskCompletionSource Ended, RunningHandlers Handlers)? _run;
     private IActorRef? _actor;
     private Exception? _failure;
     private bool _hasDropped;
@@ -66,7 +67,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _run?.Ended.TrySetResult();
+        EndRun(failure: null);
     }
 
     /// <summary>As Akka.NET's own: an actor that fails is started again in place, unless it could not even start.</summary>
@@ -94,7 +95,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
 
     private void OnRun(PrimaryActorRun run)
     {
-        (_run, _failure) = (run, null);
+        (_run, _failure) = ((run.Ended, _tracking.Begin(Self)), null);
         try
         {
             _actor = Context.Watch(Context.ActorOf(run.Props, _setup.Name));
@@ -102,7 +103,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         catch (Exception refused)
         {
             // The props name a dispatcher that is not configured, for example.
-            run.Ended.SetException(refused);
+            EndRun(refused);
         }
 
         SendHeld();
@@ -113,6 +114,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         if (_actor is not { } actor)
             return;
         _actor = null;
+        _run?.Handlers.LoseTerm();
         actor.Tell(PoisonPill.Instance);
         // A long queue must not cost the process its life.
         Timers.StartSingleTimer(nameof(Late), new Late(actor), _setup.Patience);
@@ -122,10 +124,15 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     {
         Timers.Cancel(nameof(Late));
         _actor = null;
-        if (_failure is { } failure)
-            _run!.Ended.SetException(failure);
-        else
-            _run!.Ended.SetResult();
+        EndRun(_failure);
+    }
+
+    private void EndRun(Exception? failure)
+    {
+        if (_run is not var (ended, handlers))
+            return;
+        _run = null;
+        handlers.WhenFinished(failure is null ? ended.SetResult : () => ended.SetException(failure));
     }
 
     private void OnMessage(ActorMessage message)
