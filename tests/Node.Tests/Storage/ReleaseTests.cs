@@ -12,7 +12,7 @@ public sealed class ReleaseTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
-    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "0.2.0"];
+    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0"];
 
     public void Dispose() => _directory.Dispose();
 
@@ -73,6 +73,7 @@ public sealed class ReleaseTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void A_conversion_that_is_cut_off_at_any_operation_loses_nothing()
     {
         const string partition = "/data/partition-0";
