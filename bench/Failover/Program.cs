@@ -1,5 +1,5 @@
 // What real processes do when they are killed, frozen, switched over: how long writes stand still, and whether every promise is kept.
-//   dotnet run -c Release --project bench/Failover -- [SCENARIO|all] [--rounds N] [--writers N] [up's options…]
+//   dotnet run -c Release --project bench/Failover -- [SCENARIO[,…]|all] [--rounds N] [--writers N] [up's options…]
 using Failover.Bench.Failover;
 using Failover.Bench.Failover.Scenarios;
 using Failover.Formation;
@@ -109,7 +109,9 @@ if (!TryTake("--rounds", out var rounds) || !TryTake("--writers", out var writer
     return 2;
 var name = arguments.Count == 0 ? "all" : arguments[0];
 var chosen = scenarios
-    .Where(s => name == "all" || s.Name == name || s.Name.StartsWith($"{name}-", StringComparison.Ordinal))
+    .Where(s =>
+        name == "all" || name.Split(',').Contains(s.Name) || s.Name.StartsWith($"{name}-", StringComparison.Ordinal)
+    )
     .ToArray();
 if (chosen.Length == 0)
 {

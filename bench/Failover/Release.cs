@@ -57,6 +57,18 @@ internal static class Release
             .First();
     }
 
+    /// <summary>Removes an option and its commit from the list.</summary>
+    public static string? TakeCommit(List<string> options, string name)
+    {
+        if (options.IndexOf(name) is not (var at and >= 0))
+            return null;
+        if (at + 1 == options.Count)
+            throw new InvalidOperationException($"{name} takes a commit");
+        var value = options[at + 1];
+        options.RemoveRange(at, 2);
+        return value;
+    }
+
     private static string Cache =>
         Path.Combine(
             Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } cache

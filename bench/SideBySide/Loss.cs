@@ -15,7 +15,7 @@ internal sealed record Loss(TimeSpan Gap, int Acknowledged, int Lost)
     /// <summary>How long clients go on after the first new acknowledgement, and again when a frozen process goes on.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromMilliseconds(300);
 
-    public static async Task<Loss> Of(Contestant contestant, bool freezes, CancellationToken cancellation)
+    public static async Task<Loss> Of(Contestant contestant, Measure fault, CancellationToken cancellation)
     {
         var server = await contestant.Start(cancellation);
         var leader = contestant.Processes[server];
@@ -26,13 +26,15 @@ internal sealed record Loss(TimeSpan Gap, int Acknowledged, int Lost)
 
         var rules = writers.All.Select(w => w.Rule).ToHashSet();
         var lostAt = Stopwatch.GetTimestamp();
-        if (freezes)
+        if (fault == Measure.Freeze)
             ProcessSignal.Freeze(leader);
+        else if (fault == Measure.Cut)
+            contestant.CutFromPeers(server);
         else
             ProcessSignal.Kill(leader);
         var first = await writers.FirstBut(rules, cancellation);
         await Task.Delay(Aftermath, cancellation);
-        if (freezes)
+        if (fault == Measure.Freeze)
         {
             ProcessSignal.Thaw(leader);
             await Task.Delay(Aftermath, cancellation);
@@ -41,10 +43,12 @@ internal sealed record Loss(TimeSpan Gap, int Acknowledged, int Lost)
         await writers.Stop();
         using var successor = contestant.Connect(first.Server);
         var there = (await successor.Keys(cancellation)).ToHashSet();
-        return new Loss(
+        var loss = new Loss(
             Stopwatch.GetElapsedTime(lostAt, first.At),
             writers.All.Count,
             writers.All.Count(w => !there.Contains(w.Key))
         );
+        await contestant.Verify(loss, rules.Max());
+        return loss;
     }
 }

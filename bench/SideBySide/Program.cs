@@ -1,9 +1,11 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/comparison.md.
 //   dotnet run -c Release --project bench/SideBySide -- [kill|freeze|disk|memory]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 using System.CommandLine;
 using Failover.Bench;
 using Failover.Bench.SideBySide;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Formation;
 
 var measures = new Argument<Measure[]>("measure")
 {
@@ -16,14 +18,35 @@ var only = new Option<string>("--only")
     Description = "A part of a contestant's name.",
     DefaultValueFactory = _ => "",
 };
-var command = new RootCommand("Ours beside etcd, Redis with Sentinel, and Garnet.") { measures, rounds, only };
+var roundTrips = new Option<ushort[]>("--round-trip")
+{
+    Description = "Milliseconds between servers, for kill and cut beside etcd. Needs root.",
+    AllowMultipleArgumentsPerToken = true,
+};
+var command = new RootCommand("Ours beside etcd, Redis with Sentinel, and Garnet.")
+{
+    measures,
+    rounds,
+    only,
+    roundTrips,
+};
 command.SetAction(
     async (arguments, stop) =>
     {
-        var chosen = arguments.GetValue(measures) is { Length: > 0 } named ? named : Enum.GetValues<Measure>();
+        var delays = (arguments.GetValue(roundTrips) ?? []).Select(ms => TimeSpan.FromMilliseconds(ms)).ToArray();
+        if (delays.Length > 0 && !HostNetwork.CanDelay)
+            return Refuse("--round-trip needs root, iproute2 and /dev/net/tun");
+        var entrants =
+            delays.Length > 0
+                ? delays.SelectMany(delay => new[] { OursWithService.At(delay), Etcd.At(delay) })
+                : [.. Ours.Entrants, .. Etcd.Entrants, .. Redis.Entrants, .. Garnet.Entrants];
+        var possible = entrants.SelectMany(e => e.Measures).Distinct().ToArray();
+        var chosen = arguments.GetValue(measures) is { Length: > 0 } named ? named : possible;
+        if (chosen.Except(possible).Any())
+            return Refuse("cut needs --round-trip, which applies only to kill and cut");
         var complete = true;
         foreach (var measure in chosen)
-            complete &= await Run(measure, arguments.GetValue(rounds), arguments.GetValue(only)!, stop);
+            complete &= await Run(entrants, measure, arguments.GetValue(rounds), arguments.GetValue(only)!, stop);
         return complete ? 0 : 1;
     }
 );
@@ -32,12 +55,18 @@ command.SetAction(
 var configuration = new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromMinutes(1) };
 return await command.Parse(args).InvokeAsync(configuration);
 
-static async Task<bool> Run(Measure measure, int rounds, string only, CancellationToken stop)
+static int Refuse(string reason)
 {
-    var loses = measure is Measure.Kill or Measure.Freeze;
-    var entrants = new[] { Ours.Entrants, Etcd.Entrants, Redis.Entrants, Garnet.Entrants }
-        .SelectMany(e => e)
-        .Where(e => e.Measures.Contains(measure) && e.Name.Contains(only, StringComparison.OrdinalIgnoreCase))
+    Console.Error.WriteLine($"error: {reason}");
+    return 2;
+}
+
+static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int rounds, string only, CancellationToken stop)
+{
+    var loses = measure is Measure.Kill or Measure.Freeze or Measure.Cut;
+    var entrants = all.Where(e =>
+            e.Measures.Contains(measure) && e.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
+        )
         .ToArray();
     Console.WriteLine($"\n{measure}, {rounds} rounds\n");
     foreach (var entrant in entrants)
@@ -53,9 +82,7 @@ static async Task<bool> Run(Measure measure, int rounds, string only, Cancellati
     {
         try
         {
-            var figures = loses
-                ? await Lose(entrant, measure == Measure.Freeze, rounds, stop)
-                : await Write(entrant, rounds, stop);
+            var figures = loses ? await Lose(entrant, measure, rounds, stop) : await Write(entrant, rounds, stop);
             Console.WriteLine($"| {entrant.Name, -22} | {figures} |");
         }
         catch (Exception failed) when (!stop.IsCancellationRequested)
@@ -67,7 +94,7 @@ static async Task<bool> Run(Measure measure, int rounds, string only, Cancellati
     return complete;
 }
 
-static async Task<string> Lose(Entrant entrant, bool freezes, int rounds, CancellationToken stop)
+static async Task<string> Lose(Entrant entrant, Measure fault, int rounds, CancellationToken stop)
 {
     var losses = new Loss[rounds];
     for (var round = 0; round < rounds; round++)
@@ -75,7 +102,7 @@ static async Task<string> Lose(Entrant entrant, bool freezes, int rounds, Cancel
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
         patience.CancelAfter(TimeSpan.FromMinutes(2));
         await using var contestant = entrant.Make();
-        losses[round] = await Loss.Of(contestant, freezes, patience.Token);
+        losses[round] = await Loss.Of(contestant, fault, patience.Token);
     }
     var gaps = losses.Select(l => l.Gap.TotalMilliseconds).ToArray();
     return $"{Quantile.Of(gaps, 0.5), 4:0} ms | {gaps.Max(), 4:0} ms | {losses.Sum(l => l.Acknowledged), 12} | {losses.Sum(l => l.Lost), 4}";

@@ -68,7 +68,8 @@ internal sealed class Writers : IAsyncDisposable
         for (var i = 0; !_stop.IsCancellationRequested; )
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-            limit.CancelAfter(attempt);
+            // One round trip to the leader, and one to replicate.
+            limit.CancelAfter(attempt + 2 * contestant.RoundTrip.GetValueOrDefault());
             var pause = PauseAfterFailure;
             try
             {

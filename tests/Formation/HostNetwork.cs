@@ -7,12 +7,16 @@ namespace Failover.Formation;
 /// <param name="subnet">The first three numbers of the addresses.</param>
 public sealed class HostNetwork(string name, string subnet, int hosts)
 {
+    private DelayedLinks? _links;
+
     /// <summary>Root may not make networks everywhere, such as in a container.</summary>
     public static bool CanMake { get; } =
         Environment.IsPrivilegedProcess
         && File.Exists("/usr/sbin/ip")
         && TryIp("netns add failover-try")
         && TryIp("netns del failover-try");
+
+    public static bool CanDelay => CanMake && File.Exists(DelayedLinks.Driver);
 
     private string Bridge => $"{name}-br";
 
@@ -23,7 +27,8 @@ public sealed class HostNetwork(string name, string subnet, int hosts)
     /// <summary>The beginning of a command that runs on that host.</summary>
     public string[] On(int host) => ["ip", "netns", "exec", Host(host)];
 
-    public void Make()
+    /// <param name="roundTrip">Between any two hosts. This process reaches them over the bridge, without delay.</param>
+    public void Make(TimeSpan? roundTrip = null)
     {
         Ip($"link add {Bridge} type bridge");
         Ip($"addr add {Address(hosts)}/24 dev {Bridge}");
@@ -37,10 +42,17 @@ public sealed class HostNetwork(string name, string subnet, int hosts)
             Ip($"-n {Host(host)} link set eth0 up");
             Ip($"-n {Host(host)} link set lo up");
         }
+
+        _links = roundTrip is { } time ? new DelayedLinks(this, hosts, time / 2) : null;
     }
+
+    /// <summary>Silently drops all packets between a host and the others. This process still reaches it.</summary>
+    public void CutFromPeers(int host) =>
+        (_links ?? throw new InvalidOperationException("the network was made without a round trip")).Cut(host);
 
     public void Remove()
     {
+        _links?.Remove();
         for (var host = 0; host < hosts; host++)
         {
             // The network lives on for minutes while a connection in it waits for an answer, and would keep the link.

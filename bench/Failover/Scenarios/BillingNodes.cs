@@ -22,6 +22,7 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
     private const int Count = 3;
     private const int FirstPort = 24_053;
     public static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
     private int Running => areSites ? Witness : Count;
@@ -37,12 +38,13 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
     private readonly Process[] _processes = new Process[Count];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
-    public static async Task<BillingNodes> Start(bool areSites = false)
+    /// <param name="roundTrip">Between any two nodes; null for no delay.</param>
+    public static async Task<BillingNodes> Start(bool areSites = false, TimeSpan? roundTrip = null)
     {
         var nodes = new BillingNodes(areSites);
         try
         {
-            await nodes.StartAll();
+            await nodes.StartAll(roundTrip);
             return nodes;
         }
         catch
@@ -73,12 +75,14 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
             .Range(0, Running)
             .Sum(i => File.ReadLines(Log(i)).Count(l => l.Contains("is over", StringComparison.Ordinal)));
 
+    public IReadOnlyList<int> Pids => [.. _processes.Take(Running).Select(p => p.Id)];
+
     public int NodeOf(int pid) => Array.FindIndex(_processes, p => p.Id == pid);
 
     /// <returns>The first thing that was billed in a later epoch.</returns>
     public async Task<Bill> FirstAfter(long epoch)
     {
-        using var patience = new CancellationTokenSource(Stage.Patience);
+        using var patience = new CancellationTokenSource(Patience);
         while (true)
         {
             if (Ledger.FirstOrDefault(b => b.Epoch > epoch) is { } first)
@@ -90,7 +94,7 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
     /// <summary>Waits until every node is in sync, as all of them see it.</summary>
     public async Task Settled()
     {
-        using var patience = new CancellationTokenSource(Stage.Patience);
+        using var patience = new CancellationTokenSource(Patience);
         for (var i = 0; i < Count; )
         {
             if (await ClusterFrom(i) is { } cluster && cluster.InSync().Length == Count)
@@ -107,6 +111,8 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
     public void Thaw(int node) => ProcessSignal.Thaw(_processes[node].Id);
 
     public static void Cut(int node) => HostNetwork.Ip($"link set {Network.Host(node)} down");
+
+    public static void CutFromPeers(int node) => Network.CutFromPeers(node);
 
     public static void Mend(int node) => HostNetwork.Ip($"link set {Network.Host(node)} up");
 
@@ -159,10 +165,10 @@ internal sealed class BillingNodes(bool areSites) : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task StartAll()
+    private async Task StartAll(TimeSpan? roundTrip)
     {
         if (CanCut)
-            Network.Make();
+            Network.Make(roundTrip);
         Directory.CreateDirectory(Path.Combine(_directory, "witness"));
         for (var node = 0; node < Running; node++)
         {

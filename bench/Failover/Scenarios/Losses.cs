@@ -24,8 +24,21 @@ internal static class Losses
     /// <summary>A round that took so much longer than the median one is told with its evidence.</summary>
     private static readonly TimeSpan Remarkable = TimeSpan.FromMilliseconds(80);
 
-    public static Task<Row> Run(string scenario, Order order) =>
-        Stage.On(order.Options, formation => Run(scenario, order, formation));
+    /// <summary>With <c>--beside COMMIT</c>, first measures that release and prints its row.</summary>
+    public static async Task<Row> Run(string scenario, Order order)
+    {
+        var options = order.Options.ToList();
+        if (Release.TakeCommit(options, "--beside") is { } commit)
+        {
+            var row = await Measure(await Release.Build(commit));
+            (row with { Scenario = $"{scenario} at {commit}" }).Write(Console.Out, Console.Error);
+        }
+
+        return await Measure(CommandLine.Assembly);
+
+        Task<Row> Measure(string command) =>
+            Stage.On(command, [.. options], formation => Run(scenario, order, formation));
+    }
 
     private static async Task<Row> Run(string scenario, Order order, LocalFormation formation)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Failover.Core.Membership;
 using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
@@ -11,7 +12,7 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <remarks>Beside each step the two releases lead each other: what one writes, the other must be able to read.</remarks>
 internal sealed class Upgrade
 {
-    private const string PreviousRelease = "3f90a65";
+    private const string PreviousRelease = "ae7d4e1";
     private const string KeepsTheWayBack = "failover.upgrade=manual";
 
     /// <summary>How many rounds through all kinds of writes each pair of releases must get through.</summary>
@@ -33,8 +34,8 @@ internal sealed class Upgrade
     public static async Task<Row> Run(Order order)
     {
         var options = order.Options.ToList();
-        var from = await Release.Build(Take(options, "--from") ?? PreviousRelease);
-        var to = Take(options, "--to") is { } commit ? await Release.Build(commit) : CommandLine.Assembly;
+        var from = await Release.Build(Release.TakeCommit(options, "--from") ?? PreviousRelease);
+        var to = Release.TakeCommit(options, "--to") is { } commit ? await Release.Build(commit) : CommandLine.Assembly;
         return await Stage.On(from, [.. options], formation => Run(order, formation, from, to));
     }
 
@@ -84,7 +85,14 @@ internal sealed class Upgrade
     private async Task Finish(int? levelBefore)
     {
         var entry = Stage.Entry(_formation);
-        if (levelBefore is null && (await Whole(entry)).Level() is not null)
+        if (_formation.Command == CommandLine.Assembly)
+            await _formation.Until(
+                entry,
+                c => c.Level() == Level.Newest.Value,
+                "the newest protocol level",
+                Stage.Patience
+            );
+        else if (levelBefore is null && (await Whole(entry)).Level() is not null)
             await _formation.Until(entry, c => c.Level() > 0, "a higher protocol level", Stage.Patience);
         await SwitchOver(entry);
     }
@@ -156,16 +164,5 @@ internal sealed class Upgrade
             ],
             broken
         );
-    }
-
-    private static string? Take(List<string> options, string name)
-    {
-        if (options.IndexOf(name) is not (var at and >= 0))
-            return null;
-        if (at + 1 == options.Count)
-            throw new InvalidOperationException($"{name} takes a commit");
-        var value = options[at + 1];
-        options.RemoveRange(at, 2);
-        return value;
     }
 }

@@ -13,6 +13,9 @@ internal enum Measure
     /// <summary>The leader's process is frozen (SIGSTOP), as when a machine is cut off.</summary>
     Freeze,
 
+    /// <summary>The leader is cut off from its peers. Clients still reach it.</summary>
+    Cut,
+
     /// <summary>Writes per second, replicated and on disk.</summary>
     Disk,
 
@@ -56,6 +59,15 @@ internal abstract class Contestant : IAsyncDisposable
     public abstract Task<int> Start(CancellationToken cancellation);
 
     public abstract IClient Connect(int server);
+
+    /// <summary>Between any two servers; null on loopback.</summary>
+    public TimeSpan? RoundTrip { get; init; }
+
+    public virtual void CutFromPeers(int server) => throw new NotSupportedException("loopback cannot be cut");
+
+    /// <summary>Checks the product's own guarantees after a failover.</summary>
+    /// <exception cref="InvalidOperationException">One was violated.</exception>
+    public virtual Task Verify(Loss loss, long formerRule) => Task.CompletedTask;
 
     public virtual ValueTask DisposeAsync()
     {

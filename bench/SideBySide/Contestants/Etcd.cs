@@ -1,4 +1,5 @@
 using Failover.Bench.SideBySide.Contestants.Etcdserverpb;
+using Failover.Formation;
 using Google.Protobuf;
 using Grpc.Net.Client;
 
@@ -8,7 +9,8 @@ namespace Failover.Bench.SideBySide.Contestants;
 /// <param name="options">What differs from etcd's defaults.</param>
 internal sealed class Etcd(params string[] options) : Contestant
 {
-    private int[] _ports = [];
+    private string[] _endpoints = [];
+    private HostNetwork? _network;
 
     public static IEnumerable<Entrant> Entrants =>
         [
@@ -26,20 +28,34 @@ internal sealed class Etcd(params string[] options) : Contestant
             ),
         ];
 
+    public static Entrant At(TimeSpan roundTrip) =>
+        new(
+            $"etcd, {roundTrip.TotalMilliseconds} ms",
+            "defaults",
+            [Measure.Kill, Measure.Cut],
+            () => new Etcd { RoundTrip = roundTrip }
+        );
+
     public override async Task<int> Start(CancellationToken cancellation)
     {
-        var ports = FreePorts(2 * Servers);
-        _ports = ports[..Servers];
-        var peers = ports[Servers..].Select(port => $"http://127.0.0.1:{port}").ToArray();
+        _network = RoundTrip is null ? null : new HostNetwork("failover-e", "10.79.55", Servers);
+        _network?.Make(RoundTrip);
+        var urls = FreePorts(2 * Servers)
+            .Select((port, i) => $"http://{_network?.Address(i % Servers) ?? "127.0.0.1"}:{port}")
+            .ToArray();
+        _endpoints = urls[..Servers];
+        var peers = urls[Servers..];
         for (var i = 0; i < Servers; i++)
         {
+            string[] command = [.. _network?.On(i) ?? [], "etcd"];
             Run(
-                "etcd",
+                command[0],
                 [
+                    .. command[1..],
                     $"--name=m{i}",
                     $"--data-dir={Path.Combine(Files, $"m{i}")}",
-                    $"--listen-client-urls=http://127.0.0.1:{_ports[i]}",
-                    $"--advertise-client-urls=http://127.0.0.1:{_ports[i]}",
+                    $"--listen-client-urls={_endpoints[i]}",
+                    $"--advertise-client-urls={_endpoints[i]}",
                     $"--listen-peer-urls={peers[i]}",
                     $"--initial-advertise-peer-urls={peers[i]}",
                     $"--initial-cluster={string.Join(',', peers.Select((peer, n) => $"m{n}={peer}"))}",
@@ -55,7 +71,7 @@ internal sealed class Etcd(params string[] options) : Contestant
                 var leaders = new HashSet<ulong>();
                 for (var i = 0; i < Servers; i++)
                 {
-                    using var member = new Client(_ports[i]);
+                    using var member = new Client(_endpoints[i]);
                     var status = await member.Status(cancellation);
                     leaders.Add(status.Leader);
                     if (status.Leader == status.Header.MemberId)
@@ -68,16 +84,25 @@ internal sealed class Etcd(params string[] options) : Contestant
         return leader;
     }
 
-    public override IClient Connect(int server) => new Client(_ports[server]);
+    public override IClient Connect(int server) => new Client(_endpoints[server]);
+
+    public override void CutFromPeers(int server) =>
+        (_network ?? throw new NotSupportedException("loopback cannot be cut")).CutFromPeers(server);
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        _network?.Remove();
+    }
 
     private sealed class Client : IClient
     {
         private readonly GrpcChannel _channel;
         private readonly KV.KVClient _keys;
 
-        public Client(int port)
+        public Client(string endpoint)
         {
-            _channel = GrpcChannel.ForAddress($"http://127.0.0.1:{port}");
+            _channel = GrpcChannel.ForAddress(endpoint);
             _keys = new KV.KVClient(_channel);
         }
 

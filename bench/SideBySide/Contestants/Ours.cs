@@ -70,7 +70,7 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
         await base.DisposeAsync();
     }
 
-    private sealed class Client(string endpoint) : IClient
+    internal sealed class Client(string endpoint) : IClient
     {
         private readonly HttpClient _http = new() { BaseAddress = new Uri(endpoint) };
 
