@@ -4,6 +4,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>The kernel refuses what a running node asks of its disk.</summary>
 [Collection(UsualFormation.Name)]
+[Trait("Tier", "Slow")]
 public sealed class DiskFaultTests(UsualFormation usual)
 {
     [StraceTheory]

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Failover.EndToEnd;
 
 /// <summary>A node that is asked to end does so at any moment, and in any shortage.</summary>
+[Trait("Tier", "Slow")]
 public sealed class EndingTests
 {
     [Fact]

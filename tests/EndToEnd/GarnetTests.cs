@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace Failover.EndToEnd;
 
 /// <summary><c>up --garnet</c>, with the client library that most .NET programs use.</summary>
+[Trait("Tier", "Slow")]
 public sealed class GarnetTests
 {
     [GarnetFact]

@@ -4,6 +4,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>What runs behind <c>failover gate</c>, when nobody can end it in good order.</summary>
 [Collection(UsualFormation.Name)]
+[Trait("Tier", "Slow")]
 public sealed class GateTests(UsualFormation formations) : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("failover-").FullName;

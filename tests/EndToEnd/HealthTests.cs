@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Failover.EndToEnd;
 
 /// <summary>The application's own health check decides with the others where the primary is.</summary>
+[Trait("Tier", "Slow")]
 public sealed class HealthTests
 {
     [Fact]

@@ -4,6 +4,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>A standby's log is damaged while its process is down.</summary>
 [Collection(UsualFormation.Name)]
+[Trait("Tier", "Slow")]
 public sealed class LogDamageTests(UsualFormation usual)
 {
     [Fact]

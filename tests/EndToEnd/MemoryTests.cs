@@ -4,6 +4,7 @@ using System.Text;
 
 namespace Failover.EndToEnd;
 
+[Trait("Tier", "Slow")]
 public sealed class MemoryTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Failover.EndToEnd;
 
 [Collection(UsualFormation.Name)]
+[Trait("Tier", "Slow")]
 public sealed class RestartTests(UsualFormation usual)
 {
     [Fact]

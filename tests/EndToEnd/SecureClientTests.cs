@@ -6,6 +6,7 @@ using StackExchange.Redis;
 namespace Failover.EndToEnd;
 
 /// <summary>Clients of a node that serves HTTP and the Redis protocol by TLS, with an authority that only they know.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SecureClientTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("certificates-");

@@ -1,6 +1,7 @@
 namespace Failover.EndToEnd;
 
 /// <summary>The handlers in deploy/handlers, with real servers.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ServerHandlerTests
 {
     [InstalledFact(RedisServers.Package, RedisServers.Program)]

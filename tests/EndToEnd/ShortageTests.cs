@@ -4,6 +4,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>A running primary lacks something for a while. <c>bench/Failover shortage</c> takes away much more.</summary>
 [Collection(UsualFormation.Name)]
+[Trait("Tier", "Slow")]
 public sealed class ShortageTests(UsualFormation usual)
 {
     [Theory]

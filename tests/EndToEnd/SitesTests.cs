@@ -1,5 +1,6 @@
 namespace Failover.EndToEnd;
 
+[Trait("Tier", "Slow")]
 public sealed class SitesTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using StackExchange.Redis;
 namespace Failover.EndToEnd;
 
 /// <summary>A token as people choose and save it, at each place that takes one.</summary>
+[Trait("Tier", "Slow")]
 public sealed class TokenTests
 {
     private const string Token = "grün \\n\\c $x \"a\"";

@@ -60,10 +60,12 @@ public abstract class ScenarioTests(Pipeline pipeline)
 }
 
 /// <summary>Nothing but files.</summary>
+[Trait("Tier", "Slow")]
 public sealed class OneMachineTests(OneMachine pipeline) : ScenarioTests(pipeline), IClassFixture<OneMachine>;
 
 /// <summary>Kafka's protocol between gateway and consumer, and PostgreSQL behind it where it is installed.</summary>
 [Collection(nameof(PostgresServer))]
+[Trait("Tier", "Slow")]
 public sealed class SeveralMachinesTests(SeveralMachines pipeline)
     : ScenarioTests(pipeline),
         IClassFixture<SeveralMachines>

@@ -34,6 +34,7 @@ public sealed class SecretSpecs
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task A_secret_is_introduced_and_changed_node_by_node_while_everything_runs()
     {
         await using var formation = await Formation.Found(_two);

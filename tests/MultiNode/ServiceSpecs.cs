@@ -42,6 +42,7 @@ public sealed class ServiceSpecs
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Of_two_sites_the_active_one_runs_the_service_and_the_other_one_only_when_it_has_taken_over()
     {
         var diary = new ConcurrentQueue<string>();

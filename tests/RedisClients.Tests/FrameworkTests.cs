@@ -16,6 +16,7 @@ using StackExchange.Redis;
 namespace Failover.RedisClients.Tests;
 
 /// <summary>What .NET programs use Redis for. Each goes on when the primary is killed, and has lost nothing.</summary>
+[Trait("Tier", "Slow")]
 public sealed class FrameworkTests(FrameworkTests.Servers servers)
     : IClassFixture<FrameworkTests.Servers>,
         IAsyncLifetime

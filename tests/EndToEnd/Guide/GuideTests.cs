@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace Failover.EndToEnd.Guide;
 
 /// <summary>Does what "Three machines" in docs/operations.md says, on three machines, with the guide's own commands.</summary>
+[Trait("Tier", "Slow")]
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private const int Count = 3;

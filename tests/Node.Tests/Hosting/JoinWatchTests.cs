@@ -6,6 +6,7 @@ using Failover.Node.Hosting;
 namespace Failover.Node.Tests.Hosting;
 
 /// <summary>No member gossips here: only the one that welcomes a node knows of it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class JoinWatchTests : IAsyncLifetime
 {
     private const string Settings = """
