@@ -20,6 +20,17 @@ internal static class Mutant
     public static readonly string[] All =
     [
         "no-fencing",
+        "own-stop-timeout",
+        "trust-commit-mark",
+        "own-lease-terms",
+        "forget-lease-limit",
+        "fixed-lease",
+        "trust-restarted-disk",
+        "confirm-early",
+        "any-log-wins",
+        "promote-any-run",
+        "discard-contradicted",
+        "empty-majority",
         "ack-before-standby",
         "no-barrier",
         "keep-diverged-tail",
@@ -45,6 +56,17 @@ internal static class Mutant
     public static readonly string[] OfSites = ["ignore-site-grant", "forget-term", "drop-tail"];
 
     public static bool NoFencing => _active == "no-fencing";
+    public static bool OwnStopTimeout => _active == "own-stop-timeout";
+    public static bool TrustCommitMark => _active == "trust-commit-mark";
+    public static bool OwnLeaseTerms => _active == "own-lease-terms";
+    public static bool ForgetLeaseLimit => _active == "forget-lease-limit";
+    public static bool FixedLease => _active == "fixed-lease";
+    public static bool TrustRestartedDisk => _active == "trust-restarted-disk";
+    public static bool ConfirmEarly => _active == "confirm-early";
+    public static bool AnyLogWins => _active == "any-log-wins";
+    public static bool PromoteAnyRun => _active == "promote-any-run";
+    public static bool DiscardContradicted => _active == "discard-contradicted";
+    public static bool EmptyMajority => _active == "empty-majority";
     public static bool AckBeforeStandby => _active == "ack-before-standby";
     public static bool NoBarrier => _active == "no-barrier";
     public static bool KeepDivergedTail => _active == "keep-diverged-tail";
@@ -69,6 +91,17 @@ internal static class Mutant
     public static bool DropTail => _active == "drop-tail";
 #else
     public static bool NoFencing => false;
+    public static bool OwnStopTimeout => false;
+    public static bool TrustCommitMark => false;
+    public static bool OwnLeaseTerms => false;
+    public static bool ForgetLeaseLimit => false;
+    public static bool FixedLease => false;
+    public static bool TrustRestartedDisk => false;
+    public static bool ConfirmEarly => false;
+    public static bool AnyLogWins => false;
+    public static bool PromoteAnyRun => false;
+    public static bool DiscardContradicted => false;
+    public static bool EmptyMajority => false;
     public static bool AckBeforeStandby => false;
     public static bool NoBarrier => false;
     public static bool KeepDivergedTail => false;

@@ -24,13 +24,20 @@ internal static class ReplicaCodec
                     Commit = m.Commit,
                     Confirm = m.Confirm,
                 };
+                if (m.For is { } run)
+                    wire.Replicate.ForRun = run.Value;
                 if (reads)
                     wire.Replicate.Records = Join(m.Entries);
                 else
                     wire.Replicate.Entries.AddRange(m.Entries.Select(CommandCodec.ToWire));
                 break;
             case ReplicaMessage.Ack m:
-                wire.Ack = new() { From = CommandCodec.ToWire(m.From), Through = m.Through };
+                wire.Ack = new()
+                {
+                    From = CommandCodec.ToWire(m.From),
+                    Through = m.Through,
+                    Run = m.Run.Value,
+                };
                 break;
             case ReplicaMessage.Attach m:
                 wire.Attach = new()
@@ -39,6 +46,7 @@ internal static class ReplicaCodec
                     Epochs = { CommandCodec.ToWire(m.Epochs) },
                     Last = CommandCodec.ToWire(m.Last),
                     TakesParts = m.TakesParts,
+                    Run = m.Run.Value,
                 };
                 break;
             case ReplicaMessage.Fenced m:
@@ -110,12 +118,18 @@ internal static class ReplicaCodec
                     : EntryCodec.TakeAll(wire.Replicate.Records.Memory),
                 wire.Replicate.Commit,
                 wire.Replicate.Confirm
-            ),
+            )
+            {
+                For = wire.Replicate.HasForRun ? new Incarnation(wire.Replicate.ForRun) : null,
+            },
             ReplicaEnvelopePb.MessageOneofCase.Ack => new ReplicaMessage.Ack(
                 epoch,
                 CommandCodec.FromWire(wire.Ack.From),
                 wire.Ack.Through
-            ),
+            )
+            {
+                Run = new(wire.Ack.Run),
+            },
             ReplicaEnvelopePb.MessageOneofCase.Attach => new ReplicaMessage.Attach(
                 epoch,
                 CommandCodec.FromWire(wire.Attach.From),
@@ -124,6 +138,7 @@ internal static class ReplicaCodec
             )
             {
                 TakesParts = wire.Attach.TakesParts,
+                Run = new(wire.Attach.Run),
             },
             ReplicaEnvelopePb.MessageOneofCase.Fenced => new ReplicaMessage.Fenced(
                 epoch,

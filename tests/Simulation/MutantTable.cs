@@ -14,6 +14,17 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
     public static readonly IReadOnlyList<Mistake> Mistakes =
     [
         new("no-fencing", "a replica takes messages of an older epoch", "2"),
+        new("own-lease-terms", "a voter sizes a grant by its own settings", "1 (reads), 5"),
+        new("forget-lease-limit", "a restarted voter ignores the limits in the register", "1 (reads), 5"),
+        new("fixed-lease", "a primary ignores the round trip when it sizes its lease", "progress"),
+        new("own-stop-timeout", "a new primary waits only for its own stop timeout", "5"),
+        new("trust-restarted-disk", "a restarted replica is promoted without waiting for the others", "1, 4"),
+        new("confirm-early", "a restarted replica counts as confirmed before a primary has replied", "1, 4"),
+        new("any-log-wins", "the logs of restarted replicas are not compared", "1"),
+        new("promote-any-run", "a process leads on a promotion that was meant for its predecessor", "1, 4"),
+        new("discard-contradicted", "entries that a primary contradicts go to no tail file", "7"),
+        new("trust-commit-mark", "only entries known to be committed go to a tail file", "7"),
+        new("empty-majority", "empty voters confirm the first state of an existing formation", "1, 2"),
         new("ack-before-standby", "the primary does not wait for its in-sync standbys", "1"),
         new("no-barrier", "a new primary serves before an entry of its own epoch is committed", "1"),
         new("keep-diverged-tail", "a replica keeps entries that differ from its primary's", "1, 4"),

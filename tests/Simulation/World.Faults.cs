@@ -40,6 +40,9 @@ internal sealed partial class World
                 machine.Acceptor = AcceptorState.Initial;
                 machine.Formation = null;
                 break;
+            case >= FaultKind.WipeMajority and <= FaultKind.DamagedSuccessor:
+                Forget(fault, machine);
+                break;
             case FaultKind.CrashAll:
                 foreach (var each in Machines)
                     CrashThenStart(each, until * Random.Unit(), wipe: false);
@@ -167,6 +170,7 @@ internal sealed partial class World
     {
         if (machine.Process is null)
             return;
+        var isDurable = machine.Process.Settings.Durable;
         var run = machine.Run;
         machine.Process = null;
         machine.Paused = false;
@@ -175,7 +179,7 @@ internal sealed partial class World
             machine.Acceptor = AcceptorState.Initial;
         for (var p = 0; p < machine.Logs.Length; p++)
         {
-            if (Scenario.Durable)
+            if (isDurable)
                 machine.Logs[p].Crash(Random);
             else
                 machine.Logs[p] = NewLog();
@@ -200,7 +204,7 @@ internal sealed partial class World
         if (!Connected(dead, other))
             After(TimeSpan.FromMilliseconds(100), () => TellClosed(dead, other, run));
         else
-            Deliver(other, other.Run, RandomDelay(), p => p.OnConnectionClosed(dead, run));
+            Deliver(other, other.Run, Latency(dead, other) + RandomDelay(), p => p.OnConnectionClosed(dead, run));
     }
 
     private void Wipe(Machine machine)
@@ -231,7 +235,10 @@ internal sealed partial class World
         if (Scenario.IsUpgrade && !machine.IsOutsider && machine.Run > 1)
             machine.Speaks = MayGoBack(machine) && Random.Below(4) == 0 ? default : LevelRange.Own;
         machine.ClockStartedAt = TimeSpan.FromMilliseconds(Random.Between(1, 1_000_000)) - Now;
-        machine.Process = new Process(this, machine);
+        var settings = Settings.Draw(Scenario, Random);
+        if (Scenario.MixesSettings && !settings.Durable)
+            Wipe(machine);
+        machine.Process = new Process(this, machine, settings);
         machine.Process.Start();
         PlaceMonitor();
     }

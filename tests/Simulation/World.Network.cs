@@ -50,9 +50,18 @@ internal sealed partial class World
 
     private bool Lost() => !_healed && _network.Chance(Scenario.Loss + StormLoss);
 
+    /// <summary>Fixed for each pair of machines, and the scenario's maximum for a third of the pairs.</summary>
+    private TimeSpan Latency(Machine from, Machine to)
+    {
+        if (Scenario.Latency == TimeSpan.Zero || Now < Scenario.LatencyFrom)
+            return TimeSpan.Zero;
+        var link = new SeededRandom((Scenario.Seed << 8) + (1UL << from.Index) + (1UL << to.Index));
+        return Scenario.Latency * Math.Min(1, link.Between(0, 1.5));
+    }
+
     private TimeSpan Delay(Machine from, Machine to)
     {
-        var delay = RandomDelay();
+        var delay = Latency(from, to) + RandomDelay();
         if (!Scenario.Ordered)
             return delay;
         var arrives = Now + delay;

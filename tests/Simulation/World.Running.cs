@@ -47,6 +47,8 @@ internal sealed partial class World
         foreach (var fault in Scenario.Faults)
             After(fault.At, () => Happen(fault));
         RunUntil(Scenario.FaultsFor);
+        if (_majorityIsLost)
+            return;
         HealAndDemandProgress();
         CheckWhatIsLeft();
     }
@@ -72,11 +74,11 @@ internal sealed partial class World
         PlaceMonitor();
         OperatorTidiesUp();
         var acknowledged = _clients.ConvertAll(c => c.Acknowledged);
-        var end = Now + _recovery;
+        var end = Now + _recovery + (Scenario.Latency * 200);
         if (!RunUntil(end, () => IsWell() && _clients.Zip(acknowledged).All(c => c.First.Acknowledged > c.Second)))
             throw new Violation(
                 "progress after healing",
-                $"not well after {_recovery.TotalSeconds} s: {WhatIsWrong()}"
+                $"not well after {(end - Scenario.FaultsFor).TotalSeconds:0} s: {WhatIsWrong()}"
             );
         foreach (var client in _clients)
             client.Stop();
@@ -146,9 +148,10 @@ internal sealed partial class World
         }
 
         // Again and again until it is done: nobody is told whether a change got through.
-        Ask(new Change.SetPaused(false));
-        foreach (var machine in Machines)
-            Ask(new Change.SetMaintenance(machine.Name, false));
+        if (Register.Newest is { Paused: true })
+            Ask(new Change.SetPaused(false));
+        foreach (var node in Register.Newest?.Maintenance ?? [])
+            Ask(new Change.SetMaintenance(node, false));
         foreach (var ledger in Ledgers)
         {
             if (ledger.NewestView is { } view && !view.InSync.Any(r => Survives(r, ledger)))

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Failover.Core.Views;
 
 namespace Failover.Core.Application;
 
@@ -29,7 +30,15 @@ public abstract record RoleKeeperInput
     /// <param name="Others">The other data nodes.</param>
     /// <param name="Gone">Those among them whose process seems to be gone.</param>
     public sealed record Looked(RoleWish Wish, ImmutableArray<NodeId> Others, ImmutableArray<NodeId> Gone)
-        : RoleKeeperInput;
+        : RoleKeeperInput
+    {
+        /// <summary>The register, with the time that each node's application takes to stop.</summary>
+        internal FormationState? State { get; init; }
+
+        internal NodeId Self { get; init; }
+
+        internal PartitionId Partition { get; init; }
+    }
 
     /// <summary>Another node wants to be primary in this epoch, once this one's application is not.</summary>
     public sealed record Asked(NodeId By, Epoch Epoch) : RoleKeeperInput;
@@ -69,6 +78,10 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
 {
     private readonly Dictionary<NodeId, Epoch> _askers = [];
     private readonly HashSet<NodeId> _aside = [];
+
+    /// <summary>When each node may last have been the primary, for all that this process knows.</summary>
+    private readonly Dictionary<NodeId, Instant> _ledAt = [];
+    private FormationState? _state;
     private RoleWish? _wish;
     private ImmutableArray<NodeId> _others = [];
     private ImmutableArray<NodeId> _gone = [];
@@ -85,7 +98,8 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
     public RoleWish? Is { get; private set; }
 
     /// <summary>When it stops waiting for a node that does not answer; null if it does not wait.</summary>
-    public Instant? NextDeadline => _asking is null || _isClear ? null : _askedSince + options.Settle;
+    public Instant? NextDeadline =>
+        _asking is null || _isClear ? null : _askedSince + _gone.Select(SettleOf).DefaultIfEmpty(options.Settle).Max();
 
     public void Step(RoleKeeperInput input, Instant now, List<RoleKeeperEffect> effects)
     {
@@ -93,6 +107,7 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
         {
             case RoleKeeperInput.Looked looked:
                 (_wish, _others, _gone) = (looked.Wish, looked.Others, looked.Gone);
+                AddUnmet(looked, now);
                 break;
             case RoleKeeperInput.Asked asked:
                 _askers[asked.By] = asked.Epoch;
@@ -112,6 +127,33 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
         if (_wish is { } wish)
             Advance(wish, now, effects, mayAsk: input is RoleKeeperInput.Looked);
     }
+
+    /// <summary>A former primary may still run its application although this process has never met it.</summary>
+    private void AddUnmet(RoleKeeperInput.Looked looked, Instant now)
+    {
+        if (looked.State is not { } state)
+            return;
+        var primary = (_state ?? state).ViewOf(looked.Partition)?.Primary.Node;
+        foreach (var (node, limits) in state.Limits)
+        {
+            if (node == primary || (_state is null && state.Voters.Contains(node)))
+                _ledAt[node] = now;
+            if (
+                node != looked.Self
+                && !_others.Contains(node)
+                && _ledAt.TryGetValue(node, out var at)
+                && now - at < limits.StopsWithin
+            )
+                _others = _others.Add(node);
+        }
+
+        _state = state;
+    }
+
+    private NodeLimits LimitsOf(NodeId node) =>
+        _state is null || Mutant.OwnStopTimeout ? default : _state.Limits.GetValueOrDefault(node);
+
+    private TimeSpan SettleOf(NodeId node) => options.Settle.AtLeast(LimitsOf(node).NoticesWithin);
 
     private void OnRunEnded(string? failure, Instant now)
     {
@@ -177,8 +219,8 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
         if (_isClear)
             return true;
         var asked = now - _askedSince;
-        var awaited = _others.RemoveAll(n => _aside.Contains(n) || (asked >= options.Settle && _gone.Contains(n)));
-        if (!awaited.IsEmpty && asked < options.Timeout)
+        var awaited = _others.RemoveAll(n => _aside.Contains(n) || (asked >= SettleOf(n) && _gone.Contains(n)));
+        if (awaited.Any(node => asked < options.Timeout.AtLeast(LimitsOf(node).StopsWithin)))
         {
             if (mayAsk)
                 effects.AddRange(awaited.Select(node => new RoleKeeperEffect.AskToStepAside(node, wish.Epoch)));

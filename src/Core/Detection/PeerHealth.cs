@@ -43,7 +43,8 @@ public sealed record Assessment(Verdict Verdict, ImmutableArray<string> Evidence
 /// <remarks>One owner drives it. Heartbeats decide; the cluster's own detector and watched actors only add to the evidence.</remarks>
 public sealed class PeerHealth(NodeId node, DetectionOptions options)
 {
-    private readonly PhiAccrual _phi = new(options);
+    private DetectionOptions _options = options;
+    private PhiAccrual _phi = new(options);
     private Instant? _probeChangedAt;
     private bool _clusterUnreachable;
     private bool _actorTerminated;
@@ -56,7 +57,18 @@ public sealed class PeerHealth(NodeId node, DetectionOptions options)
 
     public Instant? LastHeartbeat => _phi.LastHeartbeat;
 
+    internal RoundTrips RoundTrips { get; } = new();
+
     public double Phi(Instant now) => _phi.Phi(now);
+
+    /// <summary>A peer is judged by the interval at which it sends, and the misses that it allows itself.</summary>
+    internal void Expect(TimeSpan interval, int misses)
+    {
+        if ((_options.Interval, _options.Misses) == (interval, misses))
+            return;
+        _options = _options with { Interval = interval, Misses = misses };
+        _phi = new PhiAccrual(_options);
+    }
 
     /// <returns>False for a late heartbeat of a process that has been replaced.</returns>
     public bool Heartbeat(Incarnation incarnation, Instant now)
@@ -104,7 +116,9 @@ public sealed class PeerHealth(NodeId node, DetectionOptions options)
             return Verdict.Dead;
         if (LastHeartbeat is not { } last)
             return Verdict.Unknown;
-        return now - last >= options.SilenceAllowed && _phi.Phi(now) >= options.Phi ? Verdict.Suspected : Verdict.Alive;
+        return now - last >= _options.SilenceAllowed + (RoundTrips.Allowance * 2) && _phi.Phi(now) >= _options.Phi
+            ? Verdict.Suspected
+            : Verdict.Alive;
     }
 
     private ImmutableArray<string> Evidence(Instant now)
@@ -113,7 +127,7 @@ public sealed class PeerHealth(NodeId node, DetectionOptions options)
         if (LastHeartbeat is { } last)
         {
             var age = now - last;
-            var missed = (int)(age / options.Interval);
+            var missed = (int)(age / _options.Interval);
             evidence.Add(
                 Text(
                     $"last heartbeat of {node} is {age.TotalMilliseconds:0} ms old ({missed} missed, φ {Math.Min(_phi.Phi(now), 99):0.0})"

@@ -5,7 +5,7 @@ namespace Failover.Core.Leases;
 /// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder.</summary>
 /// <remarks>
 /// Volatile by design. A voter that has just started does not know what it promised before, so it refuses every
-/// deposition for one full lease. One owner drives it.
+/// deposition for the longest reliance that the register permits any node. One owner drives it.
 /// </remarks>
 public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 {
@@ -18,16 +18,14 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// <summary>When each partition's lease was last given back, on the clock of its holder.</summary>
     private readonly Dictionary<PartitionId, (NodeId Holder, Incarnation Incarnation, Instant SentAt)> _releases = [];
 
-    /// <summary>Until when promises made before the start may still bind; null when there were none.</summary>
-    private readonly Instant? _quarantineEnds = unknownSince + options.GrantDuration;
-
+    /// <param name="Binds">Until when the holder may rely on it. Only a release ends it sooner.</param>
     private sealed record Grant(
         NodeId Holder,
         Incarnation Incarnation,
         Epoch Epoch,
         long Known,
         Instant SentAt,
-        Instant Since,
+        Instant Binds,
         Instant Ends
     );
 
@@ -44,7 +42,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         return Shorten(grant => grant.Holder == node && grant.Incarnation < incarnation);
     }
 
-    /// <summary>The primary of <paramref name="epoch"/> renews its lease.</summary>
+    /// <summary>The primary of <paramref name="epoch"/> renews its lease without stating terms: this voter's settings apply.</summary>
     /// <param name="known">The newest version that the primary knows: it counts that version's voters.</param>
     /// <param name="sentAt">On the holder's clock.</param>
     /// <param name="state">The state that this voter has accepted.</param>
@@ -56,6 +54,18 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         Epoch epoch,
         long known,
         Instant sentAt,
+        FormationState? state,
+        Instant now
+    ) => Renew(partition, holder, incarnation, epoch, known, sentAt, terms: null, state, now);
+
+    internal bool Renew(
+        PartitionId partition,
+        NodeId holder,
+        Incarnation incarnation,
+        Epoch epoch,
+        long known,
+        Instant sentAt,
+        LeaseTerms? terms,
         FormationState? state,
         Instant now
     )
@@ -78,17 +88,30 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         // Overtaken by a later claim, it still counts from now: the grant must not end before the holder's reliance on it.
         var newestSentAt =
             grant is not null && grant.Incarnation == incarnation && grant.SentAt > sentAt ? grant.SentAt : sentAt;
+        var (binds, ends) =
+            terms is { } stated && !Mutant.OwnLeaseTerms
+                ? (now + (stated.Reliance * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
+                : (now + AssumedGrace(holder, incarnation).AtMost(options.GrantDuration), now + options.GrantDuration);
+
+        // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
+        if (grant?.Epoch == epoch && grant.Binds > binds)
+            binds = grant.Binds;
         _grants[partition] = new Grant(
             holder,
             incarnation,
             epoch,
             known,
             newestSentAt,
-            now,
-            now + options.GrantDuration
+            binds,
+            ends > binds ? ends : binds
         );
         return true;
     }
+
+    private TimeSpan AssumedGrace(NodeId holder, Incarnation incarnation) =>
+        _frequent.TryGetValue(holder, out var process) && process == incarnation
+            ? options.GraceAfterDeath
+            : options.GraceOfSeldomClaims;
 
     private bool WasReleased(PartitionId partition, NodeId holder, Incarnation incarnation, Instant sentAt) =>
         _releases.TryGetValue(partition, out var release)
@@ -124,13 +147,9 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         var shortened = false;
         foreach (var (partition, grant) in _grants.ToArray())
         {
-            if (!isOfTheDead(grant))
+            if (!isOfTheDead(grant) || grant.Binds >= grant.Ends)
                 continue;
-            var claimsOften = _frequent.TryGetValue(grant.Holder, out var process) && process == grant.Incarnation;
-            var ends = grant.Since + (claimsOften ? options.GraceAfterDeath : options.GraceOfSeldomClaims);
-            if (ends >= grant.Ends)
-                continue;
-            _grants[partition] = grant with { Ends = ends };
+            _grants[partition] = grant with { Ends = grant.Binds };
             shortened = true;
         }
 
@@ -143,7 +162,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     public HeldLease? Blocks(FormationState next, FormationState? accepted, Instant now)
     {
         HeldLease? longest = null;
-        foreach (var lease in Held(accepted, now))
+        foreach (var lease in Held(accepted, next, now))
         {
             if (next.ViewOf(lease.Partition)?.Epoch > lease.Epoch && !(longest?.Remaining >= lease.Remaining))
                 longest = lease;
@@ -166,7 +185,10 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                 return new HeldLease(partition, grant.Epoch, grant.Holder, grant.Ends - now);
         }
 
-        return _quarantineEnds is { } ends && ends > now && next.LeasesNeed > (accepted?.LeasesNeed ?? 0)
+        return
+            QuarantineEnds(next, isRenewed: false) is { } ends
+            && ends > now
+            && next.LeasesNeed > (accepted?.LeasesNeed ?? 0)
             ? new HeldLease(default, Epoch.None, default, ends - now)
             : null;
     }
@@ -177,20 +199,37 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// </summary>
     private HeldLease? BlockedUnseen(FormationState next, FormationState? accepted, Instant now)
     {
-        if (_quarantineEnds is not { } ends || ends <= now || Mutant.IgnoreGrant)
+        if (!(QuarantineEnds(next, isRenewed: false) > now) || Mutant.IgnoreGrant)
             return null;
         foreach (var (partition, view) in next.Views)
         {
-            if (accepted?.ViewOf(partition) is null && view.Epoch > Epoch.None.Next && !_grants.ContainsKey(partition))
+            if (
+                accepted?.ViewOf(partition) is null
+                && view.Epoch > Epoch.None.Next
+                && QuarantineEnds(next, _grants.ContainsKey(partition)) is { } ends
+                && ends > now
+            )
                 return new HeldLease(partition, Epoch.None, default, ends - now);
         }
 
         return null;
     }
 
+    /// <summary>Until when grants from before this process may bind; null if there were none.</summary>
+    /// <param name="limits">A proposed state has every committed limit, even those that this voter has missed or lost.</param>
+    /// <param name="isRenewed">Until the first claim, the holder may be of a release that records no limit.</param>
+    private Instant? QuarantineEnds(FormationState limits, bool isRenewed)
+    {
+        var recorded = Mutant.ForgetLeaseLimit ? TimeSpan.Zero : limits.LongestLimits.Reliance;
+        var longest = recorded.AtLeast(LeaseTerms.UnrecordedReliance);
+        return unknownSince + ((isRenewed ? longest : longest.AtLeast(options.Duration)) * LeaseOptions.Margin);
+    }
+
     /// <summary>The promises that bind now.</summary>
     /// <param name="accepted">The state that this voter has accepted so far: after a restart it may have promised something to its primaries.</param>
-    public IReadOnlyList<HeldLease> Held(FormationState? accepted, Instant now)
+    public IReadOnlyList<HeldLease> Held(FormationState? accepted, Instant now) => Held(accepted, next: null, now);
+
+    private List<HeldLease> Held(FormationState? accepted, FormationState? next, Instant now)
     {
         List<HeldLease> held = [];
         if (Mutant.IgnoreGrant)
@@ -206,11 +245,15 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                 );
         }
 
-        if (_quarantineEnds is not { } ends || ends <= now || accepted is null)
+        if (accepted is null || !(QuarantineEnds(next ?? accepted, isRenewed: false) > now))
             return held;
         foreach (var (partition, view) in accepted.Views)
         {
-            if (!_grants.ContainsKey(partition))
+            if (
+                QuarantineEnds(next ?? accepted, _grants.ContainsKey(partition)) is { } ends
+                && ends > now
+                && !(_grants.GetValueOrDefault(partition)?.Ends >= ends)
+            )
                 held.Add(new HeldLease(partition, view.Epoch, view.Primary.Node, ends - now));
         }
 

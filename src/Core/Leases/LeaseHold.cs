@@ -6,7 +6,7 @@ namespace Failover.Core.Leases;
 /// <remarks>One owner drives it. All instants are on the holder's own clock; a grant counts from when its heartbeat was sent.</remarks>
 public sealed class LeaseHold(LeaseOptions options)
 {
-    private readonly Dictionary<NodeId, Instant> _sentAt = [];
+    private readonly Dictionary<NodeId, Instant> _grantedUntil = [];
     private Epoch _epoch;
 
     /// <summary>Grants to heartbeats sent until then were given back.</summary>
@@ -26,7 +26,7 @@ public sealed class LeaseHold(LeaseOptions options)
         _releasedAt = null;
         _fruitfulAt = null;
         _restsUntil = null;
-        _sentAt.Clear();
+        _grantedUntil.Clear();
     }
 
     /// <summary>
@@ -35,7 +35,9 @@ public sealed class LeaseHold(LeaseOptions options)
     /// (1) one voter has accepted the successor's view and grants no more, (2) another voter is dead, (3) the old
     /// primary renews at the third, so that no majority may accept.
     /// </summary>
-    public bool Rests(Electorate voters, Instant now)
+    public bool Rests(Electorate voters, Instant now) => Rests(voters, options.Duration, now);
+
+    internal bool Rests(Electorate voters, TimeSpan duration, Instant now)
     {
         if (_restsUntil is { } until && now < until)
             return true;
@@ -46,9 +48,9 @@ public sealed class LeaseHold(LeaseOptions options)
             return false;
         }
 
-        if (now - _fruitfulAt <= options.Duration * 3)
+        if (now - _fruitfulAt <= duration * 3)
             return false;
-        _restsUntil = now + options.GrantDuration;
+        _restsUntil = now + (duration * LeaseOptions.Margin);
         Release(now);
         return true;
     }
@@ -60,21 +62,25 @@ public sealed class LeaseHold(LeaseOptions options)
     public void Release(Instant now)
     {
         _releasedAt = now;
-        _sentAt.Clear();
+        _grantedUntil.Clear();
     }
 
     /// <summary>A voter granted the lease in answer to the heartbeat sent at <paramref name="sentAt"/>.</summary>
-    public void Granted(NodeId voter, Epoch epoch, Instant sentAt)
+    public void Granted(NodeId voter, Epoch epoch, Instant sentAt) => Granted(voter, epoch, sentAt, reliance: null);
+
+    /// <param name="reliance">As the voter has echoed it. A release that echoes none is assumed to have this node's settings.</param>
+    internal void Granted(NodeId voter, Epoch epoch, Instant sentAt, TimeSpan? reliance)
     {
         if (epoch != _epoch || sentAt <= _releasedAt)
             return;
-        // Answers may overtake each other; only the newest heartbeat counts.
-        if (!_sentAt.TryGetValue(voter, out var known) || known < sentAt)
-            _sentAt[voter] = sentAt;
+        // Replies may overtake each other, and terms may shrink.
+        var until = sentAt + (reliance ?? options.Reliance);
+        if (!_grantedUntil.TryGetValue(voter, out var known) || known < until)
+            _grantedUntil[voter] = until;
     }
 
     /// <summary>The connection to a voter broke: it may be gone, and what it granted with it.</summary>
-    public void Forget(NodeId voter) => _sentAt.Remove(voter);
+    public void Forget(NodeId voter) => _grantedUntil.Remove(voter);
 
     /// <summary>Until when a majority of <paramref name="voters"/> keeps its grant whatever it hears; null if there is no such majority.</summary>
     public Instant? HeldUntil(Electorate voters)
@@ -92,7 +98,7 @@ public sealed class LeaseHold(LeaseOptions options)
         var count = 0;
         foreach (var voter in voters)
         {
-            if (_sentAt.TryGetValue(voter, out var at))
+            if (_grantedUntil.TryGetValue(voter, out var at))
                 newest[count++] = at.SinceStart.Ticks;
         }
 
@@ -100,6 +106,6 @@ public sealed class LeaseHold(LeaseOptions options)
             return null;
         newest = newest[..count];
         newest.Sort();
-        return new Instant(TimeSpan.FromTicks(newest[count - needed])) + options.Reliance;
+        return new Instant(TimeSpan.FromTicks(newest[count - needed]));
     }
 }

@@ -23,7 +23,8 @@ public sealed record LeaseOptions
     /// <value>0.05. The granting side waits that much longer than the holding side relies on.</value>
     public const double ClockRateTolerance = 0.05;
 
-    private const double Margin = 1 + (2 * ClockRateTolerance);
+    /// <summary>A node that waits out a duration on another node's clock multiplies it by this.</summary>
+    internal const double Margin = 1 + (2 * ClockRateTolerance);
 
     /// <summary>How long the granting side waits. Longer than <see cref="Duration"/> by the tolerated difference of clock rates.</summary>
     public TimeSpan GrantDuration => Duration * Margin;
@@ -45,6 +46,14 @@ public sealed record LeaseOptions
     /// resets what the voters send, and lets the primary's own segments pass.
     /// </remarks>
     public TimeSpan Reliance => GraceAfterDeath / Margin < Duration ? GraceAfterDeath / Margin : Duration;
+
+    /// <summary>The terms for a network with this <see cref="Detection.RoundTrips.Allowance"/>.</summary>
+    /// <remarks>The grant takes one round trip to arrive. The second covers jitter, or TCP's fast retransmit of a lost segment.</remarks>
+    internal LeaseTerms TermsAt(TimeSpan allowance)
+    {
+        var reliance = Reliance + (allowance * 2);
+        return new LeaseTerms(reliance, (Duration + allowance).AtLeast(reliance));
+    }
 
     /// <exception cref="ArgumentException">The lease is not at least twice the interval.</exception>
     public void Validate()

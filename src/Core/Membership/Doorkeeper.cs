@@ -250,6 +250,9 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
     {
         var seen = sight(guest.Node);
         var last = seen?.LastHeartbeat is { } heard && heard > _metAt[guest.Node] ? heard : _metAt[guest.Node];
-        return seen?.Verdict != Verdict.Dead && _now - last < (isTurnedAway ? GoneForGoodAfter : GoneAfter);
+        var allowed = seen?.Report?.Timing is { } timing ? timing.Interval * (timing.Misses + 1) : TimeSpan.Zero;
+        allowed += seen?.RoundTrip * 2 ?? TimeSpan.Zero;
+        return seen?.Verdict != Verdict.Dead
+            && _now - last < (isTurnedAway ? GoneForGoodAfter : GoneAfter).AtLeast(allowed * 2);
     }
 }

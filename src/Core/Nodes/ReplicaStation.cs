@@ -39,6 +39,7 @@ public sealed class ReplicaStation(
 
     protected override void Step(ReplicaInput input, List<ReplicaEffect> effects)
     {
+        replica.Allowance = board.Allowance;
         replica.Step(input, host.Now, effects);
         // A write that only waits for the others of its batch shows when that is flushed.
         if (

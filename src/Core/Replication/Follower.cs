@@ -45,6 +45,9 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
 
     public ReplicaId Id => id;
 
+    /// <summary>The process that <see cref="Match"/> holds for; default until it has replied.</summary>
+    public Incarnation Run { get; private set; }
+
     /// <summary>The register counts it as in sync.</summary>
     public bool InSync { get; set; }
 
@@ -118,6 +121,13 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
             return;
         // One slow answer is no slow link, but several are.
         _bytesPerSecond = Math.Min(bytesPerSecond, (_bytesPerSecond + (bytes / time.TotalSeconds)) / 2);
+    }
+
+    /// <summary>A restart voids its acknowledgements: its disk may have lost them.</summary>
+    public void RunsAs(Incarnation run, Instant now)
+    {
+        if (run != Run)
+            (Run, Match, MovedAt) = (run, 0, now);
     }
 
     /// <summary>Entries are sent to it.</summary>

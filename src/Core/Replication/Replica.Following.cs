@@ -38,6 +38,7 @@ public sealed partial class Replica
         _incoming = null;
         _arriving = null;
         _adopting = null;
+        IsUnconfirmed &= !Mutant.ConfirmEarly;
         Become(_view!.Contains(_options.Self) ? ReplicaRole.Standby : ReplicaRole.Joining, effects);
         Attach(now, effects);
     }
@@ -55,11 +56,11 @@ public sealed partial class Replica
 
     private void Attach(Instant now, ICollection<ReplicaEffect> effects)
     {
-        _attachAgainAt = now + _options.AskAfter;
+        _attachAgainAt = now + ReplyTimeout;
         effects.Add(
             new ReplicaEffect.Send(
                 _view!.Primary.Node,
-                new ReplicaMessage.Attach(Epoch, _options.Self, _log.Epochs, _log.Last)
+                new ReplicaMessage.Attach(Epoch, _options.Self, _log.Epochs, _log.Last) { Run = _options.Run }
             )
         );
     }
@@ -68,11 +69,8 @@ public sealed partial class Replica
     {
         if (!_log.Agrees(replicate.Previous))
         {
-            // Committed entries are in every later primary's log, unless an operator forced one that lacks them.
-            if (replicate.Previous.Sequence <= _commit)
-                StartOver(replicate.Previous.Sequence - 1, now, effects);
-            else
-                Attach(now, effects);
+            // The primary finds where the logs diverge, and sends from there.
+            Attach(now, effects);
             return;
         }
 
@@ -81,6 +79,8 @@ public sealed partial class Replica
         if (!TakeOver(replicate.Entries, now, effects))
             return;
         _verified = Math.Max(_verified, replicate.Previous.Sequence + replicate.Entries.Length);
+        if (IsUnconfirmed)
+            Confirm(replicate);
         _toApply = Math.Min(replicate.Commit, _verified);
         ApplySome(_toApply, applied: null, effects);
         RecordHandOver(now, effects);
@@ -92,7 +92,7 @@ public sealed partial class Replica
     }
 
     /// <summary>Makes the log agree with the primary's entries, cutting what an older primary left behind.</summary>
-    /// <returns>False if that would cut something committed: only a forced promotion can ask for it.</returns>
+    /// <returns>False if that would cut something committed.</returns>
     private bool TakeOver(ImmutableArray<LogEntry> entries, Instant now, ICollection<ReplicaEffect> effects)
     {
         var first = 0;
@@ -113,7 +113,13 @@ public sealed partial class Replica
         }
 
         if (entries[first].Sequence <= _log.Last.Sequence)
-            TruncateAfter(entries[first].Sequence - 1, effects);
+        {
+            var shared = entries[first].Sequence - 1;
+            if (MayBeAcknowledged(shared, entries[first].Position.Epoch))
+                KeepTail(shared, effects);
+            TruncateAfter(shared, effects);
+        }
+
         for (var i = first; i < entries.Length; i++)
             Append(entries[i]);
         Store(first == 0 ? entries : entries[first..], effects);
@@ -121,20 +127,20 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// An operator forced a primary that lacks what this replica knows as committed. This replica's data is then
-    /// what was lost; it takes the new primary's whole map.
+    /// The primary lacks entries that this replica has applied: it was forced, or its disk lost them. They go to a tail file,
+    /// and this replica copies the primary's map.
     /// </summary>
-    /// <param name="shared">Beyond this, at the latest, the two logs part.</param>
+    /// <param name="shared">The last sequence that both logs agree on.</param>
     private void StartOver(long shared, Instant now, ICollection<ReplicaEffect> effects)
     {
-        // A forced primary is alone in its view, so a replica in sync agrees with its primary on everything committed.
-        // If it does not, one of the two logs was damaged unnoticed: what this one holds may be the only copy.
-        Invariant.Holds(!_view!.Contains(_options.Self));
+        // An in-sync replica may be promoted at any moment, so it must not be empty. Without a reply the primary removes it.
+        if (_view!.Contains(_options.Self))
+            return;
         KeepTail(shared, effects);
         effects.Add(new ReplicaEffect.Lost(_commit - shared));
         effects.Add(
             new ReplicaEffect.Noted(
-                $"gives up entries up to {_log.Last} that the forced primary {_view!.Primary.Node} does not have"
+                $"gives up entries up to {_log.Last} that the primary {_view!.Primary.Node} does not have"
             )
         );
         Restore(Snapshot.Empty, effects);
@@ -147,7 +153,12 @@ public sealed partial class Replica
         if (_ackOwed == 0 || held < _ackOwed || !IsFollowing)
             return;
         _ackOwed = 0;
-        effects.Add(new ReplicaEffect.Send(_view!.Primary.Node, new ReplicaMessage.Ack(Epoch, _options.Self, held)));
+        effects.Add(
+            new ReplicaEffect.Send(
+                _view!.Primary.Node,
+                new ReplicaMessage.Ack(Epoch, _options.Self, held) { Run = _options.Run }
+            )
+        );
     }
 
     private void OnSnapshotPart(ReplicaMessage.SnapshotPart part, Instant now, ICollection<ReplicaEffect> effects)

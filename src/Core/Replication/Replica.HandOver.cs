@@ -46,7 +46,13 @@ public sealed partial class Replica
 
         OnFlush(now, effects);
         ParkParcels();
-        _handOver = new HandOver(switchover, target, now, now + _options.SwitchoverTimeout, Released: false);
+        _handOver = new HandOver(
+            switchover,
+            target,
+            now,
+            now + _options.SwitchoverTimeout + (Allowance * 2),
+            Released: false
+        );
         Become(ReplicaRole.Draining, effects);
         TryHandOver(now, effects);
     }
@@ -93,6 +99,9 @@ public sealed partial class Replica
                     handOver.Asked.Reason,
                     handOver.Asked.Evidence
                 )
+                {
+                    TargetRun = follower.Run,
+                }
             )
         );
     }

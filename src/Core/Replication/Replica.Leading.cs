@@ -13,6 +13,7 @@ public sealed partial class Replica
     private void Lead(Instant now, ICollection<ReplicaEffect> effects)
     {
         _promotedAt = now;
+        IsUnconfirmed = false;
         _leaseUntil = null;
         Become(ReplicaRole.Promoting, effects);
         AdoptCopy(effects);
@@ -91,7 +92,7 @@ public sealed partial class Replica
         effects.Add(
             new ReplicaEffect.Send(
                 follower.Id.Node,
-                new ReplicaMessage.Replicate(Epoch, previous, entries, _commit, confirm)
+                new ReplicaMessage.Replicate(Epoch, previous, entries, _commit, confirm) { For = follower.Run }
             )
         );
         follower.CommitTold = _commit;
@@ -166,6 +167,7 @@ public sealed partial class Replica
         if (follower.Progress == Progress.Snapshot && attach.Last == Position.Zero)
             return;
         var shared = _log.SharedWith(attach.Epochs, attach.Last);
+        follower.RunsAs(attach.Run, now);
         follower.StartsFrom(shared.Sequence, now);
         // Impatient: what it lacks may be under way.
         if (follower.Progress == Progress.Replicating && attach.Last == shared && follower.Next == shared.Sequence + 1)
@@ -211,6 +213,7 @@ public sealed partial class Replica
             follower.Progress = Progress.Replicating;
         follower.Asked = false;
         follower.SilentSince = now;
+        follower.RunsAs(ack.Run, now);
         follower.Holds(ack.Through, now);
         follower.Next = Math.Max(follower.Next, ack.Through + 1);
         TryCommit(now, effects);

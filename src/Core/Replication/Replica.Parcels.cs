@@ -122,7 +122,7 @@ public sealed partial class Replica
         _parcel is { At: null } parcel
         && !follower.Removing
         && Of(parcel, follower) is { GivenUp: false, UnderWay: > 0 } delivery
-            ? delivery.SentAt + _options.AskAfter + follower.TimeFor(delivery.UnderWay)
+            ? delivery.SentAt + ReplyTimeout + follower.TimeFor(delivery.UnderWay)
             : null;
 
     /// <summary>A part may be under way for long, so it is not sent again: its follower is asked what it has.</summary>
@@ -187,14 +187,23 @@ public sealed partial class Replica
 
     private void OnPlaced(ReplicaMessage.Placed placed, Instant now, ICollection<ReplicaEffect> effects)
     {
+        // The message names no process, so it confirms none.
         if (_log.Agrees(placed.At))
         {
-            OnReplicate(new(placed.Epoch, placed.At, [], placed.Commit, Confirm: true), now, effects);
+            OnReplicate(
+                new(placed.Epoch, placed.At, [], placed.Commit, Confirm: true) { For = default(Incarnation) },
+                now,
+                effects
+            );
         }
         else if (_arriving?.Id == placed.Parcel && _arriving.Complete(placed.Rest.Memory) is { } entry)
         {
             _arriving = null;
-            OnReplicate(new(placed.Epoch, placed.Previous, [entry], placed.Commit), now, effects);
+            OnReplicate(
+                new(placed.Epoch, placed.Previous, [entry], placed.Commit) { For = default(Incarnation) },
+                now,
+                effects
+            );
         }
         else
         {

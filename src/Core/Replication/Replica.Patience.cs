@@ -5,14 +5,35 @@ namespace Failover.Core.Replication;
 /// <summary>How long a primary waits for each of its followers, and what it does when one does not answer, or answers and takes nothing.</summary>
 public sealed partial class Replica
 {
+    /// <summary>A primary whose entries wait for longer than this reports that it has stalled.</summary>
+    private static readonly TimeSpan StallsAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>The commit position while entries wait behind it, and since when they have.</summary>
+    private (long Commit, Instant Since)? _waiting;
+
+    /// <inheritdoc cref="Voting.StatusBoard.Allowance"/>
+    internal TimeSpan Allowance { get; set; }
+
+    private TimeSpan ReplyTimeout => _options.AskAfter + (Allowance * 2);
+
+    private Instant? StallsAt => _waiting?.Since + StallsAfter + (Allowance * 2);
+
     /// <summary>How often an idle follower is asked for a sign of life: a stuck one is found before a write needs it.</summary>
     private TimeSpan KeepAliveEvery => _options.ReplicaTimeout * 2;
+
+    private void TrackProgress(Instant now)
+    {
+        if (!IsLeading || _commit == _log.Last.Sequence)
+            _waiting = null;
+        else if (_waiting?.Commit != _commit)
+            _waiting = (_commit, now);
+    }
 
     /// <summary>Nobody waits for a replica that stores a snapshot, and to give it up would make it begin again.</summary>
     private TimeSpan PatienceWith(Follower follower) =>
         follower is { Progress: Progress.Installing, Counts: false }
             ? _options.ReplicaTimeout * 20
-            : _options.ReplicaTimeout + OnTheWay(follower);
+            : _options.ReplicaTimeout + (Allowance * 4) + OnTheWay(follower);
 
     /// <summary>How long what was sent last may take to arrive.</summary>
     private static TimeSpan OnTheWay(Follower follower) =>
@@ -80,7 +101,7 @@ public sealed partial class Replica
 
     /// <summary>A question passes no entries that are still under way. A part of a snapshot is its own question, so it gets time to arrive.</summary>
     private TimeSpan AskAfter(Follower follower) =>
-        follower.Progress == Progress.Snapshot ? _options.AskAfter + OnTheWay(follower) : _options.AskAfter;
+        follower.Progress == Progress.Snapshot ? ReplyTimeout + OnTheWay(follower) : ReplyTimeout;
 
     /// <summary>
     /// Nothing that may be under way is sent again: on a slow link that would keep the rest from arriving. The follower is asked what it
@@ -94,7 +115,7 @@ public sealed partial class Replica
             effects.Add(
                 new ReplicaEffect.Send(
                     follower.Id.Node,
-                    new ReplicaMessage.Replicate(Epoch, held, [], _commit, Confirm: true)
+                    new ReplicaMessage.Replicate(Epoch, held, [], _commit, Confirm: true) { For = follower.Run }
                 )
             );
             (follower.SentAt, follower.Asked, follower.CommitTold) = (now, true, _commit);

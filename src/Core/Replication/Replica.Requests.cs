@@ -1,6 +1,7 @@
 using Failover.Core.Leases;
 using Failover.Core.Store;
 using Failover.Core.Views;
+using Failover.Core.Voting;
 
 namespace Failover.Core.Replication;
 
@@ -36,6 +37,12 @@ public sealed partial class Replica
     /// for an acknowledgement.
     /// </summary>
     private bool EnoughHold => _view!.InSync.Length >= _options.MinInSync;
+
+    private Obstacle Obstacle =>
+        Role != ReplicaRole.Primary || _view!.Follows ? Obstacle.None
+        : !EnoughHold ? Obstacle.TooFewInSync
+        : _map.Size >= _options.MaxMapBytes ? Obstacle.Full
+        : Obstacle.None;
 
     private void OnWrite(ReplicaInput.Write write, ICollection<ReplicaEffect> effects)
     {

@@ -139,30 +139,6 @@ public sealed partial class Replica
         effects.Add(new ReplicaEffect.Answer(adopt.Token, new RequestOutcome.Copied(adopt.Snapshot.At)));
     }
 
-    private void KeepTail(Snapshot other, ICollection<ReplicaEffect> effects)
-    {
-        var shared = new ReplicatedLog(other.At, other.Epochs).SharedWith([.. _log.Epochs], _log.Last);
-        KeepTail(SiteState.TermOf(shared.Epoch) == 0 ? 0 : shared.Sequence, effects);
-    }
-
-    /// <summary>Entries that this site has and the other one lacks are never thrown away.</summary>
-    private void KeepTail(long shared, ICollection<ReplicaEffect> effects)
-    {
-        if (!_view!.Follows || shared >= _log.Last.Sequence || Mutant.DropTail)
-            return;
-        var start = Math.Max(shared, _log.Start.Sequence);
-        var entries = start < _log.Last.Sequence ? _log.Slice(start + 1, int.MaxValue, int.MaxValue) : [];
-        var written = _map.Snapshot().Where(e => e.Value.Version > shared && e.Value.Version <= start);
-        var tail = new Tail(
-            _options.Partition,
-            shared,
-            [.. written.OrderBy(e => e.Value.Version)],
-            [.. entries.Where(e => e.Command is not Command.Barrier)]
-        );
-        if (tail.Written.Length + tail.Entries.Length > 0)
-            effects.Add(new ReplicaEffect.KeepTail(tail));
-    }
-
     private ReplicaEffect.Answer AtOtherSite(RequestToken token) =>
         new(token, new RequestOutcome.Refused(RefusalKind.StandbySite, $"site {_site!.Active} is active"));
 }

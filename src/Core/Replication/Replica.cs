@@ -58,6 +58,7 @@ public sealed partial class Replica
         _sessions = new SessionTable(options.SessionCapacity, recovered.Sessions);
         _commit = recovered.At.Sequence;
         _persisted = _log.Last;
+        IsUnconfirmed = options.Durable && !Mutant.TrustRestartedDisk;
     }
 
     public ReplicaRole Role { get; private set; } = ReplicaRole.Starting;
@@ -79,12 +80,14 @@ public sealed partial class Replica
 
     public string? Trouble { get; private set; }
 
-    /// <summary>The log was read from disk at start-up, and no primary has confirmed since that it is complete.</summary>
-    internal bool IsUnconfirmed { get; private set; }
-
     /// <summary>The replica's part of the node's heartbeats.</summary>
     public ReplicaStatus Status(Instant now) =>
-        new(_options.Partition, _options.Self, Role, Epoch, Last, Commit, Released, Trouble, now);
+        new(_options.Partition, _options.Self, Role, Epoch, Last, Commit, Released, Trouble, now)
+        {
+            IsUnconfirmed = IsUnconfirmed,
+            Obstacle = Obstacle,
+            StallsAt = StallsAt,
+        };
 
     /// <summary>Whether this replica is the primary and may acknowledge, but for its lease.</summary>
     public bool Serves => Role is ReplicaRole.Primary;
@@ -175,6 +178,7 @@ public sealed partial class Replica
         while (WaitsForLease && !_leaseSlot.Await(_lease))
             TakeLease(now, effects);
 
+        TrackProgress(now);
         Invariant.Holds(_commit <= _log.Last.Sequence);
         Invariant.Holds(_commit >= _log.Start.Sequence);
         Invariant.Holds(_persisted.Sequence <= _log.Last.Sequence);
@@ -189,6 +193,7 @@ public sealed partial class Replica
         _version = read.Version;
         _site = read.Site;
         _bootEpoch = Epoch;
+        IsUnconfirmed &= _view is not null;
         if (_view is null)
             Become(ReplicaRole.Joining, effects);
         else if (_view.Primary == _options.Self)
@@ -220,10 +225,12 @@ public sealed partial class Replica
         StepDown(effects);
         EndHandOver(_view, effects);
         _turning = false;
-        if (_view.Primary == _options.Self)
-            Lead(now, effects);
-        else
+        if (_view.Primary != _options.Self)
             Follow(now, effects);
+        else if (WasPromotedBeforeRestart)
+            Become(ReplicaRole.Candidate, effects);
+        else
+            Lead(now, effects);
         if (_early is not { } early)
             return;
         _early = null;

@@ -51,11 +51,11 @@ public abstract record ReplicaEffect
     /// <summary>The epoch's barrier is committed: this primary may acknowledge from now on.</summary>
     public sealed record Serving(Epoch Epoch, TimeSpan SincePromotion) : ReplicaEffect;
 
-    /// <summary>Committed entries were given up, because an operator forced a primary that lacks them.</summary>
+    /// <summary>Committed entries were given up, because the primary lacks them.</summary>
     public sealed record Lost(long Entries) : ReplicaEffect;
 
     /// <summary>
-    /// Keep for a person what this site has committed and the other one does not have. It must be on disk before any later
+    /// Keep the tail for an operator. It must be on disk before any later
     /// effect is carried out.
     /// </summary>
     public sealed record KeepTail(Tail Tail) : ReplicaEffect;

@@ -6,6 +6,9 @@ public sealed record ReplicaOptions
 
     public required PartitionId Partition { get; init; }
 
+    /// <summary>This process. What an earlier one acknowledged may be missing from the disk.</summary>
+    internal Incarnation Run { get; init; }
+
     /// <summary>Whether an entry counts as held only when the storage says so (<c>durability = disk</c>).</summary>
     public bool Durable { get; init; } = true;
 

@@ -30,7 +30,10 @@ public abstract record AcceptorInput
         long Known,
         Instant SentAt,
         IReadOnlyList<LeaseClaim> Claims
-    ) : AcceptorInput;
+    ) : AcceptorInput
+    {
+        internal LeaseTerms? Terms { get; init; }
+    }
 
     /// <summary>The kernel says that the process is gone.</summary>
     public sealed record ProcessGone(NodeId Node, Incarnation Incarnation) : AcceptorInput;
@@ -78,7 +81,10 @@ public abstract record AcceptorEffect
         Incarnation Incarnation,
         Instant SentAt,
         IReadOnlyList<LeaseAnswer> Answers
-    ) : AcceptorEffect;
+    ) : AcceptorEffect
+    {
+        internal TimeSpan? Reliance { get; init; }
+    }
 }
 
 /// <summary>
@@ -256,13 +262,19 @@ public sealed class Acceptor(
                     epoch,
                     claimed.Known,
                     claimed.SentAt,
+                    claimed.Terms,
                     State.State,
                     now
                 );
             answers[i] = new LeaseAnswer(partition, epoch, granted);
         }
 
-        effects.Add(new AcceptorEffect.AnswerClaims(claimed.From, claimed.Incarnation, claimed.SentAt, answers));
+        effects.Add(
+            new AcceptorEffect.AnswerClaims(claimed.From, claimed.Incarnation, claimed.SentAt, answers)
+            {
+                Reliance = claimed.Terms?.Reliance,
+            }
+        );
         return freed;
     }
 
@@ -277,7 +289,11 @@ public sealed class Acceptor(
     }
 
     private RegisterMessage.Promise PromiseAt(Ballot ballot, Instant now) =>
-        new(ballot, State.AcceptedAt, State.State, grants.Held(State.State, now)) { Forgetful = IsForgetful };
+        new(ballot, State.AcceptedAt, State.State, grants.Held(State.State, now))
+        {
+            Forgetful = IsForgetful,
+            IsFounded = _founded is not null,
+        };
 
     private void Recall(AcceptorState recalled, ICollection<AcceptorEffect> effects)
     {

@@ -32,6 +32,7 @@ public abstract partial record Change
             (_, null) => new ChangeResult.Refused("no formation exists yet"),
             (RaiseLevel change, { } state) => change.Apply(state, signature),
             (RequireSignatures, { } state) => RequireSignatures.Apply(state, signature),
+            (RecordLimits change, { } state) => change.Apply(state),
             (SetPaused change, { } state) => change.Apply(state, signature),
             (SetMaintenance change, { } state) => change.Apply(state, signature),
             (OfVoters change, { } state) => change.Apply(state, signature),
@@ -133,6 +134,12 @@ public abstract partial record Change
         ImmutableArray<string> Evidence
     ) : OfView(Partition, Epoch)
     {
+        /// <inheritdoc cref="View.PrimaryRun"/>
+        internal Incarnation TargetRun { get; init; }
+
+        /// <summary>The target has restarted, and no primary has confirmed its log since.</summary>
+        internal bool IsUnconfirmed { get; init; }
+
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature)
         {
             // The node that decided this had not heard of the pause yet. The operator was told that the pause holds.
@@ -148,7 +155,9 @@ public abstract partial record Change
                 return new ChangeResult.Refused($"{Target.Node} is in maintenance");
             // A replica that was not in sync shares no history with the others: they must all join anew.
             var survivors = inSync ? view.InSync.Where(r => r == Target || !Lost.Contains(r)) : [Target];
-            var next = state.After(view, Target, [.. survivors]);
+            var next = state.After(view, Target, [.. survivors]) with { PrimaryRun = TargetRun };
+            if ((!inSync || IsUnconfirmed) && !Mutant.TrustCommitMark)
+                next = next.AsUnclean();
             return Committed(state, next, signature, Kind, view.Primary.Node, Target.Node, Reason, Evidence);
         }
 

@@ -116,7 +116,7 @@ public sealed partial class Proposer
         _proposed = state;
         _accepted.Clear();
         _leased.Clear();
-        _deadline = now + options.RoundTimeout;
+        _deadline = now + RoundTimeout;
         foreach (var voter in ElectorateOf(state).All)
         {
             _asked.Add(voter);
@@ -149,7 +149,7 @@ public sealed partial class Proposer
 
     private void AskLeasedAgain(Instant now, ICollection<ProposerEffect> effects)
     {
-        _deadline = now + options.RoundTimeout;
+        _deadline = now + RoundTimeout;
         foreach (var voter in ElectorateOf(_proposed).All)
         {
             if (_accepted.Contains(voter) || (_leased.TryGetValue(voter, out var until) && until > now))

@@ -19,7 +19,7 @@ public sealed partial class Proposer
         _promises.Clear();
         _refusal = null;
         _recheck = false;
-        _deadline = now + options.RoundTimeout;
+        _deadline = now + RoundTimeout;
         _asked.UnionWith(_electorate.All);
         foreach (var voter in _asked.Order())
             effects.Add(new ProposerEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));
@@ -49,7 +49,7 @@ public sealed partial class Proposer
             if (_promises.Count < _asked.Count)
             {
                 // The missing voters' answers may allow another base; they are not waited for longer than this.
-                _deadline = Instant.Earliest(_deadline, now + options.RecheckEvery);
+                _deadline = Instant.Earliest(_deadline, now + options.RecheckEvery + Allowance);
                 return;
             }
         }
@@ -92,12 +92,14 @@ public sealed partial class Proposer
     /// <summary>
     /// While a formation is being founded nobody has a memory of it, and a majority without one agrees that there is none.
     /// Once somebody has accepted the first state, the others' emptiness may be a loss: only all of them together prove
-    /// that nothing came after it.
+    /// that nothing came after it. Once any node knows of a committed state, empty voters prove nothing.
     /// </summary>
     private bool FoundingBase(out FormationState? state)
     {
         state = _promises.Values.Select(p => p.State).FirstOrDefault(s => s is not null);
         if (_promises.Values.Any(p => p.State is { Version: > 1 }))
+            return false;
+        if ((_formation is not null || _promises.Values.Any(p => p.IsFounded)) && !Mutant.EmptyMajority)
             return false;
         return state is null
             ? _electorate.IsMajority(_promises.ContainsKey)

@@ -59,6 +59,11 @@ public sealed partial class Proposer(ProposerOptions options)
     /// <summary>When <see cref="Step"/> must next be called; null while nothing is proposed.</summary>
     public Instant? NextDeadline => _deadline;
 
+    /// <inheritdoc cref="Voting.StatusBoard.Allowance"/>
+    internal TimeSpan Allowance { get; set; }
+
+    private TimeSpan RoundTimeout => options.RoundTimeout + (Allowance * 2);
+
     public void Step(ProposerInput input, Instant now, ICollection<ProposerEffect> effects)
     {
         switch (input)
@@ -177,7 +182,10 @@ public sealed partial class Proposer(ProposerOptions options)
         _recheck = false;
         _lostRounds++;
         var place = 1 + Math.Max(0, _electorate.Voters.IndexOf(options.Self));
-        _deadline = now + (options.BackOff * (place * Math.Min(_lostRounds, 8)));
+        _deadline =
+            now
+            + (options.BackOff * (place * Math.Min(_lostRounds, 8)))
+            + (Allowance * (1 + (place * Math.Min(_lostRounds, 4))));
     }
 
     private void OnDeadline(Instant now, ICollection<ProposerEffect> effects)

@@ -8,7 +8,13 @@ namespace Failover.Core.Voting;
 /// <summary>The leases of what this node leads: claimed with each heartbeat, held by the voters' answers.</summary>
 public sealed partial class Voter
 {
+    /// <summary>A shorter lapse only delays requests, and is not reported as an obstacle.</summary>
+    private static readonly TimeSpan ReportLapseAfter = TimeSpan.FromMilliseconds(500);
+
     private readonly Dictionary<PartitionId, LeaseHold> _leases = [];
+
+    /// <summary>Since when each primary on this node has had no lease.</summary>
+    private readonly Dictionary<PartitionId, Instant> _lapses = [];
 
     private LeaseHold LeaseOf(PartitionId partition) =>
         _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new LeaseHold(_options.Lease);
@@ -25,11 +31,23 @@ public sealed partial class Voter
             lease.Begin(replica.Epoch);
         if (replica.Released)
             lease.Release(_now);
-        else if (replica.Claims(_options.Detection.HungAfter) && lease.Rests(_voters, _now))
+        else if (replica.Claims(_options.Detection.HungAfter) && lease.Rests(_voters, _terms.Duration, _now))
             replica = replica with { Released = true };
         if (replica.Released)
             Publish(replica.Partition, lease);
-        return replica;
+        return HasLapsed(replica, lease) ? replica with { Obstacle = Obstacle.NoLease } : replica;
+    }
+
+    private bool HasLapsed(ReplicaReport replica, LeaseHold lease)
+    {
+        if (replica.Role != ReplicaRole.Primary || lease.HeldUntil(_voters) > _now)
+        {
+            _lapses.Remove(replica.Partition);
+            return false;
+        }
+
+        _lapses.TryAdd(replica.Partition, _now);
+        return _now - _lapses[replica.Partition] >= ReportLapseAfter + _board.Allowance;
     }
 
     private void Publish(PartitionId partition, LeaseHold lease)
@@ -51,32 +69,43 @@ public sealed partial class Voter
             Publish(partition, lease);
     }
 
-    private void ShowToAcceptor(NodeReport report, Instant sentAt)
+    private void ShowToAcceptor(NodeReport report, LeaseTerms? terms, Instant sentAt)
     {
         if (report.Speaks.Newest >= Level.Named)
             _grants.ClaimsOften(report.Node, report.Incarnation);
         var claims = new List<LeaseClaim>();
         foreach (var replica in report.Replicas)
         {
-            if (replica.Released || replica.Claims(_options.Detection.HungAfter))
+            if (replica.Released || replica.Claims(report.Timing?.HungAfter ?? _options.Detection.HungAfter))
                 claims.Add(new LeaseClaim(replica.Partition, replica.Epoch, replica.Released));
         }
 
-        StepAcceptor(new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims));
+        StepAcceptor(
+            new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims) { Terms = terms }
+        );
     }
 
     /// <summary>An instant means nothing to another process: the answer goes to the one that asked, or nowhere.</summary>
     private void AnswerClaims(AcceptorEffect.AnswerClaims answer)
     {
-        var votes = new Votes(_options.Self, answer.SentAt, answer.Answers);
+        var votes = new Votes(_options.Self, answer.SentAt, answer.Answers)
+        {
+            Reliance = answer.Reliance,
+            AnsweredAt = _now,
+        };
         if (answer.To == _options.Self)
+        {
             OnVotes(votes);
+        }
         else if (
             _peers.TryGetValue(answer.To, out var peer)
             && peer.Health.Incarnation == answer.Incarnation
             && peer.Link is { } link
         )
+        {
+            peer.AnsweredAt = _now;
             _effects.Add(new VoterEffect.Vote(link, ProcessId.Of(answer.To, answer.Incarnation), votes));
+        }
     }
 
     private void OnVotes(Votes votes)
@@ -85,7 +114,7 @@ public sealed partial class Voter
         {
             if (!answer.Granted || !_leases.TryGetValue(answer.Partition, out var lease))
                 continue;
-            lease.Granted(votes.Voter, answer.Epoch, votes.SentAt);
+            lease.Granted(votes.Voter, answer.Epoch, votes.SentAt, votes.Reliance);
             Publish(answer.Partition, lease);
         }
     }

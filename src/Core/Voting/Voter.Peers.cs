@@ -43,6 +43,11 @@ public sealed partial class Voter
         /// <summary>The connection of its last heartbeat.</summary>
         public object? Link { get; set; }
 
+        /// <summary>When one of its heartbeats last got a reply.</summary>
+        public Instant? AnsweredAt { get; set; }
+
+        public ClockCheck Clock { get; set; } = new();
+
         /// <summary>The last report on it.</summary>
         public VoterEffect.Observed? Told { get; set; }
 
@@ -64,6 +69,9 @@ public sealed partial class Voter
                 peer.Health.Probe,
                 peer.Health.VerdictAt(now)
             )
+            {
+                RoundTrip = peer.Health.RoundTrips.Median,
+            }
             : null;
 
     /// <summary>All that is known of every node, this one included, for somebody who begins to watch.</summary>
@@ -80,7 +88,8 @@ public sealed partial class Voter
         if (!TryHear(heartbeat, out var peer))
             return;
         peer.Link = link;
-        ShowToAcceptor(heartbeat.Report, heartbeat.SentAt);
+        ShowToAcceptor(heartbeat.Report, heartbeat.Terms, heartbeat.SentAt);
+        Echo(peer, heartbeat, link);
         Judge(peer);
     }
 
@@ -98,8 +107,12 @@ public sealed partial class Voter
         var isNewRun = peer.Health.Incarnation != report.Incarnation;
         if (!isNewRun && heartbeat.SentAt <= peer.SentAt)
             return false;
+        if (report.Timing is { } timing)
+            peer.Health.Expect(timing.Interval, timing.Misses);
         if (!peer.Health.Heartbeat(report.Incarnation, _now))
             return false;
+        if (!isNewRun && report.Settings.IsEmpty && peer.Report is { Settings.IsEmpty: false } earlier)
+            report = report with { Settings = earlier.Settings };
         (peer.Report, peer.SentAt) = (report, heartbeat.SentAt);
         if (report.Version > (_state?.Version ?? 0))
             Send(report.Node, RegisterMessage.Wanted.Instance);

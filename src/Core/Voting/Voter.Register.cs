@@ -175,6 +175,9 @@ public sealed partial class Voter
                     _reading = false;
                     NoteUnread(finished.Outcome is ProposalOutcome.Done ? null : Why(finished));
                     break;
+                case ProposerEffect.Finished { Id: var id } finished when id == Recording:
+                    _limits?.Ended(finished.Outcome is ProposalOutcome.Done);
+                    break;
                 case ProposerEffect.Finished finished:
                     _mustRead |= finished.Outcome is ProposalOutcome.Unknown;
                     _proposals.Remove(finished.Id, out var ended);
@@ -229,6 +232,7 @@ public sealed partial class Voter
     {
         if (_formation is { } mine && mine != state.Formation)
             Refuse(mine, state.Formation);
+        CheckHistory(state);
         if (!IsNews(state))
             return;
         if (_formation is null)

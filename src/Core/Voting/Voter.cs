@@ -22,6 +22,13 @@ public sealed record VoterOptions
     public LeaseOptions Lease { get; init; } = new();
 
     public DetectionOptions Detection { get; init; } = new();
+
+    /// <summary>How long this node's services and application take to stop; default if it has none.</summary>
+    internal NodeLimits Application { get; init; }
+
+    /// <inheritdoc cref="NodeReport.Settings"/>
+    internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
+        ImmutableSortedDictionary<string, string>.Empty;
 }
 
 /// <summary>
@@ -35,6 +42,9 @@ public sealed record VoterOptions
 /// </remarks>
 public sealed partial class Voter
 {
+    /// <summary>Settings are larger than the rest of a heartbeat, and constant.</summary>
+    private static readonly TimeSpan SettingsEvery = TimeSpan.FromSeconds(1);
+
     private readonly VoterOptions _options;
     private readonly StatusBoard _board;
     private readonly LeaseGrants _grants;
@@ -46,6 +56,7 @@ public sealed partial class Voter
     private bool _monitors;
     private Instant _nextBeat;
     private Instant _lastBeat;
+    private Instant? _settingsSentAt;
 
     // Of the step that is being taken.
     private Instant _now;
@@ -107,6 +118,7 @@ public sealed partial class Voter
                 OnHeartbeat(received.Heartbeat, received.Link);
                 break;
             case VoterInput.VotesReceived received:
+                Measure(received.Votes);
                 OnVotes(received.Votes);
                 break;
             case VoterInput.Received received:
@@ -117,6 +129,7 @@ public sealed partial class Voter
                 break;
             case VoterInput.NodeMet met:
                 PeerOf(met.Node).Incarnation = met.Incarnation;
+                PeerOf(met.Node).Clock = new ClockCheck();
                 break;
             case VoterInput.ReplicaStarted started:
                 OnReplicaStarted(started.Partition);
@@ -174,13 +187,19 @@ public sealed partial class Voter
     /// <summary>Tells everybody how this node stands. With it the node claims the leases of what it leads, from itself as well.</summary>
     private void Beat()
     {
+        AdaptToNetwork();
         var report = Report();
         var leads = report.Replicas.Any(r => r.Claims(_options.Detection.HungAfter));
-        _nextBeat = _now + (leads ? _options.Lease.ClaimEvery : _options.Lease.Interval);
+        _nextBeat = _now + (leads ? ClaimEvery : _options.Lease.Interval);
         // No two are sent at the same instant: the others take the second one for a repetition.
         _lastBeat = _now > _lastBeat ? _now : _lastBeat + TimeSpan.FromTicks(1);
-        _effects.Add(new VoterEffect.Beat(new Heartbeat(report, _lastBeat)));
-        ShowToAcceptor(report, _now);
+        var sent = report;
+        if (_now - _settingsSentAt < SettingsEvery)
+            sent = report with { Settings = report.Settings.Clear() };
+        else
+            _settingsSentAt = _now;
+        _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, _lastBeat) { Terms = _terms }));
+        ShowToAcceptor(report, _terms, _now);
         _itself.Report = report;
         TellIfNews(_itself, new Assessment(Verdict.Alive, [], _now));
     }
@@ -200,5 +219,10 @@ public sealed partial class Voter
             IsStopping = _board.IsStopping,
             WasStopped = _board.WasStopped,
             Figures = _board.Figures,
+            Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
+            HasNoVotes = _acceptor.State.Forgetful,
+            Settings = _options.Settings,
+            Alarms = _board.Alarms,
+            Warnings = _warnings,
         };
 }

@@ -67,9 +67,14 @@ public sealed partial class MonitorPolicy
     private void NoteDown(PartitionId partition, View view, Down? reasons, Instant now)
     {
         if (reasons is null)
+        {
             _downSince.Remove(partition);
+            _recoveryWaits.Remove(partition);
+        }
         else if (!_downSince.TryGetValue(partition, out var since) || since.Epoch != view.Epoch)
+        {
             _downSince[partition] = (view.Epoch, now);
+        }
     }
 
     /// <summary>Until when a failover must wait because the primary failed as soon as the last one had made it; null: it need not.</summary>

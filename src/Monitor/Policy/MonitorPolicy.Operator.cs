@@ -22,7 +22,8 @@ public sealed partial class MonitorPolicy
         }
 
         var target = BestOf(forced.Partition, view.InSync.Where(r => r != view.Primary));
-        target ??= BestOf(forced.Partition, view.InSync);
+        if (target is not { } standby || ReportOf(forced.Partition, standby)!.IsUnconfirmed)
+            target = BestOf(forced.Partition, view.InSync);
         if (target is null && forced.AcceptDataLoss)
             target = BestOf(forced.Partition, Everyone(forced.Partition));
         if (target is not { } chosen)
@@ -47,20 +48,26 @@ public sealed partial class MonitorPolicy
             "an operator forced it",
             evidence
         );
+        change = WithRecovery(change, view);
         _forced[forced.Partition] = new Pending(change, now, down?.LastSign);
         effects.Add(new PolicyEffect.AnswerWith(forced.Token, change));
         effects.Add(new PolicyEffect.Propose(change));
     }
 
-    private ReplicaId? BestOf(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
-        replicas
+    /// <summary>Prefers a healthy node that is not in maintenance, unless that could lose writes.</summary>
+    private ReplicaId? BestOf(PartitionId partition, IEnumerable<ReplicaId> replicas)
+    {
+        var view = _state!.Views[partition];
+        return replicas
             .Where(r =>
                 IsUp(r.Node) && ReportOf(partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
             )
-            .OrderBy(r => _state!.Maintenance.Contains(r.Node) || ReportOf(partition, r)!.Trouble is not null)
+            .OrderBy(r => view.Contains(r) ? MayHaveMore(partition, view, r).Length : 0)
+            .ThenBy(r => _state.Maintenance.Contains(r.Node) || ReportOf(partition, r)!.Trouble is not null)
             .ThenByDescending(r => ReportOf(partition, r)!.Last)
             .Select(r => (ReplicaId?)r)
             .FirstOrDefault();
+    }
 
     private IEnumerable<ReplicaId> Everyone(PartitionId partition) =>
         _nodes.Values.Select(n => n.Report?.Of(partition)?.Replica).OfType<ReplicaId>();

@@ -140,7 +140,7 @@ public sealed partial class MonitorPolicy
                 assessment.Since,
                 true
             );
-        if (replica.Idle >= options.Detection.HungAfter)
+        if (replica.Idle >= HungAfter(node))
             return new Down(
                 $"{node} hangs",
                 [
@@ -185,10 +185,7 @@ public sealed partial class MonitorPolicy
     )
     {
         var candidates = view.InSync.Where(r => CanLead(state, partition, view, r, down));
-        var target = candidates
-            .OrderByDescending(r => ReportOf(partition, r)!.Last)
-            .ThenBy(r => r == view.Primary)
-            .FirstOrDefault();
+        var target = MostCompleteFirst(partition, candidates).ThenBy(r => r == view.Primary).FirstOrDefault();
         if (target == default)
         {
             RaiseAlarm(
@@ -199,6 +196,8 @@ public sealed partial class MonitorPolicy
             return;
         }
 
+        if (WaitsForRecovery(partition, view, target, now, effects))
+            return;
         if (options.Mandate == Mandate.StandIn && target.Node != options.Self)
             return;
         var evidence = down.Evidence;
@@ -219,6 +218,7 @@ public sealed partial class MonitorPolicy
             down.Reason,
             evidence
         );
+        change = WithRecovery(change, view);
         _pending[partition] = new Pending(change, now, down.LastSign);
         effects.Add(new PolicyEffect.Propose(change));
     }
@@ -235,8 +235,11 @@ public sealed partial class MonitorPolicy
             return false;
         return ReportOf(partition, replica)
                 is { Trouble: null, Role: not (ReplicaRole.Starting or ReplicaRole.Failed) } report
-            && report.Idle < options.Detection.HungAfter;
+            && report.Idle < HungAfter(replica.Node);
     }
+
+    /// <summary>The node's own setting applies: it determines how often an idle replica shows activity.</summary>
+    private TimeSpan HungAfter(NodeId node) => _nodes[node].Report?.Timing?.HungAfter ?? options.Detection.HungAfter;
 
     private ReplicaReport? ReportOf(PartitionId partition, ReplicaId replica) =>
         _nodes.GetValueOrDefault(replica.Node)?.Report?.Of(partition) is { } report && report.Replica == replica

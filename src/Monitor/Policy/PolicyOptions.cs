@@ -31,6 +31,10 @@ public sealed record PolicyOptions
     /// <value>Default 2 s.</value>
     public TimeSpan AbsenceTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long the promotion of a restarted replica waits for the other in-sync replicas (<c>failover.monitor.recovery-wait</c>).</summary>
+    /// <value>Default 30 s.</value>
+    public TimeSpan RecoveryWait { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long a change of the voters may stand half done before it is brought to its end here.</summary>
     /// <value>Default 1 s. The node that began it needs some milliseconds.</value>
     public TimeSpan SettleVotersAfter { get; init; } = TimeSpan.FromSeconds(1);

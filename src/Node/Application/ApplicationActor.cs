@@ -107,7 +107,14 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private void OnLook()
     {
         var others = Others();
-        Drive(new RoleKeeperInput.Looked(_wish = Wish(), others, others.RemoveAll(n => !IsGone(n))));
+        Drive(
+            new RoleKeeperInput.Looked(_wish = Wish(), others, others.RemoveAll(n => !IsGone(n)))
+            {
+                State = _setup.Knowledge.State,
+                Self = _setup.Self,
+                Partition = _setup.Partition,
+            }
+        );
         // Who waits for a while to pass does not wait for the next regular look as well.
         if (_keeper.NextDeadline is { } at && at != _lookAt && at > _setup.Clock.Now)
             Timers.StartSingleTimer(nameof(_lookAt), Look.Instance, at - _setup.Clock.Now);
@@ -141,6 +148,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (
             line is not { Role: ReplicaRole.Primary or ReplicaRole.Draining, Released: false }
             || _setup.Clock.Now < _otherSiteHasEnded
+            || (_setup.Board.LimitsArePending && _held.In != line.Epoch)
         )
             return false;
         var lease = _setup.Board.LeaseOf(_setup.Partition).Current;
@@ -183,7 +191,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
                 break;
             case RoleKeeperEffect.WaitsNoLonger waits:
                 Say(
-                    $"the application becomes primary though {string.Join(", ", waits.For)} did not step down within {_setup.Keeper.Timeout.TotalSeconds:0.###} s",
+                    $"the application becomes primary though {string.Join(", ", waits.For)} did not step down in time",
                     LogLevel.WarningLevel
                 );
                 break;

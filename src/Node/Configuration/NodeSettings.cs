@@ -25,6 +25,8 @@ internal sealed record NodeSettings
     public required DetectionOptions Detection { get; init; }
     public required ReplicationSettings Replication { get; init; }
     public required TimeSpan AbsenceTimeout { get; init; }
+
+    public required TimeSpan RecoveryWait { get; init; }
     public required TimeSpan BackOffMin { get; init; }
     public required TimeSpan BackOffMax { get; init; }
     public required TimeSpan HealthBackOff { get; init; }
@@ -95,6 +97,7 @@ internal sealed record NodeSettings
                 SwitchoverTimeout: failover.Duration("replication.switchover-timeout")
             ),
             AbsenceTimeout = failover.Duration("monitor.absence-timeout"),
+            RecoveryWait = failover.Duration("monitor.recovery-wait", "0 s", "24 h"),
             BackOffMin = failover.Duration("monitor.back-off.min"),
             BackOffMax = failover.Duration("monitor.back-off.max"),
             HealthBackOff = failover.Duration("monitor.back-off.health"),

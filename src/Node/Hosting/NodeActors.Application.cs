@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Failover.Core.Application;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
+using Failover.Core.Views;
 using Failover.Node.Application;
 using Failover.Node.Services;
 
@@ -69,8 +70,13 @@ internal sealed partial class NodeActors
     private TimeSpan Lapse => _settings.Lease.Interval * 2;
 
     /// <summary>After so long a former primary's services have ended, or its process has.</summary>
-    private TimeSpan ServicesEnd =>
-        _settings.ServiceStopTimeout * (1 + (2 * LeaseOptions.ClockRateTolerance)) + KillTakes;
+    private TimeSpan ServicesEnd => ((Lapse + _settings.ServiceStopTimeout) * LeaseOptions.Margin) + KillTakes;
+
+    /// <summary>How long a successor must wait for this node, whatever its own settings are.</summary>
+    private NodeLimits ApplicationLimits =>
+        _settings.HasData && (_settings.Handler is not null || !_services.IsEmpty)
+            ? new NodeLimits(default, Lapse * LeaseOptions.Margin, Longer(_settings.Handler?.Wait, ServicesEnd))
+            : default;
 
     private static TimeSpan Longer(TimeSpan? one, TimeSpan other) => one > other ? one.Value : other;
 
@@ -101,7 +107,7 @@ internal sealed partial class NodeActors
             _settings.Node,
             new RoleKeeperOptions(
                 Longer(settings?.Wait, ServicesEnd),
-                Settle: Lapse * (1 + (2 * LeaseOptions.ClockRateTolerance)),
+                Settle: Lapse * LeaseOptions.Margin,
                 settings?.Repeat ?? RepeatServices
             ),
             new ApplicationHealth(settings?.Failures ?? 1, settings?.Recoveries ?? 1, "the application's handler"),

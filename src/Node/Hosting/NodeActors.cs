@@ -208,6 +208,8 @@ internal sealed partial class NodeActors : IDisposable
                 Incarnation = _disk.Incarnation,
                 Voters = _settings.Voters,
                 Lease = _settings.Lease,
+                Application = ApplicationLimits,
+                Settings = ComparedSettings.Of(_settings),
                 Detection = _settings.Detection,
             },
             _memory,
@@ -256,6 +258,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             Self = new ReplicaId(_settings.Node, recovered.Data),
             Partition = partition,
+            Run = _disk.Incarnation,
             Durable = replication.Durable,
             MinInSync = replication.MinInSync,
             ReplicaTimeout = replication.ReplicaTimeout,
@@ -313,6 +316,7 @@ internal sealed partial class NodeActors : IDisposable
                 NewFormation = new FormationId(Guid.NewGuid()),
                 Detection = _settings.Detection,
                 AbsenceTimeout = _settings.AbsenceTimeout,
+                RecoveryWait = _settings.RecoveryWait,
                 BackOffMin = _settings.BackOffMin,
                 HealthBackOff = _settings.HealthBackOff,
                 BackOffMax = _settings.BackOffMax,
@@ -352,7 +356,7 @@ internal sealed partial class NodeActors : IDisposable
     [LoggerMessage(
         EventId = 2,
         Level = LogLevel.Information,
-        Message = "partition {Partition}: the last write was cut short by a crash and was never acknowledged ({Cut})"
+        Message = "partition {Partition}: the last write in the log is incomplete and was set aside ({Cut})"
     )]
     private partial void LogTailCut(PartitionId partition, StorageProblem cut);
 

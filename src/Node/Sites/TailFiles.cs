@@ -39,7 +39,7 @@ internal sealed class TailFiles(string directory)
         }
 
         LocalDisk.Instance.SyncDirectory(directory);
-        return $"partition {tail.Partition}: {tail.Written.Length + tail.Entries.Length} writes that the other site never got are kept in {path}";
+        return $"partition {tail.Partition}: {tail.Written.Length + tail.Entries.Length} writes that may have been acknowledged are missing on the new primary, and are kept in {path}";
     }
 
     private static void Write(Stream lines, Tail tail, LogEntry entry)

@@ -51,7 +51,7 @@ internal sealed partial class PartitionLedger
         if (applied.Sequence > shell.Replica.Commit)
             throw new Violation("acknowledged means committed", $"{shell.Self} acknowledged {write.Command} too soon");
         // What waited for the lease is answered before a new view is taken, in the same step.
-        if (Math.Max(shell.InSyncBefore, shell.Replica.View!.InSync.Length) < world.Scenario.MinInSync)
+        if (Math.Max(shell.InSyncBefore, shell.Replica.View!.InSync.Length) < shell.Settings.MinInSync)
             throw new Violation(
                 "enough hold what is acknowledged",
                 $"{shell.Self} acknowledged with {shell.Replica.View}"

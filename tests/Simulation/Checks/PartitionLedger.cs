@@ -54,10 +54,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         _views[view.Epoch] = (view, previous?.Epoch == view.Epoch ? _views[view.Epoch].ChosenAt : world.Now);
         if (
             history.Any(h =>
-                h.Kind == DecisionKind.Forced
-                && h.Partition == partition
-                && h.Epoch > (previous?.Epoch ?? default)
-                && h.Epoch <= view.Epoch
+                h.Partition == partition && h.Epoch > previous?.Epoch && h.Epoch <= view.Epoch && MayLose(h, previous!)
             )
         )
         {
@@ -79,6 +76,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             _everCommitted.TryAdd(entry.Position, entry);
         if (!_reconciled && replica.Epoch >= _forced && replica.Role is ReplicaRole.Promoting or ReplicaRole.Primary)
             Reconcile(replica);
+        OrphansAreKept(shell, effects);
         if (replica.Epoch < _forced)
         {
             // Cut off from a forced promotion: what it commits counts no more, and it must not acknowledge it.
@@ -191,10 +189,11 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             if (log.Data != id.Data)
                 continue; // Its data is gone; the register will hear of it.
             var shell = machine.Process?.Partitions[partition.Value];
-            var holds = world.Scenario.Durable
-                ? log.Holds(last)
-                : shell is null || shell.Replica.InspectedLog.Agrees(last);
-            if (!holds)
+            var holds = shell is { Settings.Durable: false }
+                ? shell.Replica.InspectedLog.Agrees(last)
+                : log.Holds(last);
+            log.IsDamaged &= !(holds && shell is { Replica.IsUnconfirmed: false } && log.Last == shell.Replica.Last);
+            if (!holds && !log.IsDamaged)
                 throw new Violation("in sync means holding all", $"{id} lacks {last}, in {view}");
         }
     }
@@ -211,6 +210,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         if (kept == _committed.Count && had <= kept)
             return;
         LostByForce = true;
+        _orphans.UnionWith(_acknowledged.Values.Where(s => s > kept).Select(s => _committed[(int)s - 1].Position));
         _committed.RemoveRange(kept, _committed.Count - kept);
         // An earlier forced failover may have lost what this replica still had: it is back now.
         for (var sequence = kept + 1; sequence <= had; sequence++)

@@ -12,7 +12,7 @@ namespace Failover.Simulation.Clients;
 internal sealed class Client(World world, int number, SeededRandom random)
 {
     private const int Keys = 3;
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(2);
+    private readonly TimeSpan _patience = TimeSpan.FromSeconds(2) + (world.Scenario.Latency * 8);
 
     private readonly string _name = $"client{number}";
     private readonly bool _hasSession = random.Below(5) != 0;
@@ -127,7 +127,7 @@ internal sealed class Client(World world, int number, SeededRandom random)
         request.MayHaveHappened |= request.Command is not null;
         world.SendFromClient(to, process => Arrive(process, request, attempt));
         world.After(
-            TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)),
+            TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + (world.Scenario.Latency * 4),
             () =>
             {
                 if (attempt == _attempt)

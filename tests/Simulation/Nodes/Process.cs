@@ -39,8 +39,13 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
     /// <summary>The connection that a heartbeat came on. It ends with the process that sent it.</summary>
     private sealed record Link(Machine From, long Run);
 
-    public Process(World world, Machine machine)
+    public Process(World world, Machine machine, Settings settings)
     {
+        Settings = settings;
+        Service =
+            world.Scenario is { MixesSettings: true, Outsiders: [] } && machine.HasData
+                ? new ServiceDriver(world, this)
+                : null;
         _world = world;
         _machine = machine;
         StartedAt = world.Now;
@@ -51,8 +56,9 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
             Incarnation = new Incarnation(machine.Run),
             Voters = Voters,
             Speaks = machine.Speaks,
-            Lease = new LeaseOptions { Interval = world.Scenario.HeartbeatEvery },
-            Detection = DetectionOf(world.Scenario),
+            Lease = settings.Lease,
+            Detection = settings.Detection,
+            Application = Service is null ? default : ServiceDriver.LimitsOf(settings),
         };
         _voter = new VoterStation(new Voter(options, Board, machine.Acceptor, machine.Formation, machine.Clock), this);
         _alarm = new Alarm(world, machine, () => Tell(VoterInput.DeadlineReached.Instance));
@@ -76,13 +82,11 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
             : [];
     }
 
-    /// <summary>Silence of 200 ms is suspicious, however many heartbeats that are.</summary>
-    private static DetectionOptions DetectionOf(Scenario scenario) =>
-        new()
-        {
-            Interval = scenario.HeartbeatEvery,
-            Misses = (int)(TimeSpan.FromMilliseconds(200) / scenario.HeartbeatEvery) - 1,
-        };
+    public Settings Settings { get; }
+
+    public ServiceDriver? Service { get; }
+
+    public FormationState? State => _voter.Voter.State;
 
     public TimeSpan StartedAt { get; }
 
@@ -113,6 +117,7 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
             OnMet(new Caller(other.Name, new Incarnation(other.Run), other.Address));
         Tell(DoorInput.DeadlineReached.Instance);
         Tell(VoterInput.DeadlineReached.Instance);
+        Service?.Look();
     }
 
     public void Tell(VoterInput input) => _voter.Tell(input);
@@ -190,6 +195,9 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
                 break;
             case VoterEffect.FormationRead or VoterEffect.Observed or VoterEffect.ProposalEnded:
                 break;
+            case VoterEffect.Noted { Kind: "health" } warning
+                when _world.Scenario is { ClockSkew: < 0.048, Outsiders: [] }:
+                throw new Violation("no false alarm", warning.Message);
             case VoterEffect.Noted noted:
                 if (_world.Logs)
                     _world.Log($"{_machine.Name} notes: {noted.Message}");
@@ -272,7 +280,7 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
         }
     }
 
-    private bool HasMet(NodeId node) => node == _machine.Name || _guests.ContainsKey(node);
+    public bool HasMet(NodeId node) => node == _machine.Name || _guests.ContainsKey(node);
 
     /// <summary>How far a partition's log has come, for all that this node knows.</summary>
     private Position? LastHeardOf(PartitionId partition) =>
@@ -423,7 +431,9 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
             Partitions = _world.Scenario.Partitions,
             NewFormation = new FormationId(_world.Random.Guid()),
             Mandate = mandate,
-            Detection = DetectionOf(_world.Scenario),
+            Detection = Settings.Detection,
+            AbsenceTimeout = Settings.AbsenceTimeout,
+            RecoveryWait = Settings.RecoveryWait,
         };
         return new DeciderStation(new MonitorPolicy(options), this);
     }

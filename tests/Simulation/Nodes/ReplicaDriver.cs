@@ -8,9 +8,6 @@ internal sealed class ReplicaDriver : IReplicaHost
 {
     private const int CheckpointEvery = 20;
 
-    /// <summary>How often a replica that has nothing to do shows that it could.</summary>
-    private static readonly TimeSpan SignOfLifeEvery = TimeSpan.FromSeconds(1);
-
     private readonly World _world;
     private readonly Process _process;
     private readonly Machine _machine;
@@ -36,14 +33,16 @@ internal sealed class ReplicaDriver : IReplicaHost
             {
                 Self = Self,
                 Partition = id,
-                Durable = world.Scenario.Durable,
+                Run = new Incarnation(_machine.Run),
+                Durable = process.Settings.Durable,
+                ReplicaTimeout = process.Settings.ReplicaTimeout,
                 RetainedEntries = world.Scenario.RetainedEntries,
                 BatchEntries = world.Scenario.BatchEntries,
                 BatchBytes = world.Scenario.BatchEntries == 3 ? 200 : 1 << 20,
                 // Then transactions and updates of several keys travel in parts, and all others pass between them.
                 PartBytes = world.Scenario.BatchEntries == 3 ? 20 : 128 * 1024,
                 ApplyAtOnce = world.Scenario.BatchEntries == 3 ? 2 : 10_000,
-                MinInSync = world.Scenario.MinInSync,
+                MinInSync = process.Settings.MinInSync,
                 SessionCapacity = world.Scenario.SessionCapacity,
             },
             replay.Committed,
@@ -51,7 +50,7 @@ internal sealed class ReplicaDriver : IReplicaHost
             process.Board.LeaseOf(id),
             process.Now
         );
-        _station = new ReplicaStation(replica, id, process.Board, SignOfLifeEvery, this);
+        _station = new ReplicaStation(replica, id, process.Board, Settings.Detection.HungAfter / 3, this);
         _station.Begin();
         SeenCommit = Replica.Commit;
     }
@@ -63,6 +62,11 @@ internal sealed class ReplicaDriver : IReplicaHost
     public Replica Replica => _station.Replica;
 
     public SimulatedLog Disk => _log;
+
+    public Settings Settings => _process.Settings;
+
+    /// <summary>The acknowledged entries in its log that the formation has lost, as of its last step.</summary>
+    public Position[] Orphans { get; set; } = [];
 
     /// <summary>Up to where the checks have followed this replica.</summary>
     public long SeenCommit { get; set; }

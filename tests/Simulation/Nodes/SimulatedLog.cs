@@ -2,7 +2,7 @@ namespace Failover.Simulation.Nodes;
 
 /// <summary>
 /// One partition's log on a machine's disk. Writes that were not synced may be lost with the process, wholly or
-/// from some entry on; what was synced is never lost but by a wipe.
+/// from some entry on; what was synced is lost only by a wipe or by damage.
 /// </summary>
 internal sealed class SimulatedLog(DataId data)
 {
@@ -30,6 +30,29 @@ internal sealed class SimulatedLog(DataId data)
 
     /// <summary>Set when the disk gave up; it takes another process to try again.</summary>
     public bool Failing { get; set; }
+
+    /// <summary>It has lost synced entries, and has not caught up since.</summary>
+    public bool IsDamaged { get; set; }
+
+    public void LoseTail(int entries)
+    {
+        entries = Math.Min(entries, _entries.Count);
+        _entries.RemoveRange(_entries.Count - entries, entries);
+        _committed = Math.Min(_committed, Last.Sequence);
+        IsDamaged = true;
+    }
+
+    public SimulatedLog Copy()
+    {
+        var copy = new SimulatedLog(data)
+        {
+            Snapshot = Snapshot,
+            _committed = _committed,
+            IsDamaged = true,
+        };
+        copy._entries.AddRange(_entries);
+        return copy;
+    }
 
     public bool Holds(Position position) =>
         position.Sequence <= Snapshot.At.Sequence

@@ -62,6 +62,24 @@ internal enum FaultKind
     /// <summary>The process dies and comes back with an empty directory: neither its replicas' data nor its votes.</summary>
     WipeVoter,
 
+    /// <summary>One node is down while all others lose their directories.</summary>
+    WipeMajority,
+
+    /// <summary>The primary is cut off, the other nodes restart, and an operator forces a failover.</summary>
+    VotersRestart,
+
+    /// <summary>A power failure takes synced entries from the end of the bad disk's log.</summary>
+    LostTail,
+
+    /// <summary>A power failure leaves a wrong bit on the bad disk.</summary>
+    FlippedBit,
+
+    /// <summary>The bad disk's directory is copied, and later replaced by the copy.</summary>
+    OlderCopy,
+
+    /// <summary>The bad disk loses entries while a switchover to it waits for the register.</summary>
+    DamagedSuccessor,
+
     /// <summary>The application on the node fails its health check; the node itself is well.</summary>
     Ailment,
 }

@@ -75,7 +75,7 @@ internal sealed partial record Scenario
         };
         if (scenario.OneStaysDead)
             scenario = scenario with { MinInSync = 1 };
-        return WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) });
+        return WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) }));
     }
 
     private static List<Fault> PlanFaults(Scenario scenario, SeededRandom random)

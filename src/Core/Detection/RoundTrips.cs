@@ -1,0 +1,42 @@
+namespace Failover.Core.Detection;
+
+/// <summary>Estimates the round trip to one peer from the replies to heartbeats.</summary>
+/// <remarks>
+/// As in TCP, one measurement is in flight at a time. A pause of either process therefore yields a single outlier, which the
+/// median ignores, while a slower route shows after three round trips.
+/// </remarks>
+internal sealed class RoundTrips
+{
+    private const int Window = 5;
+
+    /// <summary>The configured timeouts already cover this much.</summary>
+    private static readonly TimeSpan Lan = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A longer round trip is an outage, and must not postpone its own detection.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
+
+    private readonly TimeSpan[] _samples = new TimeSpan[Window];
+    private long _count;
+    private Instant? _sampledAt;
+
+    /// <summary>Null until most of the window is filled.</summary>
+    public TimeSpan? Median { get; private set; }
+
+    /// <summary>What a timeout adds for each round trip to this peer.</summary>
+    public TimeSpan Allowance => Median > Lan ? Median.Value.AtMost(Longest) - Lan : TimeSpan.Zero;
+
+    public void Replied(Instant sentAt, Instant now)
+    {
+        if (sentAt < _sampledAt || sentAt > now)
+            return;
+        _sampledAt = now;
+        _samples[_count++ % Window] = now - sentAt;
+        if (_count <= Window / 2)
+            return;
+
+        Span<TimeSpan> sorted = stackalloc TimeSpan[Window];
+        _samples.CopyTo(sorted);
+        sorted.Sort();
+        Median = sorted[Window / 2];
+    }
+}

@@ -1,0 +1,51 @@
+using Failover.Core.Views;
+
+namespace Failover.Core.Leases;
+
+/// <summary>Keeps a node's <see cref="NodeLimits"/> in the register: raised before they are used, lowered after the last use has expired.</summary>
+/// <param name="recorded">From a state that a majority has confirmed since this process started.</param>
+internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
+{
+    /// <summary>Spares the register a change for each fluctuation of the round trip.</summary>
+    private const double Headroom = 1.5;
+    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(3);
+
+    private NodeLimits _peak;
+    private Instant _periodStart = startedAt;
+    private NodeLimits? _proposed;
+
+    /// <summary>The register records at least this, whatever becomes of a proposal in flight.</summary>
+    public NodeLimits Usable { get; private set; } = recorded;
+
+    /// <param name="current">The newest record that this node knows of.</param>
+    /// <returns>The limits to propose now, if any. <see cref="Ended"/> must follow.</returns>
+    public NodeLimits? Review(NodeLimits needed, NodeLimits current, Instant now)
+    {
+        _peak = _peak.AtLeast(needed);
+        if (_proposed is not null)
+            return null;
+
+        var wanted = _peak with { Reliance = _peak.Reliance * Headroom };
+        if (!Usable.Covers(needed))
+            return _proposed = wanted.AtLeast(Usable).AtLeast(current);
+
+        // Whatever began before this period, in an earlier process too, has expired by its end.
+        if (
+            now - _periodStart
+            < ((current.Reliance + current.StopsWithin) * LeaseOptions.Margin).AtLeast(ShortestPeriod)
+        )
+            return null;
+        (_peak, _periodStart) = (needed, now);
+        wanted = wanted with { Reliance = wanted.Reliance.AtMost(Usable.Reliance) };
+        if ((wanted with { Reliance = wanted.Reliance * Headroom }).Covers(current))
+            return null;
+        return _proposed = Usable = wanted;
+    }
+
+    public void Ended(bool isCommitted)
+    {
+        if (isCommitted && _proposed is { } committed)
+            Usable = committed;
+        _proposed = null;
+    }
+}

@@ -1,0 +1,75 @@
+using Failover.Core.Sites;
+using Failover.Core.Store;
+
+namespace Failover.Core.Replication;
+
+/// <summary>A log that was read from disk may have lost entries, and a log that a primary contradicts may hold their only copy.</summary>
+public sealed partial class Replica
+{
+    /// <summary>The log was read from disk at start-up, and no primary has confirmed since that it is complete.</summary>
+    internal bool IsUnconfirmed { get; private set; }
+
+    /// <summary>The promotion was decided on what an earlier process held, and committed after this one had started.</summary>
+    private bool WasPromotedBeforeRestart =>
+        IsUnconfirmed && _view!.PrimaryRun != default && _view.PrimaryRun != _options.Run && !Mutant.PromoteAnyRun;
+
+    /// <summary>
+    /// The log is complete once it has everything committed and the epoch's barrier, and the primary has stopped counting
+    /// the acknowledgements of an earlier process.
+    /// </summary>
+    private void Confirm(ReplicaMessage.Replicate replicate)
+    {
+        var hasBarrier = _view!.Follows || _log.Agrees(new Position(Epoch, _verified));
+        if ((replicate.For ?? _options.Run) == _options.Run && _verified >= replicate.Commit && hasBarrier)
+            IsUnconfirmed = false;
+    }
+
+    /// <summary>
+    /// Whether a client may have been told of entries after <paramref name="shared"/>. The commit position alone cannot say,
+    /// because it lags. But a primary that was promoted cleanly had every acknowledged entry.
+    /// </summary>
+    /// <param name="replacedIn">The epoch of the primary's entry that takes their place, if it is known.</param>
+    private bool MayBeAcknowledged(long shared, Epoch? replacedIn) =>
+        shared < _commit
+        || _view!.MayBeUnclean(
+            after: _log.PositionAt(shared + 1).Epoch,
+            through: replacedIn > _log.Last.Epoch ? replacedIn.Value : Epoch
+        );
+
+    /// <summary>Sets aside what a snapshot is about to replace.</summary>
+    private void KeepTail(Snapshot other, ICollection<ReplicaEffect> effects)
+    {
+        var shared = new ReplicatedLog(other.At, other.Epochs).SharedWith(_log.Epochs, _log.Last);
+        if (_view!.Follows)
+        {
+            KeepTail(SiteState.TermOf(shared.Epoch) == 0 ? 0 : shared.Sequence, effects);
+            return;
+        }
+
+        var replacedIn = other.Epochs.FirstOrDefault(e => e.First > shared.Sequence).Epoch;
+        if (shared.Sequence < _log.Last.Sequence && MayBeAcknowledged(shared.Sequence, replacedIn))
+            KeepTail(shared.Sequence, effects);
+        if (shared.Sequence < _commit)
+            effects.Add(new ReplicaEffect.Lost(_commit - shared.Sequence));
+    }
+
+    /// <summary>Sets aside the entries after <paramref name="shared"/> for an operator.</summary>
+    private void KeepTail(long shared, ICollection<ReplicaEffect> effects)
+    {
+        if (shared >= _log.Last.Sequence || Mutant.DropTail || Mutant.DiscardContradicted)
+            return;
+
+        var start = Math.Max(shared, _log.Start.Sequence);
+        var entries = start < _log.Last.Sequence ? _log.Slice(start + 1, int.MaxValue, int.MaxValue) : [];
+        var written =
+            start > shared ? _map.Snapshot().Where(e => e.Value.Version > shared && e.Value.Version <= start) : [];
+        var tail = new Tail(
+            _options.Partition,
+            shared,
+            [.. written.OrderBy(e => e.Value.Version)],
+            [.. entries.Where(e => e.Command is not Command.Barrier)]
+        );
+        if (tail.Written.Length + tail.Entries.Length > 0)
+            effects.Add(new ReplicaEffect.KeepTail(tail));
+    }
+}

@@ -1,0 +1,50 @@
+using Failover.Core.Views;
+
+namespace Failover.Core.Voting;
+
+/// <summary>Reports violations of what the protocol relies on: once in the log, and in every heartbeat while they last.</summary>
+public sealed partial class Voter
+{
+    private ImmutableArray<string> _warnings = [];
+
+    private void CheckClock(Peer peer, Votes votes)
+    {
+        if (votes.AnsweredAt is not { } answeredAt)
+            return;
+        peer.Clock.Replied(votes.SentAt, answeredAt, _now);
+        if (!peer.Clock.Disagrees && _warnings.IsEmpty)
+            return;
+
+        var warning =
+            $"the clock rates of {_options.Self} and {votes.Voter} differ by more than 5%, or a machine was suspended: reads may be stale";
+        if (peer.Clock.Disagrees)
+            Warn(warning);
+        else
+            _warnings = _warnings.Remove(warning);
+    }
+
+    /// <summary>Committed states form one history. They fork only if voters have forgotten votes without noticing.</summary>
+    private void CheckHistory(FormationState other)
+    {
+        if (_state is null || _state.Formation != other.Formation)
+            return;
+        var (older, newer) = _state.Version < other.Version ? (_state, other) : (other, _state);
+        if (
+            older.History is [.., var last]
+            && newer.History is [var first, ..]
+            && first.Version <= last.Version
+            && !newer.History.Any(e => (e.Version, e.Kind, e.By, e.At) == (last.Version, last.Kind, last.By, last.At))
+        )
+            Warn(
+                $"{_options.Self} has seen two conflicting histories of the formation: a voter runs on an outdated copy of its data directory, and acknowledged writes may be lost"
+            );
+    }
+
+    private void Warn(string warning)
+    {
+        if (_warnings.Contains(warning))
+            return;
+        _warnings = _warnings.Add(warning);
+        _effects.Add(new VoterEffect.Noted("health", warning));
+    }
+}

@@ -1,0 +1,79 @@
+using Failover.Core.Detection;
+using Failover.Core.Leases;
+using Failover.Core.Membership;
+using Failover.Core.Views;
+
+namespace Failover.Core.Voting;
+
+/// <summary>Measures round trips, and derives this node's lease terms and timeouts from them.</summary>
+public sealed partial class Voter
+{
+    /// <summary>How often a heartbeat without claims gets a reply, so that its sender can measure the round trip.</summary>
+    private static readonly TimeSpan EchoEvery = TimeSpan.FromMilliseconds(90);
+
+    private static readonly ProposalId Recording = new(-2);
+
+    private LeaseTerms _terms;
+
+    /// <summary>Null while the register cannot record limits.</summary>
+    private LimitRecorder? _limits;
+
+    /// <summary>More often than configured while the register does not permit the configured reliance.</summary>
+    private TimeSpan ClaimEvery => _options.Lease.ClaimEvery.AtMost(_terms.Reliance / 2);
+
+    private void Echo(Peer peer, Heartbeat heartbeat, object link)
+    {
+        if (heartbeat.Terms is null || _now - peer.AnsweredAt < EchoEvery)
+            return;
+        peer.AnsweredAt = _now;
+        var sender = ProcessId.Of(heartbeat.Report.Node, heartbeat.Report.Incarnation);
+        _effects.Add(
+            new VoterEffect.Vote(link, sender, new Votes(_options.Self, heartbeat.SentAt, []) { AnsweredAt = _now })
+        );
+    }
+
+    private void Measure(Votes votes)
+    {
+        if (!_peers.TryGetValue(votes.Voter, out var peer))
+            return;
+        peer.Health.RoundTrips.Replied(votes.SentAt, _now);
+        CheckClock(peer, votes);
+    }
+
+    /// <summary>The farthest live voter counts, not the nearest majority: the lease must not lapse when a near voter fails.</summary>
+    private void AdaptToNetwork()
+    {
+        TimeSpan toAll = default,
+            toVoters = default;
+        foreach (var (node, peer) in _peers)
+        {
+            if (peer.ToldVerdict != Verdict.Alive)
+                continue;
+            var allowance = peer.Health.RoundTrips.Allowance;
+            toAll = toAll.AtLeast(allowance);
+            if (_voters.Voters.Contains(node) || _voters.Former.Contains(node))
+                toVoters = toVoters.AtLeast(allowance);
+        }
+
+        _board.Allowance = _proposer.Allowance = toAll;
+        var terms = _options.Lease.TermsAt(Mutant.FixedLease ? TimeSpan.Zero : toVoters);
+        RecordLimits(terms.Reliance);
+        var permitted = (_limits?.Usable.Reliance ?? TimeSpan.Zero).AtLeast(LeaseTerms.UnrecordedReliance);
+        _terms = terms with { Reliance = terms.Reliance.AtMost(permitted) };
+    }
+
+    /// <summary>Standbys record theirs too, so that a failover does not wait for it.</summary>
+    private void RecordLimits(TimeSpan reliance)
+    {
+        if (!IsRead || _state is null || _state.Level < Level.Measured)
+            return;
+
+        var current = _state.Limits.GetValueOrDefault(_options.Self);
+        var isLong = reliance > LeaseTerms.UnrecordedReliance && _board.Partitions.Any();
+        var needed = _options.Application with { Reliance = isLong ? reliance : TimeSpan.Zero };
+        _limits ??= new LimitRecorder(current, _now);
+        if (_limits.Review(needed, current, _now) is { } limits)
+            Propose(Recording, new Change.RecordLimits(_options.Self, limits), default, ReadPatience);
+        _board.LimitsArePending = !_limits.Usable.Covers(_options.Application);
+    }
+}

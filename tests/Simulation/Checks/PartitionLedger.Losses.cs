@@ -1,0 +1,48 @@
+using Failover.Simulation.Nodes;
+
+namespace Failover.Simulation.Checks;
+
+/// <summary>When a promotion may lose acknowledged entries, and that the remaining copies are kept.</summary>
+internal sealed partial class PartitionLedger
+{
+    /// <summary>Acknowledged entries that a promotion has lost.</summary>
+    private readonly HashSet<Position> _orphans = [];
+
+    /// <summary>An operator accepted the loss, or a damaged log leads because no intact in-sync replica was to be had.</summary>
+    private bool MayLose(HistoryEvent decision, View previous)
+    {
+        if (decision.Kind == DecisionKind.Forced)
+            return true;
+        if (
+            decision.Kind is not (DecisionKind.Failover or DecisionKind.ForcedInSync)
+            || !DiskOf(decision.To!.Value).IsDamaged
+        )
+            return false;
+        if (!previous.InSync.Any(r => DiskOf(r.Node) is { IsDamaged: false } disk && disk.Data == r.Data))
+            return true;
+
+        var hasWaited = world.Now - _views[previous.Epoch].ChosenAt >= world.Scenario.RecoveryWait * 0.95;
+        return (hasWaited || decision.Kind == DecisionKind.ForcedInSync)
+            && decision.Evidence.Any(e => e.Contains("may have writes", StringComparison.Ordinal));
+    }
+
+    private SimulatedLog DiskOf(NodeId node) => world.MachineOf(node).Logs[partition.Value];
+
+    private void OrphansAreKept(ReplicaDriver shell, List<ReplicaEffect> effects)
+    {
+        var tail = (effects.Find(e => e is ReplicaEffect.KeepTail) as ReplicaEffect.KeepTail)?.Tail;
+        if (tail is not null && _forced == default && shell.Replica.View!.Unclean.IsEmpty)
+            throw new Violation("no false alarm", $"{shell.Self} keeps a tail after {tail.Shared}");
+        if (_orphans.Count == 0)
+            return;
+
+        var log = shell.Replica.InspectedLog;
+        foreach (var orphan in shell.Orphans)
+        {
+            if (!log.Agrees(orphan) && tail?.Entries.Any(e => e.Position == orphan) != true)
+                throw new Violation("nothing is thrown away", $"{shell.Self} discards {orphan}");
+        }
+
+        shell.Orphans = [.. _orphans.Where(o => log.Holds(o.Sequence) && log.Agrees(o))];
+    }
+}
