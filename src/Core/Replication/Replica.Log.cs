@@ -5,6 +5,10 @@ namespace Failover.Core.Replication;
 /// <summary>The log, in memory and on disk: entries are added, applied when they are committed, and dropped.</summary>
 public sealed partial class Replica
 {
+    /// <summary>Changes its share of the node's memory.</summary>
+    internal void LimitMemory(long mapBytes, long logBytes) =>
+        _options = _options with { MaxMapBytes = mapBytes, RetainedBytes = logBytes };
+
     private void Append(LogEntry entry)
     {
         _log.Append(entry);

@@ -18,7 +18,7 @@ namespace Failover.Core.Replication;
 /// </remarks>
 public sealed partial class Replica
 {
-    private readonly ReplicaOptions _options;
+    private ReplicaOptions _options;
     private readonly ReplicatedLog _log;
     private ReplicatedMap _map;
     private SessionTable _sessions;

@@ -37,6 +37,7 @@ public sealed class StatusBoard(int partitions)
     private readonly LeaseSlot[] _leases = [.. Enumerable.Range(0, partitions).Select(_ => new LeaseSlot())];
     private long _siteHeldUntil = Instant.Never.SinceStart.Ticks;
     private long _allowance;
+    private volatile int _count = partitions;
     private volatile bool _limitsArePending;
     private volatile string[] _alarms = [];
     private volatile bool _signs;
@@ -46,15 +47,22 @@ public sealed class StatusBoard(int partitions)
     private volatile string? _handler;
     private volatile string? _application;
 
+    /// <summary>How many of the board's partitions exist. Replicas beyond that are not reported.</summary>
+    internal int Count
+    {
+        get => _count;
+        set => _count = value;
+    }
+
     public void Post(ReplicaStatus status) => Volatile.Write(ref _replicas[status.Partition.Value], status);
 
     /// <returns>Null if this node has no replica of the partition.</returns>
     public ReplicaStatus? Of(PartitionId partition) =>
-        (uint)partition.Value < _replicas.Length ? Volatile.Read(ref _replicas[partition.Value]) : null;
+        (uint)partition.Value < _count ? Volatile.Read(ref _replicas[partition.Value]) : null;
 
     /// <summary>The partitions that this node has a replica of.</summary>
     public IEnumerable<PartitionId> Partitions =>
-        _replicas.Where(status => status is not null).Select(status => status!.Partition);
+        _replicas.Take(_count).Where(status => status is not null).Select(status => status!.Partition);
 
     public LeaseSlot LeaseOf(PartitionId partition) => _leases[partition.Value];
 
@@ -149,8 +157,8 @@ public sealed class StatusBoard(int partitions)
     /// <summary>The part of a heartbeat that tells of this node's replicas.</summary>
     public ImmutableArray<ReplicaReport> Report(Instant now)
     {
-        var reports = ImmutableArray.CreateBuilder<ReplicaReport>(_replicas.Length);
-        for (var i = 0; i < _replicas.Length; i++)
+        var reports = ImmutableArray.CreateBuilder<ReplicaReport>(_count);
+        for (var i = 0; i < _count; i++)
         {
             if (Volatile.Read(ref _replicas[i]) is not { } status)
                 continue;

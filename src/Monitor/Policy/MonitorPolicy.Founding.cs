@@ -24,7 +24,9 @@ public sealed partial class MonitorPolicy
         }
 
         var views = ImmutableSortedDictionary.CreateBuilder<PartitionId, View>();
-        for (var i = 0; i < options.Partitions; i++)
+        // No data node may be configured for as many partitions as this one. All nodes adopt the count that is committed.
+        var hosted = _nodes.Values.Where(n => IsUp(n.Node)).Max(n => n.Report?.Replicas.Length) ?? 0;
+        for (var i = 0; i < Math.Clamp(hosted, 1, options.Partitions); i++)
         {
             var partition = new PartitionId(i);
             var empty = EmptyReplicas(partition);

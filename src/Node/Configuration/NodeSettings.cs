@@ -14,6 +14,7 @@ public sealed class SettingsException(string message) : Exception(message);
 /// <remarks><c>hocon/reference.conf</c> says what each setting means.</remarks>
 internal sealed record NodeSettings
 {
+    public const int MostPartitions = 1024;
     private const string OwnMachine = "127.0.0.1";
 
     public required NodeId Node { get; init; }
@@ -79,7 +80,7 @@ internal sealed record NodeSettings
             Node = new NodeId(failover.Name("node")),
             Voters = [.. failover.Names("voters").Select(v => new NodeId(v))],
             Roles = [.. config.GetStringList("akka.cluster.roles")],
-            Partitions = failover.Int("partitions", 1, 1024),
+            Partitions = failover.Int("partitions", 1, MostPartitions),
             DataDirectory = failover.Required("data-dir"),
             Lease = lease,
             Detection = new DetectionOptions

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -43,21 +44,21 @@ internal sealed partial class NodeActors : IDisposable
     private readonly CommitSignal _commits = new();
     private readonly Knowledge _knowledge = new();
     private readonly PeerDirectory _directory;
-    private readonly IActorRef?[] _replicas;
+    private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
     private readonly ActorLoop _loop;
     private readonly IActorRef _voter;
     private readonly ProbeListener _probe;
     private readonly IActorRef _standIn;
     private readonly IActorRef _router;
     private readonly IActorRef _vital;
-    private readonly List<IActorRef> _listeners = [];
+    private readonly ConcurrentQueue<IActorRef> _listeners = [];
     private readonly SiteSight _siteSight = new();
     private readonly TailFiles _tails;
     private readonly VoterMemory _memory;
     private readonly SecretSource _secrets;
     private readonly CancellationTokenSource _stopCopying = new();
-    private OtherSite? _otherSite;
-    private readonly List<IActorRef> _applications = [];
+    private readonly OtherSite? _otherSite;
+    private readonly ConcurrentQueue<IActorRef> _applications = [];
 
     /// <exception cref="StorageException">The node's files cannot be read.</exception>
     /// <exception cref="SettingsException">The probe's address or port cannot be had, or a program of the operator's.</exception>
@@ -76,11 +77,13 @@ internal sealed partial class NodeActors : IDisposable
         _system = system;
         _metrics = metrics;
         _log = loggers.CreateLogger<NodeActors>();
-        _board = new StatusBoard(settings.Partitions) { WasStopped = disk.WasStopped };
+        _board = new StatusBoard(NodeSettings.MostPartitions) { Count = 0, WasStopped = disk.WasStopped };
         _positions = new LogPositions(_board, _sights);
         _directory = new PeerDirectory(system);
-        _replicas = new IActorRef?[settings.Partitions];
         _memory = new VoterMemory(disk);
+        if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
+            _knowledge.LearnPartitions(stored.Views.Count);
+        _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
         _secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
         _board.Signs = !_secrets.Current.IsEmpty;
         if (!_board.Signs && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost)))
@@ -96,22 +99,10 @@ internal sealed partial class NodeActors : IDisposable
         _loop = LoopDispatcher.LoopOf(system);
         _voter = StartVoter();
         _probe = ListenForProbes();
-        if (settings.HasData)
-        {
-            for (var i = 0; i < _replicas.Length; i++)
-            {
-                var partition = new PartitionId(i);
-                Volatile.Write(ref _replicas[i], StartReplica(partition));
-                _voter.Tell(new VoterInput.ReplicaStarted(partition));
-            }
-        }
-
+        HostPartitions(_knowledge.Partitions ?? settings.Partitions);
         PeerLines.Of(system).Received = message => Replica(message.Partition)?.Tell(message, ActorRefs.NoSender);
         if (settings.Health is { } health)
             StartHealthChecks(health);
-        if (settings.HasData)
-            for (var i = 0; i < settings.Partitions; i++)
-                _applications.Add(StartApplication(services, new PartitionId(i)));
         _standIn = StartMonitoring();
         _router = StartVital(
             Props
@@ -121,6 +112,8 @@ internal sealed partial class NodeActors : IDisposable
         );
         if (settings.Site is { } site)
             Sites = StartSite(site);
+        Action<int> adopt = AdoptPartitions;
+        StartVital(Props.Create(() => new PartitionWatch(_knowledge, adopt)), "partition-watch");
     }
 
     /// <summary>Null if there is no second site.</summary>
@@ -143,7 +136,6 @@ internal sealed partial class NodeActors : IDisposable
             _router,
             _standIn,
             Replica,
-            _settings.Partitions,
             ReplicaPatience: TimeSpan.FromSeconds(2)
         )
         {
@@ -153,28 +145,15 @@ internal sealed partial class NodeActors : IDisposable
     private SiteService StartSite(SiteSettings site)
     {
         var parts = Parts;
-        _otherSite = new OtherSite(site);
         var setup = new SiteSetup(
             site,
-            _otherSite,
+            _otherSite!,
             _siteSight,
             _board,
             _clock,
             _voter,
             () => SiteService.Report(site.Name, parts)
         );
-        var copiers = new SiteCopierSetup(
-            _otherSite,
-            _siteSight,
-            _board,
-            _clock,
-            () => _knowledge.State,
-            Replica,
-            _settings.DataDirectory,
-            _log
-        );
-        for (var i = 0; i < _replicas.Length && _settings.HasData; i++)
-            _ = new SiteCopier(copiers, new PartitionId(i)).Run(_stopCopying.Token);
         var actor = StartVital(Props.Create(() => new SiteActor(setup)), "site");
         return new SiteService(site, _siteSight, _tails, parts, actor);
     }
@@ -195,7 +174,7 @@ internal sealed partial class NodeActors : IDisposable
     {
         var actor = _system.ActorOf(props, name);
         _vital.Tell(new VitalActors.Needed(actor));
-        _listeners.Add(actor);
+        _listeners.Enqueue(actor);
         return actor;
     }
 
@@ -251,8 +230,7 @@ internal sealed partial class NodeActors : IDisposable
         if (recovered.TailCut is { } cut)
             LogTailCut(partition, cut);
 
-        // A container's limit, DOTNET_GCHeapHardLimit, or what the machine has.
-        var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / _settings.Partitions;
+        var memory = MemoryShare.Among(_board.Count);
         var replication = _settings.Replication;
         var options = new ReplicaOptions
         {
@@ -263,9 +241,8 @@ internal sealed partial class NodeActors : IDisposable
             MinInSync = replication.MinInSync,
             ReplicaTimeout = replication.ReplicaTimeout,
             SwitchoverTimeout = replication.SwitchoverTimeout,
-            // While a snapshot replaces a map there are both. The rest is for the log, requests and garbage.
-            MaxMapBytes = memory / 3,
-            RetainedBytes = Math.Min(64L << 20, memory / 32),
+            MaxMapBytes = memory.MapBytes,
+            RetainedBytes = memory.LogBytes,
         };
         var setup = new DataSetup(
             options,

@@ -29,7 +29,7 @@ internal static class KeyListEndpoint
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         var start = new Bytes(prefix ?? "");
         var wanted = (int)Math.Clamp(limit ?? UsualLimit, 1, KeyList.LargestPage);
-        var partitions = Math.Max(1, node.Current.Partitions.Length);
+        var partitions = (await node.CountPartitions(timeout, context.RequestAborted)).OrProblem();
         var (partition, from) = ((int)(after >> 32 ?? 0), (uint)(after ?? 0));
         var keys = new List<string>();
         for (var pages = 0; partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)

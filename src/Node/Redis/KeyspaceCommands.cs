@@ -51,12 +51,13 @@ internal sealed class KeyspaceCommands(MapReader map, Transactions transactions)
     private async Task<Reply> Scan(ScanOptions wanted, RedisClient client)
     {
         var (partition, from) = ((int)(wanted.Cursor >> 32), (uint)wanted.Cursor);
-        if (partition >= map.Partitions)
+        var partitions = await map.Partitions(client);
+        if (partition >= partitions)
             return Reply.Array(Reply.Bulk("0"), Reply.Array());
         var page = await map.Page(client.Database, partition, from, wanted.Count, client);
         var next =
             page.Next != 0 ? ((ulong)partition << 32) + page.Next
-            : partition + 1 < map.Partitions ? (ulong)(partition + 1) << 32
+            : partition + 1 < partitions ? (ulong)(partition + 1) << 32
             : 0;
         var keys = new List<Reply>();
         foreach (var key in page.Keys.Where(wanted.Takes))
@@ -75,12 +76,13 @@ internal sealed class KeyspaceCommands(MapReader map, Transactions transactions)
 
     private async Task<Reply> RandomKey(RedisClient client)
     {
-        var first = RandomNumberGenerator.GetInt32(map.Partitions);
-        for (var i = 0; i <= map.Partitions; i++)
+        var partitions = await map.Partitions(client);
+        var first = RandomNumberGenerator.GetInt32(partitions);
+        for (var i = 0; i <= partitions; i++)
         {
             // The one that was asked first is asked again at last: its keys may all stand in front.
             var from = i == 0 ? (uint)RandomNumberGenerator.GetInt32(int.MaxValue) * 2 : 0;
-            var page = await map.Page(client.Database, (first + i) % map.Partitions, from, 1, client);
+            var page = await map.Page(client.Database, (first + i) % partitions, from, 1, client);
             if (page.Keys.Length > 0)
                 return Reply.Bulk(page.Keys[RandomNumberGenerator.GetInt32(page.Keys.Length)]);
         }

@@ -7,7 +7,12 @@ namespace Failover.Node.Redis;
 /// <remarks>If nobody can answer, each method throws <see cref="ErrorReplyException"/>.</remarks>
 internal sealed class MapReader(INodeService node, HttpSettings limits)
 {
-    public int Partitions => Math.Max(1, node.Current.Partitions.Length);
+    public async Task<int> Partitions(RedisClient client, bool isStale = false) =>
+        await node.CountPartitions(isStale ? TimeSpan.Zero : limits.RequestTimeout, client.Left) switch
+        {
+            { Refusal: { } refusal } => throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}"),
+            var answer => answer.Value,
+        };
 
     /// <param name="isStale">As this node has it, without waiting for a primary.</param>
     public async Task<StoredValue?> Read(string key, RedisClient client, bool isStale = false) =>
@@ -21,7 +26,8 @@ internal sealed class MapReader(INodeService node, HttpSettings limits)
     public async Task<(long Keys, long Mortals)> Count(int database, RedisClient client, bool isStale = false)
     {
         var (keys, mortals) = (0L, 0L);
-        for (var partition = 0; partition < Partitions; partition++)
+        var partitions = await Partitions(client, isStale);
+        for (var partition = 0; partition < partitions; partition++)
         {
             var counts = await Page(database, partition, 0, 0, client, isStale);
             (keys, mortals) = (keys + counts.Count, mortals + counts.Next);
@@ -41,7 +47,8 @@ internal sealed class MapReader(INodeService node, HttpSettings limits)
     /// <summary>All keys of a database. Those of one page lie in one partition.</summary>
     public async IAsyncEnumerable<byte[][]> Pages(int database, int count, RedisClient client)
     {
-        for (var partition = 0; partition < Partitions; partition++)
+        var partitions = await Partitions(client);
+        for (var partition = 0; partition < partitions; partition++)
         {
             var from = 0u;
             do
@@ -62,12 +69,13 @@ internal sealed class MapReader(INodeService node, HttpSettings limits)
         bool isStale = false
     )
     {
-        var question = KeyPage.Question(database, partition, Partitions, from, count);
+        var partitions = await Partitions(client);
+        var question = KeyPage.Question(database, partition, partitions, from, count);
         if (KeyPage.Of(await Read(question, client, isStale), database) is { } page)
             return page;
         var all = await node.ReadAll("primary", limits.RequestTimeout, client.Left);
         return all.Refusal is { } refusal
             ? throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}")
-            : KeyPage.Of(all.Value!, database, partition, Partitions);
+            : KeyPage.Of(all.Value!, database, partition, partitions);
     }
 }

@@ -59,6 +59,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<Request.Switchover>(m => Drive(Asked(m)));
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new RequestCollector())).Forward(m));
         Receive<CheckpointEnded>(OnCheckpointEnded);
+        Receive<MemoryShare>(OnMemoryShare);
     }
 
     private readonly record struct Asker(IActorRef Actor, long Id, Instant Since);
@@ -87,6 +88,12 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
     public void WakeReplica(Instant at) => _wakeUp.At(at);
+
+    private void OnMemoryShare(MemoryShare share)
+    {
+        _replica.LimitMemory(share.MapBytes, share.LogBytes);
+        _setup.Metrics.Store(_setup.Options.Partition, share.MapBytes);
+    }
 
     private RequestToken TokenFor(Request request) => TokenFor(Sender, request.Id);
 

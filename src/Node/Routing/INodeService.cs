@@ -26,6 +26,9 @@ internal interface INodeService
         CancellationToken cancellation
     );
 
+    /// <summary>The formation's partition count. A node that has never joined waits until it learns it.</summary>
+    Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from this node's own replica.</summary>
     Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
 

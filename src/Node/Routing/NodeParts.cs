@@ -7,7 +7,6 @@ using Failover.Node.Membership;
 namespace Failover.Node.Routing;
 
 /// <summary>The running node, as its HTTP front and its picture need it.</summary>
-/// <param name="Partitions">As configured; the formation's own number counts once it is known.</param>
 /// <param name="Replica">The actor of a partition's replica on this node; null if the node holds no data.</param>
 /// <param name="ReplicaPatience">How long one named replica is waited for.</param>
 internal sealed record NodeParts(
@@ -24,7 +23,6 @@ internal sealed record NodeParts(
     IActorRef Router,
     IActorRef StandIn,
     Func<PartitionId, IActorRef?> Replica,
-    int Partitions,
     TimeSpan ReplicaPatience
 )
 {
@@ -35,9 +33,26 @@ internal sealed record NodeParts(
 /// <summary>The newest committed formation state this node has heard of. Any thread reads.</summary>
 internal sealed class Knowledge
 {
+    private readonly TaskCompletionSource<int> _partitions = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile int _count;
     private volatile FormationState? _state;
 
     public FormationState? State => _state;
 
-    public void Learn(FormationState state) => _state = state;
+    /// <summary>The formation's partition count, which never changes; null until it is known.</summary>
+    public int? Partitions => _count > 0 ? _count : null;
+
+    public Task<int> PartitionsKnown => _partitions.Task;
+
+    public void Learn(FormationState state)
+    {
+        _state = state;
+        LearnPartitions(state.Views.Count);
+    }
+
+    public void LearnPartitions(int count)
+    {
+        _count = count;
+        _partitions.TrySetResult(count);
+    }
 }

@@ -17,6 +17,9 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
         // Nodes that announce no level take a key for text, and the replicas would differ.
         if (!command.NamesText && !(parts.Knowledge.State?.Level >= Level.Named))
             return new Refusal(RefusalReason.Conflict, "a key that is no text must wait until all nodes are upgraded");
@@ -79,6 +82,9 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
         var partition = HashSlot.PartitionOf(key, Partitions);
         if (stale && parts.Replica(partition) is null)
             return new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; ask a data node for a stale read");
@@ -106,6 +112,9 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
         var whole = StoredMap.Empty;
         for (var i = 0; i < Partitions; i++)
         {

@@ -13,7 +13,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     public NodeSnapshot Current => NodePicture.Of(parts);
 
-    public string Reached => parts.Positions.Mark(Partitions);
+    public string Reached => parts.Positions.Mark(parts.Board.Count);
 
     public Task NextCommit => parts.Commits.Next;
 
@@ -21,7 +21,34 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
 
-    private int Partitions => parts.Knowledge.State?.Views.Count ?? parts.Partitions;
+    public async Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await parts.Knowledge.PartitionsKnown.WaitAsync(timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return new Refusal(
+                RefusalReason.NoPrimary,
+                $"{Self} has not joined a formation yet: is a majority of the voters alive?"
+            );
+        }
+    }
+
+    private int Partitions =>
+        parts.Knowledge.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
+
+    /// <summary>Holds a request until its key can be routed.</summary>
+    /// <returns>What is left of the timeout.</returns>
+    private async ValueTask<ServiceAnswer<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (parts.Knowledge.Partitions is not null)
+            return timeout;
+        var end = parts.Clock.Now + timeout;
+        var counted = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
+        return counted.Refusal is { } refusal ? refusal : (end - parts.Clock.Now).AtLeast(TimeSpan.Zero);
+    }
 
     private bool IsKnown(NodeId node) =>
         parts.Directory.Find(node) is not null || parts.Knowledge.State?.Voters.Contains(node) == true;

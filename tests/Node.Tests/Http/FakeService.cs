@@ -148,6 +148,9 @@ internal sealed class FakeService : INodeService
 
     public void Tell(Core.Voting.NodeFigures figures) { }
 
+    public Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult<ServiceAnswer<int>>(Math.Max(1, Current.Partitions.Length));
+
     public IDisposable Observe(Action<NodeEvent> observer)
     {
         lock (_gate)
