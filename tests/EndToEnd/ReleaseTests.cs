@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using StackExchange.Redis;
 
@@ -122,7 +123,7 @@ public sealed class ReleaseTests
         {
             using var map = JsonDocument.Parse(await formation.StateOf(node));
             Assert.Equal(
-                expected.Keys.Append("after").Order(StringComparer.Ordinal),
+                expected.Keys.Append("after").OrderBy(HexOf, StringComparer.Ordinal),
                 map.RootElement.EnumerateObject().Select(e => e.Name)
             );
         }
@@ -130,6 +131,14 @@ public sealed class ReleaseTests
         if (check is not null)
             await check(formation);
     }
+
+    /// <summary>Keys are listed in byte order, including non-UTF-8 keys, which JSON shows in base64.</summary>
+    private static string HexOf(string key) =>
+        Convert.ToHexString(
+            key.Split(' ') is ["\u001fbase64", var encoded]
+                ? Convert.FromBase64String(encoded)
+                : Encoding.UTF8.GetBytes(key)
+        );
 
     private static GZipStream Open(string name)
     {
