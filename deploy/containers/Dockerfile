@@ -1,5 +1,5 @@
 # The node's program on Microsoft's runtime image. From the repository's directory:
-#   docker build -f deploy/containers/Dockerfile -t failover-node:0.2.0 .
+#   docker build -f deploy/containers/Dockerfile -t failover-node:0.3.0 .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .

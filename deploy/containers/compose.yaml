@@ -3,7 +3,7 @@
 # This survives the loss of a process, not of the machine.
 
 x-node: &node
-  image: failover-node:0.2.0
+  image: failover-node:0.3.0
   build:
     context: ../..
     dockerfile: deploy/containers/Dockerfile

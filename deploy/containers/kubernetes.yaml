@@ -1,6 +1,6 @@
 # Three equal nodes, each on a machine of its own, and one address for clients.
 #   kubectl apply -f deploy/containers/kubernetes.yaml
-# deploy/containers/Dockerfile builds the image failover-node:0.2.0. build/release makes one, too, with its version as the tag.
+# deploy/containers/Dockerfile builds the image failover-node:0.3.0. build/release makes one, too, with its version as the tag.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -133,7 +133,7 @@ spec:
                 matchLabels: { app: failover }
       containers:
         - name: node
-          image: failover-node:0.2.0
+          image: failover-node:0.3.0
           env:
             - name: FAILOVER_NODE
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

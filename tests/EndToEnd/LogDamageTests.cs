@@ -17,11 +17,7 @@ public sealed class LogDamageTests(UsualFormation usual)
         Change(log, EndOf(log) - 1);
 
         await RejoinsWithEverything(formation, writer, standby);
-        Assert.Contains(
-            "was cut short by a crash and was never acknowledged",
-            formation.LogOf(standby),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("is incomplete and was set aside", formation.LogOf(standby), StringComparison.Ordinal);
         Assert.False(Directory.Exists(Damaged(log)));
     }
 

@@ -152,17 +152,23 @@ internal static class Arbitrary
         from entries in Many(Entry)
         from commit in Number
         from confirm in Bool
-        select (ReplicaMessage)new ReplicaMessage.Replicate(epoch, previous, entries, commit, confirm),
+        from run in Maybe(Number.Select(n => new Incarnation(n)))
+        select (ReplicaMessage)new ReplicaMessage.Replicate(epoch, previous, entries, commit, confirm) { For = run },
         from epoch in AnyEpoch
         from sender in Replica
         from through in Number
-        select (ReplicaMessage)new ReplicaMessage.Ack(epoch, sender, through),
+        select (ReplicaMessage)new ReplicaMessage.Ack(epoch, sender, through) { Run = new(through / 2) },
         from epoch in AnyEpoch
         from sender in Replica
         from epochs in Many(AnyEpochStart)
         from last in AnyPosition
         from takesParts in Bool
-        select (ReplicaMessage)new ReplicaMessage.Attach(epoch, sender, epochs, last) { TakesParts = takesParts },
+        select (ReplicaMessage)
+            new ReplicaMessage.Attach(epoch, sender, epochs, last)
+            {
+                TakesParts = takesParts,
+                Run = new(last.Sequence / 2),
+            },
         from epoch in AnyEpoch
         from parcel in Number
         from length in Gen.Choose(0, 100)
@@ -204,7 +210,14 @@ internal static class Arbitrary
         from primary in Replica
         from inSync in Many(Replica)
         from follows in Bool
-        select new View(epoch, primary, inSync) { Follows = follows };
+        from run in Number
+        from unclean in Many(AnyEpoch)
+        select new View(epoch, primary, inSync)
+        {
+            Follows = follows,
+            PrimaryRun = new(run),
+            Unclean = unclean,
+        };
 
     private static readonly Gen<PhaseTimes> Phases =
         from detected in Gen.Choose(0, 1_000_000)
@@ -279,6 +292,9 @@ internal static class Arbitrary
             Site = site,
             Level = new(level),
             IsSigned = signed,
+            Limits = voters
+                .Distinct()
+                .ToImmutableSortedDictionary(v => v, _ => new NodeLimits(new(since), new(need), new(version))),
         };
 
     private static readonly Gen<Ballot> AnyBallot =
@@ -304,7 +320,12 @@ internal static class Arbitrary
         from state in MaybeNull(State)
         from leases in Many(Held)
         from forgetful in Bool
-        select (RegisterMessage)new RegisterMessage.Promise(ballot, accepted, state, leases) { Forgetful = forgetful },
+        select (RegisterMessage)
+            new RegisterMessage.Promise(ballot, accepted, state, leases)
+            {
+                Forgetful = forgetful,
+                IsFounded = state is not null,
+            },
         from ballot in AnyBallot
         from state in MaybeNull(State)
         select (RegisterMessage)new RegisterMessage.Accept(ballot, state),
@@ -467,7 +488,11 @@ internal static class Arbitrary
         from released in Bool
         from idle in Duration
         from trouble in MaybeNull(Text)
-        select new ReplicaReport(partition, replica, role, epoch, last, commit, released, idle, trouble);
+        select new ReplicaReport(partition, replica, role, epoch, last, commit, released, idle, trouble)
+        {
+            IsUnconfirmed = !released,
+            Obstacle = (Obstacle)(commit & 3),
+        };
 
     private static readonly Gen<NodeReport> OfNode =
         from node in Node
@@ -484,6 +509,7 @@ internal static class Arbitrary
         from time in Duration
         from data in Number
         from figures in MaybeNull(Gen.Constant(new NodeFigures(writes, time, data, data)))
+        from texts in Many(Text)
         select new NodeReport(
             node,
             new Incarnation(incarnation),
@@ -498,12 +524,18 @@ internal static class Arbitrary
             IsStopping = stops,
             WasStopped = stopped,
             Figures = figures,
+            Timing = signs ? new NodeTiming(TimeSpan.FromSeconds(1), 7, time) : null,
+            HasNoVotes = !stops,
+            Settings = ImmutableSortedDictionary<string, string>.Empty.Add("name", node.Value),
+            Alarms = texts,
+            Warnings = texts.Add("warning"),
         };
 
     public static readonly Gen<Heartbeat> Heartbeat =
         from report in OfNode
         from sent in Duration
-        select new Heartbeat(report, new Instant(sent));
+        from terms in Maybe(Duration.Select(d => new Core.Leases.LeaseTerms(d / 2, d)))
+        select new Heartbeat(report, new Instant(sent)) { Terms = terms };
 
     public static readonly Gen<Votes> Votes =
         from voter in Node
@@ -514,7 +546,9 @@ internal static class Arbitrary
             from granted in Bool
             select new LeaseAnswer(partition, epoch, granted)
         )
-        select new Votes(voter, new Instant(sent), answers);
+        from reliance in Maybe(Duration)
+        from answered in Maybe(Duration.Select(d => new Instant(d)))
+        select new Votes(voter, new Instant(sent), answers) { Reliance = reliance, AnsweredAt = answered };
 
     private static Gen<Request> OfKey(Func<long, PartitionId, string, Request> make) =>
         from id in Number

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using System.Reflection;
 
 namespace Failover.Messages.Tests;
 
@@ -32,7 +33,7 @@ internal static class Spelled
         var isPair = value.GetType().Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal);
         var members = value
             .GetType()
-            .GetProperties()
+            .GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(p => p.GetMethod is { IsStatic: false } && (p.CanWrite || isPair))
             .Select(p => $"{p.Name} = {Out(p.GetValue(value))}");
         return $"{value.GetType().Name}({string.Join(", ", members)})";

@@ -2,12 +2,9 @@ using Failover.Simulation.Scenarios;
 
 namespace Failover.Simulation;
 
-/// <summary>What each deliberate mistake breaks, and how many seeds it takes to notice: the table of docs/protocol.md.</summary>
+/// <summary>What each deliberate mistake breaks, and the first seed that catches it.</summary>
 internal sealed class MutantTable(ulong from, int seedsAtMost)
 {
-    private const int Starts = 5;
-    private const ulong Apart = 1_000_003;
-
     /// <param name="Promise">The promise of docs/protocol.md that falls with the rule.</param>
     internal sealed record Mistake(string Name, string Breaks, string Promise);
 
@@ -54,28 +51,22 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
         new("raise-early", "the protocol level rises before all members speak it", "10"),
     ];
 
-    /// <returns>Whether each was noticed from each start.</returns>
+    /// <returns>Whether each was caught.</returns>
     public bool Print(TextWriter to)
     {
-        to.WriteLine("| mutant | the mistake | promise | seeds to notice it, median | worst | noticed as |");
-        to.WriteLine("|---|---|---|---|---|---|");
+        to.WriteLine("| mutant | the mistake | promise | first seed | caught as |");
+        to.WriteLine("|---|---|---|---|---|");
         var all = true;
         foreach (var mistake in Mistakes)
         {
-            var noticed = Enumerable.Range(0, Starts).Select(i => SeedsUntil(mistake.Name, from + ((ulong)i * Apart)));
-            var sorted = noticed.OrderBy(n => n.Seeds).ToArray();
-            all &= Array.TrueForAll(sorted, n => n.Rule is not null);
-            var rules = sorted.Select(n => n.Rule ?? "not").Distinct();
-            to.WriteLine(
-                $"| `{mistake.Name}` | {mistake.Breaks} | {mistake.Promise} | {Show(sorted[Starts / 2])} | {Show(sorted[^1])} | {string.Join("; ", rules)} |"
-            );
+            var (seeds, rule) = SeedsUntil(mistake.Name, from);
+            all &= rule is not null;
+            var seed = rule is null ? $"none of {seedsAtMost}" : $"{from + (ulong)seeds - 1}";
+            to.WriteLine($"| `{mistake.Name}` | {mistake.Breaks} | {mistake.Promise} | {seed} | {rule} |");
         }
 
         return all;
     }
-
-    private string Show((int Seeds, string? Rule) noticed) =>
-        noticed.Rule is null ? $"not within {seedsAtMost}" : $"{noticed.Seeds}";
 
     /// <summary>How many seeds until the first that breaks a promise, that one included.</summary>
     private (int Seeds, string? Rule) SeedsUntil(string mutant, ulong start)

@@ -6,5 +6,5 @@ namespace Failover.Core.Leases;
 internal readonly record struct LeaseTerms(TimeSpan Reliance, TimeSpan Duration)
 {
     /// <summary>Every restarted voter honours this much. A longer reliance must be in the claimant's <see cref="Views.NodeLimits"/>.</summary>
-    public static readonly TimeSpan UnrecordedReliance = TimeSpan.FromMilliseconds(300);
+    public static readonly TimeSpan UnrecordedReliance = TimeSpan.FromMilliseconds(500);
 }

@@ -12,11 +12,11 @@ namespace Failover.Node.Storage;
 /// </remarks>
 internal sealed class DurableFile(string path, IDisk? disk = null)
 {
-    private const ulong Magic = 0x34444F4E52564F46; // "FOVRNOD4"
+    private const ulong Magic = 0x35444F4E52564F46; // "FOVRNOD5"
     private const uint FirstMagic = 0x31465644; // "DVF1"
     private const int ChecksumBytes = 4;
 
-    /// <summary>In format 4 the magic number, the release that reads it, and the checksum of both and the content.</summary>
+    /// <summary>Since format 4, the magic number, the release that reads it, and the checksum of both and the content.</summary>
     private const int ChecksumAt = FileFormat.MagicBytes + FileFormat.ReleaseBytes;
 
     private readonly IDisk _disk = disk ?? LocalDisk.Instance;
@@ -55,15 +55,13 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
     /// <exception cref="StorageException">The disk refused.</exception>
     public void Save(ReadOnlySpan<byte> content)
     {
-        var isNumbered = Math.Max(Format, Found) > FileFormat.Former;
+        var format = Math.Max(Format, Found);
+        var isNumbered = format > FileFormat.Former;
         var header = isNumbered ? ChecksumAt + ChecksumBytes : ChecksumBytes;
         var bytes = new byte[header + content.Length];
         content.CopyTo(bytes.AsSpan(header));
         if (isNumbered)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(bytes, Magic);
-            "0.2.0"u8.CopyTo(bytes.AsSpan(FileFormat.MagicBytes));
-        }
+            (format == 4 ? "FOVRNOD40.2.0"u8 : "FOVRNOD50.3.0"u8).CopyTo(bytes);
 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(header - ChecksumBytes), Sum(bytes, header));
         var aside = Path + ".tmp";
@@ -90,6 +88,8 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
             return (FileFormat.Former, ChecksumBytes);
         if (IsWhole(bytes, ChecksumAt + ChecksumBytes))
         {
+            if (bytes.AsSpan().StartsWith("FOVRNOD4"u8))
+                return (4, ChecksumAt + ChecksumBytes);
             FileFormat.Check(Path, bytes, Magic);
             if (BinaryPrimitives.ReadUInt64LittleEndian(bytes) == Magic)
                 return (FileFormat.Newest, ChecksumAt + ChecksumBytes);

@@ -9,11 +9,11 @@ namespace Failover.Node.Storage;
 /// </summary>
 internal static class FileFormat
 {
-    /// <summary>The format that the release before this one reads. In it, a small file has no number.</summary>
+    /// <summary>The oldest format that is still written. In it, a small file has no number.</summary>
     public const int Former = 3;
 
     /// <summary>Small files are written in it once every node of the formation reads it.</summary>
-    public const int Newest = 4;
+    public const int Newest = 5;
 
     public const int MagicBytes = 8;
 

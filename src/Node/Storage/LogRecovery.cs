@@ -25,10 +25,11 @@ internal sealed class LogSegment(string path, long firstFrame)
 /// A frame is written only after the sync of the one before. So a place where no valid frame stands is
 /// <list type="number">
 /// <item>the clean end, when only zeros follow;</item>
-/// <item>a torn write, when something follows, but no later frame's header: it was never acknowledged and is cut;</item>
+/// <item>a torn write, when something follows, but no later frame's header: it is moved to a <c>.torn</c> file;</item>
 /// <item>damage, when a later frame or a later segment follows: acknowledged entries would be missing.</item>
 /// </list>
-/// Damage to exactly the last frame looks like a torn write until a new segment follows it.
+/// Damage to exactly the last frame looks like a torn write until a new segment follows it. That is one reason why a
+/// restarted replica's log is compared with the others before a promotion.
 /// </remarks>
 internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snapshot snapshot)
 {
@@ -81,7 +82,13 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
 
         Bytes += at - SegmentHeader.Bytes;
         if (bytes.AsSpan(at).ContainsAnyExcept((byte)0))
+        {
             JudgeEnd(path, bytes, at, header.Sum, isLast);
+            using var torn = disk.Open(path + ".torn", FileMode.Create);
+            torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
+            torn.Sync();
+        }
+
         if (isLast)
             Seal(path, at);
     }

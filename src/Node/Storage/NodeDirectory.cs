@@ -84,15 +84,15 @@ internal sealed class NodeDirectory : IDisposable
     public void Outgrow(Incarnation known) => Save(known.Value);
 
     /// <summary>
-    /// Every node of the formation reads the newest format: from now on small files are written in it, and the former release
+    /// Every node of the formation reads this format: from now on small files are written in it, and the former release
     /// can no longer start here. Any thread may call it.
     /// </summary>
     /// <exception cref="StorageException">It is not on disk.</exception>
-    public void Upgrade()
+    public void Upgrade(int format)
     {
-        if (_format == FileFormat.Newest)
+        if (_format >= format)
             return;
-        _format = FileFormat.Newest;
+        _format = format;
         Save(Incarnation.Value);
     }
 

@@ -5,7 +5,7 @@ public sealed class ForcedPrimaryTests : ReplicaStories
 {
     private static ReplicaEffect StartsOver => new ReplicaEffect.Install(Snapshot.Empty);
 
-    private static ReplicaEffect GivesUp => Noted("gives up entries up to 1:3 that the forced primary c does not have");
+    private static ReplicaEffect GivesUp => Noted("gives up entries up to 1:3 that the primary c does not have");
 
     public ForcedPrimaryTests()
     {
@@ -20,7 +20,13 @@ public sealed class ForcedPrimaryTests : ReplicaStories
     public void Entries_that_contradict_what_is_committed_make_a_replica_start_over()
     {
         Spelled.Equal(
-            [new ReplicaEffect.Lost(2), GivesUp, StartsOver, AttachTo(C, 2, Position.Zero)],
+            [
+                new ReplicaEffect.KeepTail(new Tail(P0, 1, [], [Put(1, 2), Put(1, 3)])),
+                new ReplicaEffect.Lost(2),
+                GivesUp,
+                StartsOver,
+                AttachTo(C, 2, Position.Zero),
+            ],
             Receives(C, Replicate(2, Pos(1, 1), [Barrier(2, 2)], 1))
         );
         Assert.Equal((Position.Zero, 0), (Replica.Last, Replica.Commit));
@@ -28,9 +34,9 @@ public sealed class ForcedPrimaryTests : ReplicaStories
     }
 
     [Fact]
-    public void A_beginning_that_contradicts_what_is_committed_does_so_too() =>
+    public void A_beginning_that_contradicts_what_is_committed_asks_where_the_logs_diverge() =>
         Spelled.Equal(
-            [new ReplicaEffect.Lost(2), GivesUp, StartsOver, AttachTo(C, 2, Position.Zero)],
+            [AttachTo(C, 2, Pos(1, 3), Starts(1, 1))],
             Receives(C, Replicate(2, Pos(2, 2), [Barrier(2, 3)], 1))
         );
 
@@ -49,11 +55,11 @@ public sealed class ForcedPrimaryTests : ReplicaStories
     }
 
     [Fact]
-    public void A_replica_in_sync_gives_up_its_role_rather_than_what_it_holds()
+    public void A_replica_in_sync_keeps_its_log_and_acknowledges_nothing()
     {
         Sees(ViewOf(2, ReplicaC, ReplicaA));
 
-        Assert.Throws<InvariantViolatedException>(() => Receives(C, Replicate(2, Pos(1, 1), [Barrier(2, 2)], 1)));
+        Assert.Empty(Receives(C, Replicate(2, Pos(1, 1), [Barrier(2, 2)], 1)));
 
         Assert.Equal((Pos(1, 3), 3), (Replica.Last, Replica.Commit));
     }

@@ -294,8 +294,8 @@ public sealed class AcceptorLeaseTests : AcceptorStories
         Claim(A, FirstRun, 1);
         Restarts();
 
-        Spelled.Equal([Leased(2, 330, A)], Accept(2, OfB));
-        Now += Ms(329);
+        Spelled.Equal([Leased(2, 550, A)], Accept(2, OfB));
+        Now += Ms(549);
         Spelled.Equal([Leased(2, 1, A)], Accept(2, OfB));
         Now += Ms(1);
         Spelled.Equal([Tell(new RegisterMessage.Accepted(Round(2)))], Accept(2, OfB).Skip(1));
@@ -318,7 +318,7 @@ public sealed class AcceptorLeaseTests : AcceptorStories
         Restarts();
 
         Spelled.Equal(
-            [Tell(new RegisterMessage.Promise(Round(2), Round(1), OfA, [new HeldLease(P0, new(1), A, Ms(330))]))],
+            [Tell(new RegisterMessage.Promise(Round(2), Round(1), OfA, [new HeldLease(P0, new(1), A, Ms(550))]))],
             Ask(new RegisterMessage.Prepare(Round(2))).Skip(1)
         );
     }
@@ -330,8 +330,8 @@ public sealed class AcceptorLeaseTests : AcceptorStories
         Claim(A, FirstRun, 1);
         Restarts();
 
-        Spelled.Equal([Leased(2, 330, default)], Accept(2, OfB));
-        Now += Ms(330);
+        Spelled.Equal([Leased(2, 550, default)], Accept(2, OfB));
+        Now += Ms(550);
         Spelled.Equal([Tell(new RegisterMessage.Accepted(Round(2)))], Accept(2, OfB).Skip(1));
     }
 

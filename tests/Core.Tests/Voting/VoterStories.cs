@@ -45,7 +45,7 @@ public abstract class VoterStories
             Formation
         );
         // What this node promised before its start binds it for one lease.
-        Now += Ms(400);
+        Now += Ms(600);
         Commits(State(1, ViewOf(1, ReplicaA, ReplicaB)));
         Posts(ReplicaRole.Primary);
         Step(VoterInput.ReplicaChanged.Instance);

@@ -58,6 +58,7 @@ public sealed class DamageTests
             Assert.Equal(_before.Data, recovered.Data);
             Same(Entries(1, 1, 4), recovered.Entries);
             Assert.Equal((Segment, (long)_ends[2]), (recovered.TailCut!.Path, recovered.TailCut.Offset));
+            Assert.Equal(Changed(at).AsSpan(_ends[2]).TrimEnd((byte)0).ToArray(), _disk[Segment + ".torn"]);
         }
     }
 

@@ -39,7 +39,7 @@ public sealed class FormatTests : IDisposable
         var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Partition, new()));
 
         Assert.Equal(
-            $"read of {path} failed: another version of the program wrote it, in format 5: start release 0.9.1 or a later one",
+            $"read of {path} failed: another version of the program wrote it, in format 9: start release 0.9.1 or a later one",
             refused.Message
         );
         Assert.Equal(files, _disk.List(Partition));
@@ -72,7 +72,7 @@ public sealed class FormatTests : IDisposable
 
         new DurableFile("/votes", _disk) { Format = FileFormat.Newest }.Save([1, 2, 3]);
         Assert.StartsWith(
-            "FOVRNOD40.2.0",
+            "FOVRNOD50.3.0",
             System.Text.Encoding.ASCII.GetString(_disk["/votes"]),
             StringComparison.Ordinal
         );
@@ -109,7 +109,7 @@ public sealed class FormatTests : IDisposable
 
         var refused = Assert.Throws<UnknownFormatException>(new DurableFile("/votes", _disk).Load);
 
-        Assert.Contains("in format 5: start release 0.9.1 or a later one", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("in format 9: start release 0.9.1 or a later one", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -131,6 +131,9 @@ public sealed class FormatTests : IDisposable
         Assert.Equal([4, 4, 4], Formats("node", "acceptor", "formation"));
         Assert.Equal(formation.Formation, new VoterMemory(again).Formation);
         Assert.Equal(Level.Named, new VoterMemory(again).Votes.State!.Level);
+
+        new VoterMemory(again).Save(AcceptorState.Initial with { State = formation with { Level = Level.Measured } });
+        Assert.Equal([5, 5], Formats("node", "acceptor"));
     }
 
     [Fact]
@@ -140,7 +143,7 @@ public sealed class FormatTests : IDisposable
         using (var opened = Open())
         {
             opened.Outgrow(known);
-            opened.Upgrade();
+            opened.Upgrade(4);
         }
 
         using var again = Open();
@@ -170,7 +173,7 @@ public sealed class FormatTests : IDisposable
 
     private static byte[] Later(byte[] file)
     {
-        file[7] = (byte)'5';
+        file[7] = (byte)'9';
         "0.9.1\0\0\0"u8.CopyTo(file.AsSpan(8));
         return file;
     }
