@@ -94,7 +94,7 @@ public sealed class ChangeOfVotersTests : AcceptorStories
         GivenAccepted(Joint);
         Restarts();
 
-        Spelled.Equal([Leased(2, 330, default)], Accept(2, LeasesAsked));
+        Spelled.Equal([Leased(2, 550, default)], Accept(2, LeasesAsked));
     }
 
     [Fact]
