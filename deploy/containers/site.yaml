@@ -16,7 +16,7 @@ spec:
             - configMapRef: { name: site }
           # A site that follows serves no requests, and must be drained and updated node by node all the same.
           readinessProbe:
-            httpGet: { path: /health }
+            httpGet: { path: "/health?local=true" }
           volumeMounts:
             - { name: witness, mountPath: /mnt/witness }
       volumes:

@@ -104,3 +104,41 @@ tests:
             exp_annotations:
               summary: "partition 0 takes most of the memory that it may take on a"
               description: "Past the limit, writes that add data are refused. Delete some, or give every node more memory."
+
+  - name: one node cannot reach the primary, keeps a tail file and has other settings
+    interval: 5s
+    input_series:
+      - series: 'failover_outage_partitions{job="failover", formation="f", cause="no-reply", instance="a"}'
+        values: "0 12 12 12 0"
+      - series: 'failover_outage_partitions{job="failover", formation="f", cause="no-reply", instance="b"}'
+        values: "0 0 0 0 0"
+      - series: 'failover_tail_files{job="failover", formation="f", instance="a"}'
+        values: "0 1 1 1 0"
+      - series: 'failover_differing_settings{job="failover", formation="f", instance="a"}'
+        values: "1x800"
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: FailoverRequestsFail
+        exp_alerts:
+          - exp_labels: { severity: critical, formation: f, cause: no-reply }
+            exp_annotations:
+              summary: "requests fail for 12 partitions of f: no-reply"
+              description: "`failover status` and GET /health give the cause and the remedy."
+      - eval_time: 20s
+        alertname: FailoverRequestsFail
+        exp_alerts: []
+      - eval_time: 15s
+        alertname: FailoverTailFiles
+        exp_alerts:
+          - exp_labels: { severity: critical, job: failover, formation: f, instance: a }
+            exp_annotations:
+              summary: "a keeps writes that are missing from the store; `failover status` names the files"
+      - eval_time: 30m
+        alertname: FailoverSettingsDiffer
+        exp_alerts: []
+      - eval_time: 61m
+        alertname: FailoverSettingsDiffer
+        exp_alerts:
+          - exp_labels: { severity: info, formation: f }
+            exp_annotations:
+              summary: "settings have differed between the nodes of f for an hour; `failover status` names them"

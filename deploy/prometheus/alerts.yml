@@ -15,6 +15,28 @@ groups:
           summary: "partition {{ $labels.partition }} of {{ $labels.formation }} has had no primary that serves for 5 s"
           description: "A failover takes a fraction of a second. `failover status` shows who is missing: a majority of the voters, or every in-sync replica."
 
+      - alert: FailoverRequestsFail
+        # The worst node counts: its clients fail even if the others are served.
+        expr: max by (formation, cause) (failover_outage_partitions{job="failover"}) > 0
+        for: 5s
+        labels: { severity: critical }
+        annotations:
+          summary: "requests fail for {{ $value }} partitions of {{ $labels.formation }}: {{ $labels.cause }}"
+          description: "`failover status` and GET /health give the cause and the remedy."
+
+      - alert: FailoverTailFiles
+        expr: failover_tail_files{job="failover"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} keeps writes that are missing from the store; `failover status` names the files"
+
+      - alert: FailoverSettingsDiffer
+        expr: max by (formation) (failover_differing_settings{job="failover"}) > 0
+        for: 1h
+        labels: { severity: info }
+        annotations:
+          summary: "settings have differed between the nodes of {{ $labels.formation }} for an hour; `failover status` names them"
+
       - alert: FailoverFormationSilent
         expr: sum by (formation) (up{job="failover"}) == 0
         for: 15s

@@ -19,7 +19,8 @@ internal sealed record ClusterDocument(
     SiteDocument? Site = null,
     int Level = 0,
     IReadOnlyList<string>? LevelHeldBy = null,
-    IReadOnlyDictionary<string, string?>? Leases = null
+    IReadOnlyDictionary<string, string?>? Leases = null,
+    IReadOnlyList<string>? Notices = null
 );
 
 /// <summary>One of two sites, as it tells of itself.</summary>
@@ -48,7 +49,8 @@ internal sealed record NodeDocument(
     double? HeartbeatAgeMs,
     bool Maintenance,
     string? Version,
-    IReadOnlyList<ReplicaDocument> Replicas
+    IReadOnlyList<ReplicaDocument> Replicas,
+    double? RoundTripMs = null
 )
 {
     [JsonIgnore]

@@ -10,6 +10,9 @@ internal static class StatusView
     /// <summary>Below this the table does without the columns that the others imply.</summary>
     private const int FullWidth = 112;
 
+    /// <summary>More partitions than this are counted, not listed.</summary>
+    private const int MostListed = 16;
+
     private static readonly Style Bad = new(Color.Red);
 
     public static IRenderable Of(ClusterDocument cluster, int width) =>
@@ -18,6 +21,7 @@ internal static class StatusView
             .. cluster.Site is { } site ? [new Text(Line(site))] : Array.Empty<Text>(),
             .. cluster.Leases is { } leases ? [new Text(Line(leases))] : Array.Empty<Text>(),
             .. Troubles(cluster).Select(trouble => new Text(trouble, Bad)),
+            .. (cluster.Notices ?? []).Select(notice => new Text($"notice: {notice}")),
             TableOf(cluster, isFull: width >= FullWidth),
         ]);
 
@@ -30,7 +34,9 @@ internal static class StatusView
             ? []
             : [.. cluster.Partitions.Where(each => !each.Serving).Select(each => $"{each.Partition}")];
         string[] first =
-            unserved.Length > 0
+            unserved.Length > MostListed
+                ? [$"each of {unserved.Length} partitions has no primary: no writes are accepted there"]
+            : unserved.Length > 0
                 ? [$"partition {string.Join(", ", unserved)} has no primary: no writes are accepted there"]
             : silent.Length > 0 ? [$"no answer from {string.Join(", ", silent)}"]
             : [];
@@ -58,6 +64,13 @@ internal static class StatusView
             (cluster.Partitions.Count > 1 ? $"partition {partition.Partition}: " : "")
             + $"primary {(partition.Serving || cluster.Site?.Following is not null ? partition.Primary : "none")} (epoch {partition.Epoch})"
         );
+        // Not a column: scripts read the table's columns by position.
+        string[] roundTrips =
+        [
+            .. cluster
+                .Nodes.Where(node => node.RoundTripMs is not null)
+                .Select(node => FormattableString.Invariant($"{node.Node} {node.RoundTripMs:0.0} ms")),
+        ];
         string[] parts =
         [
             cluster.Formation is { } formation ? $"formation {formation.Split('-')[0]}" : "no formation yet",
@@ -69,6 +82,7 @@ internal static class StatusView
             : cluster is { LevelHeldBy: not null, Level: 0, Formation: not null }
                 ? ["protocol level 0 until `failover upgrade`"]
             : Array.Empty<string>(),
+            .. roundTrips is [] ? Array.Empty<string>() : [$"round trip to {string.Join(", ", roundTrips)}"],
             .. cluster.Paused ? ["automatic failover PAUSED"] : Array.Empty<string>(),
         ];
         return string.Join(" · ", parts);

@@ -49,6 +49,9 @@ public sealed record NodeReport(
 
     public ReplicaReport? Of(PartitionId partition)
     {
+        // A data node lists all partitions in order, except while it starts.
+        if ((uint)partition.Value < Replicas.Length && Replicas[partition.Value].Partition == partition)
+            return Replicas[partition.Value];
         foreach (var replica in Replicas)
         {
             if (replica.Partition == partition)

@@ -46,6 +46,7 @@ public sealed class StatusBoard(int partitions)
     private volatile string? _health;
     private volatile string? _handler;
     private volatile string? _application;
+    private volatile IReadOnlyList<Outage>? _outages;
 
     /// <summary>How many of the board's partitions exist. Replicas beyond that are not reported.</summary>
     internal int Count
@@ -113,6 +114,13 @@ public sealed class StatusBoard(int partitions)
     {
         get => _figures;
         set => _figures = value;
+    }
+
+    /// <summary>Why requests through this node fail; null until that is first known.</summary>
+    internal IReadOnlyList<Outage>? Outages
+    {
+        get => _outages;
+        set => _outages = value;
     }
 
     /// <inheritdoc cref="NodeReport.WasStopped"/>

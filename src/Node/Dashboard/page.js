@@ -1,5 +1,5 @@
 'use strict';
-// Reads the node every second, and draws what it says.
+// Reads the node twice a second, and draws what it says.
 
 const $ = id => document.getElementById(id);
 const h = (tag, attributes, ...children) => {
@@ -25,6 +25,8 @@ function draw() {
   $('from').textContent = `seen from ${cluster.self}${cluster.site ? `, site ${cluster.site.site}` : ''}`;
   $('arrival').hidden = !arrived;
   if (arrived) $('arrival').textContent = `${arrived.left} stopped answering at ${moment(arrived.at, now)}, so this page goes on with ${cluster.self}.`;
+  $('notices').hidden = !cluster.notices;
+  $('notices').replaceChildren(...(cluster.notices ?? []).map(notice => h('p', {}, notice)));
   drawSites(cluster.site, now);
   // The other site's primary is not in this one's history.
   $('terms').hidden = Boolean(cluster.site?.following);
@@ -38,12 +40,14 @@ function draw() {
   drawn = cluster.version;
 }
 
+const withCode = hint => typeof hint === 'string' ? hint.split('`').map((part, index) => index % 2 ? h('code', {}, part) : part) : hint;
+
 function show(tone, lines) {
   const [first, ...others] = lines;
   $('now').className = tone;
   // Read aloud only when it changes, apart from the time that passes.
-  $('now').replaceChildren(h('h1', {}, first.text), first.hint ? h('p', {}, first.hint) : '',
-    ...(others.length ? [h('ul', {}, ...others.map(line => h('li', { class: line.tone }, line.text, line.hint ? h('small', {}, ` ${line.hint}`) : '')))] : []));
+  $('now').replaceChildren(h('h1', {}, first.text), first.hint ? h('p', {}, withCode(first.hint)) : '',
+    ...(others.length ? [h('ul', {}, ...others.map(line => h('li', { class: line.tone }, line.text, line.hint ? h('small', {}, ' ', withCode(line.hint)) : '')))] : []));
   document.title = `${tone === 'good' ? 'All is well' : first.text} · Failover`;
   const color = { good: '%232f855a', warn: '%23b7791f', bad: '%23c53030' }[tone];
   $('icon').href = `data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' r='7' fill='${color}'/%3E%3C/svg%3E`;
@@ -58,6 +62,7 @@ function drawNode(node, cluster, history, now) {
   return h('article', { id: `node-${node.node}`, class: state.tone },
     h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: `${node.http}${base}/` }, node.node) : node.node),
     h('p', {}, state.word.charAt(0).toUpperCase() + state.word.slice(1), node.maintenance ? ' · in maintenance' : ''),
+    h('small', {}, isSelf ? 'This node' : `Round trip ${node.roundTripMs === undefined ? 'unknown' : `${node.roundTripMs.toFixed(1)} ms`}`),
     h('details', {}, h('summary', {}, 'Actions'), h('div', { class: 'buttons' }, actionsOn(node, cluster).map(button))));
 }
 
@@ -126,9 +131,8 @@ async function readAll() {
   const cluster = await read('/cluster');
   const serves = cluster.site?.following || cluster.partitions.every(partition => partition.serving);
   // A lease that is renewed late is no outage: only a second look makes it one.
-  if (!serves && !doubted && seen.cluster) {
+  if (!serves && !cluster.outages && !doubted && seen.cluster) {
     doubted = true;
-    setTimeout(refresh, 400);
     return false;
   }
   const isNewVersion = cluster.version !== seen.cluster?.version;
@@ -173,5 +177,5 @@ async function refreshLogs() {
 $('all').addEventListener('click', () => { isWhole = true; drawHistory(); });
 $('span').addEventListener('change', event => { span = Number(event.target.value); draw(); });
 refresh();
-setInterval(refresh, 1000);
+setInterval(refresh, 500);
 if ('logs' in document.body.dataset) setInterval(() => refreshLogs().catch(() => {}), 2000);

@@ -29,6 +29,7 @@ const plain = text => text.replace(/akka[.\w]*:\/\/(?:[^@\s]+@)?/g, '');
 
 const isUp = node => node.reachability === 'reachable' || (node.heartbeatAgeMs !== null && node.heartbeatAgeMs < patienceMs && !node.stopped);
 const isData = node => node.roles.includes('data');
+const isRecovering = cluster => (cluster.outages ?? []).some(outage => outage.cause === 'recovery-wait');
 const majority = cluster => Math.floor(cluster.voters.length / 2) + 1;
 const total = event => event.phasesMs ? Object.values(event.phasesMs).reduce((sum, ms) => sum + ms, 0) : null;
 
@@ -47,11 +48,14 @@ function stateOf(node, cluster, history, now) {
   const leads = cluster.partitions.filter(partition => partition.primary === node.node);
   if (leads.length && cluster.site && cluster.site.following) return { word: 'copies the other site', tone: 'good' };
   if (leads.length) {
-    const which = cluster.partitions.length > 1 ? ` of ${listed(leads.map(partition => String(partition.partition)))}` : '';
-    return leads.every(partition => partition.serving) ? { word: `primary${which}`, tone: 'good' } : { word: `waits to be primary${which}`, tone: 'warn' };
+    const which = cluster.partitions.length > 1 ? ` of ${leads.length > 8 ? `${count(leads.length)} partitions` : listed(leads.map(partition => String(partition.partition)))}` : '';
+    return leads.every(partition => partition.serving) ? { word: `primary${which}`, tone: 'good' } : { word: `primary${which}, not serving`, tone: 'warn' };
   }
   const failed = node.replicas.find(replica => replica.reported === 'failed');
   if (failed) return { word: 'failed: restart it', tone: 'bad' };
+  if (cluster.formation === null) return { word: 'running, role unknown', tone: 'warn' };
+  if (isData(node) && isRecovering(cluster) && cluster.partitions.some(partition => !partition.serving && partition.inSync.includes(node.node)))
+    return { word: 'restarted, may lack writes', tone: 'warn' };
   const behind = node.replicas.filter(replica => !cluster.partitions.some(partition => partition.partition === replica.partition && partition.inSync.includes(node.node)));
   const missing = Math.max(0, ...behind.map(replica => replica.lag ?? 0));
   if (behind.length) return { word: `catches up${missing ? `, ${count(missing)} entries behind` : ''}`, tone: 'warn' };
@@ -70,34 +74,10 @@ function risk(cluster) {
   return risks.length ? risks.join('; ') : null;
 }
 
-// Why nobody serves, and what helps.
-function outage(cluster, history, gaps, now) {
-  const silent = cluster.nodes.filter(node => !isUp(node));
-  const names = silent.map(node => node.node);
-  const votersDown = silent.filter(node => cluster.voters.includes(node.node));
-  const tolerated = cluster.voters.length - majority(cluster);
-  const open = gaps.find(gap => gap.to === null);
-  const noted = open ? new Date(open.from) : null;
-  const does = names.length === 1 ? 'does' : 'do';
-  if (votersDown.length > tolerated) {
-    const deaths = votersDown.map(node => lastHeard(node, history, now)).filter(at => at).sort((a, b) => a - b);
-    return {
-      text: `No write is accepted ${since(deaths[tolerated] ?? noted, now)}: ${listed(votersDown.map(node => node.node))} ${does} not answer, and ${majority(cluster)} of ${cluster.voters.length} nodes are needed.`,
-      hint: `Start ${votersDown.length - tolerated === votersDown.length ? listed(votersDown.map(node => node.node)) : `${votersDown.length - tolerated === 1 ? 'one' : votersDown.length - tolerated} of them`}. Nothing is lost.`,
-    };
-  }
-  const stuck = cluster.partitions.filter(partition => !partition.serving);
-  const which = cluster.partitions.length > 1 ? `Partition ${listed(stuck.map(partition => String(partition.partition)))} has` : 'There is';
-  const primary = silent.find(node => stuck.some(partition => partition.primary === node.node));
-  const at = primary ? lastHeard(primary, history, now) : noted;
-  const text = `${which} no primary${at ? ` ${since(at, now)}` : ''}: reads and writes wait`;
-  if (!primary) return { text: `${text}.`, hint: `${listed([...new Set(stuck.map(partition => partition.primary))])} should serve in a moment.` };
-  const others = stuck.every(partition => partition.inSync.some(node => !names.includes(node)));
-  return {
-    text: `${text}. ${primary.node} ${primary.stopped ? 'was stopped' : 'does not answer'}.`,
-    hint: !others ? `Only ${primary.node} has everything: start it. If its disk is lost, force a failover below.`
-      : cluster.paused ? 'Automatic failover is paused: resume it, or force a failover below.' : 'Another node takes over in a moment.',
-  };
+// The node supplies cause and advice, so that the page, /health and `failover status` agree.
+function ofOutage(outage, now) {
+  const impact = outage.readable ? 'Writes have failed' : 'Reads and writes have failed';
+  return { tone: 'bad', text: sentence(plain(outage.message)), hint: `${sentence(outage.advice)} ${impact} ${since(new Date(outage.since), now)}.` };
 }
 
 function ofTheSites(site, now) {
@@ -110,15 +90,16 @@ function ofTheSites(site, now) {
 }
 
 // What is wrong, the worst first, as { tone, text, hint }. Empty: all is well.
-function findings({ cluster, history, samples, gaps }, now) {
+function findings({ cluster, history, samples }, now) {
   const following = cluster.site && cluster.site.following;
   const silent = cluster.nodes.filter(node => !isUp(node));
   const stopsServing = !following && (cluster.partitions.length === 0 || cluster.partitions.some(partition => !partition.serving));
-  const found = [];
-  if (cluster.formation === null) found.push({ tone: 'warn', text: 'This node does not know its formation yet.', hint: 'It waits until most nodes have started.' });
-  else if (stopsServing) found.push({ tone: 'bad', ...outage(cluster, history, gaps, now) });
+  const outages = cluster.outages ?? [];
+  const found = outages.map(outage => ofOutage(outage, now));
+  if (cluster.formation === null && !outages.length) found.push({ tone: 'warn', text: 'This node does not know its formation yet.', hint: 'It waits until most nodes have started.' });
+  else if (stopsServing && !outages.length) found.push({ tone: 'warn', text: 'Requests are waiting for a primary.' });
   if (cluster.site) found.push(...ofTheSites(cluster.site, now));
-  const danger = stopsServing || !silent.length ? null : risk(cluster);
+  const danger = stopsServing || outages.length || !silent.length ? null : risk(cluster);
   silent.forEach((node, index) => {
     const at = lastHeard(node, history, now);
     const what = node.stopped ? `${node.node} was stopped${at ? ` at ${moment(at, now)} (${lasted(now - at)} ago)` : ''}` : `${node.node} does not answer ${since(at, now)}`;
@@ -128,8 +109,8 @@ function findings({ cluster, history, samples, gaps }, now) {
   for (const node of late)
     found.push({ tone: 'warn', text: `${node.node} ${stateOf(node, cluster, history, now).word}.`, hint: 'It takes part again when it has everything.' });
   const memory = samples.length ? samples[samples.length - 1].memory : null;
-  if (memory >= 0.85)
-    found.push({ tone: memory >= 1 ? 'bad' : 'warn', text: memory >= 1 ? 'The memory for data is full: new data is refused.' : `The memory for data is ${Math.min(99, Math.round(memory * 100))} % full. At 100 % new data is refused.`, hint: 'Delete something, or give every node more memory.' });
+  if (memory >= 0.85 && !outages.some(outage => outage.cause === 'full'))
+    found.push({ tone: 'warn', text: `The memory for data is ${Math.min(99, Math.round(memory * 100))} % full. At 100 % new data is refused.`, hint: 'Delete something, or give every node more memory.' });
   const resting = cluster.nodes.filter(node => node.maintenance && isUp(node)).map(node => node.node);
   if (resting.length) {
     const isLast = !following && cluster.partitions.some(partition => partition.inSync.every(node => node === partition.primary || resting.includes(node)));
@@ -140,7 +121,8 @@ function findings({ cluster, history, samples, gaps }, now) {
   // What the lines above have said already, in the node's own words.
   const said = [/^\d+ of \d+ voters answer/, /^the formation's state is not known/, ...silent.map(node => new RegExp(`^no heartbeat of ${node.node} `)), ...late.map(node => new RegExp(`^${node.node} has been out of sync`))];
   for (const line of new Set([...cluster.problems, ...cluster.alarms]))
-    if (!said.some(pattern => pattern.test(line))) found.push({ tone: cluster.problems.includes(line) ? 'bad' : 'warn', text: sentence(plain(line)) });
+    if (!said.some(pattern => pattern.test(line)) && !outages.some(outage => line.startsWith(outage.message)))
+      found.push({ tone: cluster.problems.includes(line) ? 'bad' : 'warn', text: sentence(plain(line)) });
   return found.sort((a, b) => (a.tone === 'bad' ? 0 : 1) - (b.tone === 'bad' ? 0 : 1));
 }
 

@@ -42,12 +42,19 @@ internal sealed record ClusterDocument(
     IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<PartitionDocument> Partitions, IReadOnlyList<string> Voters,
     IReadOnlyList<string> Problems, IReadOnlyList<string> Alarms, int Level, IReadOnlyList<string> LevelHeldBy,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Sites.SiteDocument? Site = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, string?>? Leases = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, string?>? Leases = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<OutageDocument>? Outages = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null);
+
+/// <summary>Partitions whose requests fail for one reason. <c>problems</c> has the same as one line: message, then advice.</summary>
+internal sealed record OutageDocument(
+    string Cause, IReadOnlyList<int> Partitions, bool Readable, string Since, string Message, string Advice);
 
 internal sealed record NodeDocument(
     string Node, IReadOnlyList<string> Roles, string? Address, string? Http, string Status, string Reachability,
     double? HeartbeatAgeMs, double Phi, string Probe, bool Maintenance, string? Version, IReadOnlyList<ReplicaDocument> Replicas,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Stopped = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Stopped = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? RoundTripMs = null);
 
 /// <param name="Reported">The replica's role by its own word: <c>starting</c>, <c>candidate</c>, <c>joining</c>, <c>standby</c>, <c>promoting</c>, <c>primary</c>, <c>draining</c>, <c>failed</c>, <c>unknown</c>.</param>
 /// <param name="Assigned">Its role in the formation's view: <c>primary</c>, <c>standby</c>, <c>joining</c>, <c>none</c>.</param>
@@ -81,7 +88,9 @@ internal sealed record SampleDocument(string At, double Writes, double? LatencyM
 /// <param name="To">Null: it goes on.</param>
 internal sealed record GapDocument(string From, string? To);
 
-internal sealed record NodeHealth(string Status, string Node, string? Formation, long Version, IReadOnlyList<string> Reasons);
+internal sealed record NodeHealth(
+    string Status, string Node, string? Formation, long Version, IReadOnlyList<string> Reasons,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Alarms = null);
 
 internal sealed record ProcessDocument(string Status, string Node);
 

@@ -9,13 +9,14 @@ internal sealed class NodeHealthCheck(INodeService node, DirectoryWatch? disk = 
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken)
     {
-        var reasons = Views.Unhealthy(node.Current);
+        var now = node.Current;
+        var reasons = Views.Unhealthy(now);
         if (disk?.Problem is { } problem)
             reasons = [.. reasons, problem];
         return Task.FromResult(
-            reasons.Count == 0
-                ? HealthCheckResult.Healthy()
-                : new HealthCheckResult(context.Registration.FailureStatus, string.Join("; ", reasons))
+            reasons is not [] ? new HealthCheckResult(context.Registration.FailureStatus, string.Join("; ", reasons))
+            : Views.Degraded(now) is [_, ..] degraded ? HealthCheckResult.Degraded(string.Join("; ", degraded))
+            : HealthCheckResult.Healthy()
         );
     }
 }

@@ -45,21 +45,33 @@ internal static class RoleEndpoints
         return TypedResults.StatusCode(status.StatusCode!.Value);
     }
 
-    private static async Task<IResult> Health(INodeService node, HttpContext context)
+    /// <summary>With <c>?local=true</c> outages are ignored: a readiness probe must not remove all nodes because of one partition.</summary>
+    private static async Task<IResult> Health(INodeService node, HttpContext context, bool? local)
     {
-        var (now, self) = (node.Current, node.Self.Value);
+        var (now, self) = (local is true ? node.Current with { Outages = [] } : node.Current, node.Self.Value);
         IReadOnlyList<string> reasons =
         [
             .. Views.Unhealthy(now),
             .. context.RequestServices.GetService<DirectoryWatch>()?.Problem is { } disk ? new[] { disk } : [],
             .. await OfTheProgram(context),
         ];
-        return reasons.Count == 0
-            ? TypedResults.Ok(new NodeHealth("healthy", self, now.Formation?.ToString(), now.Version, reasons))
-            : new Problem(503, "unhealthy", string.Join("; ", reasons))
-            {
-                Members = { ["node"] = self, ["reasons"] = reasons },
-            };
+        var (degraded, alarms) = (Views.Degraded(now), Views.NullIfEmpty(now.Alarms));
+        if (reasons is [])
+        {
+            var status = degraded is [] ? "healthy" : "degraded";
+            return TypedResults.Ok(
+                new NodeHealth(status, self, now.Formation?.ToString(), now.Version, degraded, alarms)
+            );
+        }
+
+        reasons = [.. reasons, .. degraded];
+        var problem = new Problem(503, "unhealthy", string.Join("; ", reasons))
+        {
+            Members = { ["node"] = self, ["reasons"] = reasons },
+        };
+        if (alarms is not null)
+            problem.Members["alarms"] = alarms;
+        return problem;
     }
 
     /// <summary>The result of the program's own health checks, if they have the tag <c>failover</c>.</summary>
@@ -99,13 +111,13 @@ internal static class RoleEndpoints
         var partitions = node
             .Current.Partitions.Where(p => partition is null || p.Partition.Value == partition)
             .ToList();
-        var waiting = partitions.Where(p => !p.Serving).Select(p => p.Partition).ToList();
+        var waiting = partitions.Where(p => !p.Answers).Select(p => p.Partition).ToList();
         if (partitions.Count > 0 && waiting.Count == 0)
             return TypedResults.Ok(Process("ready", node));
         var detail =
             partitions.Count == 0
                 ? "no partition is known yet"
-                : $"no serving primary is known for partition {string.Join(", ", waiting)}";
+                : $"no serving primary is known for {Wording.Partitions(waiting)}";
         return new Problem(503, "not-ready", detail) { Members = { ["node"] = node.Self.Value } };
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Failover.Core.Views;
+using Failover.Core.Voting;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
@@ -13,7 +14,8 @@ internal static class Views
     public static ClusterDocument Cluster(NodeSnapshot now, NodeId self) =>
         new(self.Value, now.Formation?.ToString(), now.Version, now.Paused, now.Monitor?.Value, now.Leader,
             [.. now.Nodes.Select(Node)], [.. now.Partitions.Select(Partition)], Names(now.Voters),
-            now.Problems, now.Alarms, now.Level, Names(now.LevelHeldBy));
+            Problems(now), now.Alarms, now.Level, Names(now.LevelHeldBy),
+            Outages: NullIfEmpty(now.Outages.Select(Outage)), Notices: NullIfEmpty(now.Notices));
 
     public static VotersDocument Voters(NodeSnapshot now) =>
         new(now.Version, Names(now.Voters), Names(now.FormerVoters), FormationState.MajorityOf(now.Voters.Length));
@@ -37,12 +39,12 @@ internal static class Views
     {
         var first = now.Partitions.FirstOrDefault();
         var healthy = now.Nodes.Count(IsHealthy);
-        var serving = now.Partitions.Count(p => p.Serving);
-        var isWell = serving == now.Partitions.Length && healthy == now.Nodes.Length && now.Problems.IsEmpty;
+        var serving = now.Partitions.Count(p => p.Answers);
+        var isWell = serving == now.Partitions.Length && healthy == now.Nodes.Length && Problems(now) is [];
         return new(
             serving == 0 ? "down" : isWell ? "healthy" : "degraded",
             now.Formation?.ToString(), now.Version, !now.Paused, now.Monitor?.Value, first?.Primary?.Value, first?.Epoch.Value ?? 0,
-            now.Nodes.Length, healthy, [.. now.Partitions.Select(Partition)], now.Problems);
+            now.Nodes.Length, healthy, [.. now.Partitions.Select(Partition)], Problems(now));
     }
 
     public static FailoverStatus Failover(NodeSnapshot now, NodeId self, PartitionId partition, string instance)
@@ -63,7 +65,8 @@ internal static class Views
         var healthy = now.Nodes.Count(IsHealthy);
         var required = FormationState.MajorityOf(now.Voters.Length);
         var voters = now.Nodes.Count(n => n.Reachability == "reachable" && now.Voters.Contains(n.Node));
-        var writable = now.Partitions.Length > 0 && now.Partitions.All(p => p.Serving);
+        var serves = now.Partitions.Length > 0 && now.Partitions.All(p => p.Serving);
+        var writable = serves && now.Outages is [];
         var others = now.Nodes.Where(n => n.Node != self && n.Http is not null);
         return new(
             Unhealthy(now).Count > 0 ? "unhealthy" : writable && healthy == total ? "healthy" : "degraded",
@@ -71,7 +74,7 @@ internal static class Views
                 ReplicationEnabled: now.Nodes.Count(n => n.Roles.Contains("data")) > 1,
                 TotalNodes: total, HealthyNodes: healthy, UnhealthyNodes: total - healthy, RequiredForQuorum: required,
                 // A primary serves only while a majority answers it, whichever nodes can be reached from here.
-                HasQuorum: writable || voters >= required,
+                HasQuorum: serves || voters >= required,
                 CanAcceptWrites: writable, AutomaticFailoverEnabled: !now.Paused, RetryAttempts: (int)patience.TotalSeconds,
                 [.. others.Select(n => new StoreNode($"{n.Http}/kv-store/v1", IsHealthy(n)))]));
     }
@@ -80,15 +83,31 @@ internal static class Views
         new(node.Node.Value, node.Roles, node.Address, node.Http, node.Status, node.Reachability,
             Milliseconds(node.HeartbeatAge), double.IsFinite(node.Phi) ? Math.Round(node.Phi, 2) : double.MaxValue,
             node.Probe, node.Maintenance, node.Version, node.Replicas,
-            node.IsStopped);
+            node.IsStopped, Milliseconds(node.RoundTrip, 2));
 
     private static PartitionDocument Partition(PartitionView partition) =>
-        new(partition.Partition.Value, partition.Epoch.Value, partition.Primary?.Value, Names(partition.InSync), partition.Serving);
+        new(partition.Partition.Value, partition.Epoch.Value, partition.Primary?.Value, Names(partition.InSync), partition.Answers);
+
+    private static OutageDocument Outage(Outage outage) =>
+        new(Wording.Name(outage.Diagnosis.Cause), [.. outage.Partitions.Select(p => p.Value)], !outage.Diagnosis.BlocksReads,
+            Time(DateTimeOffset.FromUnixTimeMilliseconds(outage.Since.UnixMilliseconds)),
+            $"{Wording.Partitions(outage.Partitions)}: {outage.Diagnosis.Reason}", outage.Diagnosis.Advice);
     // csharpier-ignore-end
 
-    /// <summary>Why this node itself is not healthy; empty when it is.</summary>
+    /// <summary>Why the health check fails; empty when it passes.</summary>
     public static IReadOnlyList<string> Unhealthy(NodeSnapshot now) =>
-        now.Formation is null && now.Problems.IsEmpty ? ["the formation is not known yet"] : now.Problems;
+        now.Formation is null && now.Problems.IsEmpty
+            ? ["the formation is not known yet"]
+            : [.. now.Problems, .. now.Outages.Where(o => o.Diagnosis.FailsHealthCheck).Select(Wording.Line)];
+
+    /// <summary>The outages that a health check reports without failing.</summary>
+    public static IReadOnlyList<string> Degraded(NodeSnapshot now) =>
+        [.. now.Outages.Where(o => !o.Diagnosis.FailsHealthCheck).Select(Wording.Line)];
+
+    public static IReadOnlyList<T>? NullIfEmpty<T>(IEnumerable<T> items) =>
+        items.ToArray() is [_, ..] some ? some : null;
+
+    private static string[] Problems(NodeSnapshot now) => [.. now.Problems, .. now.Outages.Select(Wording.Line)];
 
     public static string Time(DateTimeOffset at) =>
         at.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

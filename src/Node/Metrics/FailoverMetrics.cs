@@ -41,6 +41,10 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
         "messages_lost_total",
         "Acknowledged writes given up by a forced failover that accepted data loss."
     );
+    private readonly Gauge _tailFiles = registry.Create.CreateGauge(
+        "failover_tail_files",
+        "Files on this node with writes that may have been acknowledged and are missing from the store."
+    );
     private readonly Histogram _writes = registry.Create.CreateHistogram(
         "failover_write_duration_seconds",
         "Time of a write at the primary, from its arrival to its answer, by outcome.",
@@ -157,6 +161,8 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     public void Read(TimeSpan time, string consistency) => _reads.WithLabels(consistency).Observe(time.TotalSeconds);
 
     public void LogFsync(TimeSpan time) => _fsyncs.Observe(time.TotalSeconds);
+
+    public void TailFiles(int count) => _tailFiles.Set(count);
 
     public void MessageSent() => _messages.Inc();
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Failover.Core.Voting;
 using Failover.Node.Hosting;
 using Failover.Node.Http;
 using Failover.Node.Routing;
@@ -57,7 +58,14 @@ internal sealed class SnapshotMetrics
         Add(
             "failover_partition_serving",
             "Whether the partition has a primary that serves, as this node sees it.",
-            p => p.Serving ? 1 : 0
+            p => p.Answers ? 1 : 0
+        );
+        Gauge(
+            "failover_outage_partitions",
+            "Partitions whose requests fail through this node, by cause; GET /health has the details.",
+            Enum.GetValues<OutageCause>(),
+            cause => _now.Outages.Where(o => o.Diagnosis.Cause == cause).Sum(o => o.Partitions.Length),
+            ("cause", Wording.Name)
         );
     }
 
@@ -116,6 +124,11 @@ internal sealed class SnapshotMetrics
             n => n.HeartbeatAge?.TotalSeconds
         );
         Add(
+            "failover_peer_round_trip_seconds",
+            "Median round trip of recent heartbeats to a reachable peer.",
+            n => n.RoundTrip?.TotalSeconds
+        );
+        Add(
             "failover_peer_reachable",
             "Whether a peer is reachable (1) or not (0).",
             n => n.Reachability == "reachable" ? 1 : 0
@@ -141,8 +154,13 @@ internal sealed class SnapshotMetrics
         );
         Gauge(
             "failover_alarms",
-            "Partitions that failed over by themselves too often within the last hour, and troubles that other nodes report; GET /cluster names them.",
+            "Conditions in the formation that need an operator, such as tail files or repeated failovers; GET /cluster names them.",
             _now.Alarms.Length
+        );
+        Gauge(
+            "failover_differing_settings",
+            "Settings that differ between live nodes; GET /cluster names them.",
+            _now.Notices.Count()
         );
         Gauge(
             "failover_node_maintenance",

@@ -1,37 +1,124 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Core.Voting;
 using Failover.Node.Hosting;
 using Failover.Node.Metrics;
+using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
 
-/// <summary>Tells the others this node's figures, and keeps how the formation fares (<see cref="LastHour"/>).</summary>
+/// <summary>The periodic work behind health, alarms and charts. Each has its own loop, so a hung disk hides no outage.</summary>
 internal sealed partial class FormationWatch(
     NodeHost host,
+    NodeSettings settings,
     FailoverMetrics metrics,
     LastHour hour,
-    TimeProvider time,
-    ILogger<FormationWatch> log
+    IHostApplicationLifetime lifetime,
+    ILogger<FormationWatch> log,
+    TimeProvider time
 ) : BackgroundService
 {
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListTailsEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>What the log has said since all partitions last served.</summary>
+    private readonly HashSet<Diagnosis> _logged = [];
+    private OutageDetector? _detector;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(LastHour.LookEvery, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
+        await Task.WhenAll(
+            Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
+            Repeat("Listing tail files", ListTailsEvery, ListTails, stop.Token),
+            Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
+        );
+    }
+
+    private async Task Repeat(string task, TimeSpan period, Action step, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(period, time);
+        using var stopping = stop.Register(timer.Dispose);
+        var isFailing = false;
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
             try
             {
-                var node = host.Service;
-                node.Tell(metrics.Figures);
-                hour.Look(node.Current, node.Sites?.Describe().Following is not null, time.GetUtcNow());
+                step();
+                isFailing = false;
             }
-            catch (Exception broken)
+            catch (Exception failure)
             {
-                // A node must not end for want of its charts.
-                LogBroken(broken);
-                return;
+                // Monitoring must not stop a node that serves.
+                if (!isFailing)
+                    LogFailed(task, failure);
+                isFailing = true;
             }
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The dashboard gets no more figures from this node")]
-    private partial void LogBroken(Exception broken);
+    private static async Task<bool> Probe(NodeParts parts, PartitionId partition)
+    {
+        var read = new Submission(
+            ErrandKind.Read,
+            partition,
+            ProbeTimeout,
+            errand => new Request.Read(errand.Id, partition, "")
+        );
+        parts.Router.Tell(read, ActorRefs.NoSender);
+        return await read.Answer
+            is RoutedAnswer.Outcome
+            {
+                Value: RequestOutcome.ReadOne or RequestOutcome.Refused { Kind: RefusalKind.StandbySite }
+            };
+    }
+
+    private void Detect()
+    {
+        var parts = host.Actors.Parts;
+        var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), parts.Partitions);
+        var (state, now) = (parts.Knowledge.State, parts.Clock.Now);
+        var evidence = new Evidence(parts.Self, state, state?.Electorate ?? settings.Voters, parts.Sights.Peers)
+        {
+            HoldsSiteLease = parts.Board.SiteHeldUntil > now,
+            RecoveryTimeout = settings.Config.GetTimeSpan("failover.monitor.recovery-wait"),
+        };
+        detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
+        parts.Board.Outages = detector.Outages;
+
+        foreach (var outage in detector.Outages ?? [])
+        {
+            if (_logged.Add(outage.Diagnosis))
+                LogOutage(Wording.Line(outage));
+        }
+
+        if (detector.Outages is [] && _logged.Count > 0)
+        {
+            _logged.Clear();
+            LogRecovered();
+        }
+    }
+
+    private void ListTails()
+    {
+        var files = host.Actors.Tails.Kept;
+        metrics.TailFiles(files.Count);
+        host.Actors.Parts.Board.Alarms = NodeAlarms.OfTailFiles(files);
+    }
+
+    private void Sample()
+    {
+        var node = host.Service;
+        node.Tell(metrics.Figures);
+        hour.Look(node.Current, host.Actors.Parts.Knowledge.State?.Site is { IsActive: false }, time.GetUtcNow());
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Task} failed, and will be retried")]
+    private partial void LogFailed(string task, Exception failure);
+
+    [LoggerMessage(2, LogLevel.Warning, "Requests fail for {Outage}")]
+    private partial void LogOutage(string outage);
+
+    [LoggerMessage(3, LogLevel.Information, "All partitions serve requests again")]
+    private partial void LogRecovered();
 }

@@ -41,7 +41,7 @@ internal sealed class LastHour
     {
         lock (_gate)
         {
-            NoteGap(!follows && now.Partitions.Any(p => !p.Serving), at);
+            NoteGap(!follows && now.Partitions.Any(p => !p.Answers), at);
             if (_sampledAt is { } before && at - before < SampleEvery)
                 return;
             TakeSample(now, at);

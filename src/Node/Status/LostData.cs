@@ -9,7 +9,10 @@ internal static class LostData
 {
     /// <param name="reportOf">The report of a living node on its replica of the partition; null: it does not live, or has none.</param>
     /// <returns>One sentence with the way out; null while a copy may still take over by itself.</returns>
-    public static string? Describe(PartitionId partition, View view, Func<NodeId, ReplicaReport?> reportOf)
+    public static string? Describe(PartitionId partition, View view, Func<NodeId, ReplicaReport?> reportOf) =>
+        Diagnose(view, reportOf) is { } lost ? Wording.Line([partition], lost) : null;
+
+    public static Diagnosis? Diagnose(View view, Func<NodeId, ReplicaReport?> reportOf)
     {
         var reports = view.InSync.Select(r => (Replica: r, Report: reportOf(r.Node))).ToArray();
         if (reports.Any(r => r.Report?.Replica == r.Replica))
@@ -20,8 +23,16 @@ internal static class LostData
         var away = reports.Where(r => r.Report is null).Select(r => r.Replica.Node).Order().ToArray();
         var came = $"{string.Join(" and ", lost)} came back without the data";
         return away.Length == 0
-            ? $"partition {partition}: no copy of its data is left, {came}; to begin anew, accept the loss with failover --accept-data-loss"
-            : $"partition {partition}: {came}, and {string.Join(" and ", away)} cannot be reached; start the latter, or accept the loss with failover --accept-data-loss";
+            ? new(
+                OutageCause.DataLost,
+                $"no copy of its data is left, {came}",
+                "to begin anew, accept the loss with failover --accept-data-loss"
+            )
+            : new(
+                OutageCause.DataLost,
+                $"{came}, and {string.Join(" and ", away)} cannot be reached",
+                "start the latter, or accept the loss with failover --accept-data-loss"
+            );
     }
 
     /// <inheritdoc cref="Describe"/>

@@ -10,54 +10,78 @@ using Failover.Node.Routing;
 namespace Failover.Node.Status;
 
 /// <summary>Puts together what this node knows of the formation, from what its actors have published.</summary>
-internal static class NodePicture
+internal sealed class NodePicture
 {
-    public static NodeSnapshot Of(NodeParts parts)
+    private readonly NodeParts _parts;
+    private readonly Instant _now;
+    private readonly Dictionary<PartitionId, ReplicaReport> _own;
+    private readonly IReadOnlyList<Outage>? _outages;
+    private readonly HashSet<PartitionId> _blocked;
+
+    private NodePicture(NodeParts parts)
     {
-        var now = parts.Clock.Now;
-        var state = parts.Knowledge.State;
-        var nodes = Names(parts, state).Select(node => Node(parts, state, node, now)).ToImmutableArray();
+        (_parts, _now, _outages) = (parts, parts.Clock.Now, parts.Board.Outages);
+        _own = parts.Board.Report(_now).ToDictionary(report => report.Partition);
+        _blocked = [.. (_outages ?? []).Where(o => o.Diagnosis.BlocksReads).SelectMany(o => o.Partitions)];
+    }
+
+    public static NodeSnapshot Of(NodeParts parts) => new NodePicture(parts).Snapshot();
+
+    /// <summary>The members' abilities, as this node sees them.</summary>
+    public static Abilities AbilitiesOf(NodeParts parts, FormationState state)
+    {
+        var live = parts.Sights.Peers.Where(peer => peer.Value.Verdict == Verdict.Alive).ToDictionary();
+        return Abilities.Of(state, node => live.GetValueOrDefault(node)?.Report, live.Keys);
+    }
+
+    private NodeSnapshot Snapshot()
+    {
+        var state = _parts.Knowledge.State;
+        var nodes = Names(state).Select(node => Node(state, node)).ToImmutableArray();
+        ImmutableArray<PartitionView> partitions = state is null
+            ? []
+            : [.. state.Views.Select(v => Partition(v.Key, v.Value))];
         return new NodeSnapshot(
             state?.Formation,
             state?.Version ?? 0,
             state?.Paused ?? false,
-            MonitorOf(parts),
+            MonitorNode(),
             nodes,
-            state is null ? [] : [.. state.Views.Select(v => Partition(parts, v.Key, v.Value, now))],
+            partitions,
             state?.Voters ?? [],
             state is null ? [] : [.. state.History.Select(History)],
-            Problems(parts, state)
+            Problems(state, partitions)
         )
         {
+            Outages = _outages ?? [],
+            Notices = SettingDifferences.Of(
+                _parts
+                    .Sights.Peers.Values.Where(s => s.Verdict == Verdict.Alive)
+                    .Select(s => s.Report)
+                    .OfType<NodeReport>()
+            ),
             Alarms =
             [
-                .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, parts.Clock.WallNow),
-                .. state is null ? [] : OutOfSync.Of(state, node => Lives(parts, node), parts.Clock.WallNow),
-                .. Troubles(parts),
-                .. IsKeptOut(parts) ? [] : parts.Directory.Standing.Refusals,
+                .. nodes.SelectMany(node => node.Alarms),
+                .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, _parts.Clock.WallNow),
+                .. state is null ? [] : OutOfSync.Of(state, node => Lives(node), _parts.Clock.WallNow),
+                .. Troubles(),
+                .. IsKeptOut() ? [] : _parts.Directory.Standing.Refusals,
             ],
             FormerVoters = state?.Former ?? [],
             Level = state?.Level.Value ?? 0,
-            LevelHeldBy = state is null || state.Level >= Level.Newest ? [] : AbilitiesOf(parts, state).Holding,
-            Application = parts.Board.Application,
-            Leader = Cluster.Get(parts.System).State.Leader?.ToString(),
+            LevelHeldBy = state is null || state.Level >= Level.Newest ? [] : AbilitiesOf(_parts, state).Holding,
+            Application = _parts.Board.Application,
+            Leader = Cluster.Get(_parts.System).State.Leader?.ToString(),
         };
     }
 
-    /// <summary>The members' abilities, as this node sees them.</summary>
-    public static Abilities AbilitiesOf(NodeParts parts, FormationState state) =>
-        Abilities.Of(
-            state,
-            node => Lives(parts, node) ? parts.Sights.Peers[node].Report : null,
-            parts.Sights.Peers.Keys.Where(node => Lives(parts, node))
-        );
+    private IEnumerable<NodeId> Names(FormationState? state) =>
+        _parts.Directory.Nodes.Keys.Concat(state?.Electorate.All ?? []).Append(_parts.Self).Distinct().Order();
 
-    private static IEnumerable<NodeId> Names(NodeParts parts, FormationState? state) =>
-        parts.Directory.Nodes.Keys.Concat(state?.Electorate.All ?? []).Append(parts.Self).Distinct().Order();
-
-    private static NodeId? MonitorOf(NodeParts parts)
+    private NodeId? MonitorNode()
     {
-        foreach (var (node, sight) in parts.Sights.Peers)
+        foreach (var (node, sight) in _parts.Sights.Peers)
         {
             if (sight is { Report.Monitoring: true, Verdict: Verdict.Alive })
                 return node;
@@ -66,11 +90,11 @@ internal static class NodePicture
         return null;
     }
 
-    private static NodeView Node(NodeParts parts, FormationState? state, NodeId node, Instant now)
+    private NodeView Node(FormationState? state, NodeId node)
     {
-        var info = parts.Directory.Find(node);
-        var sight = parts.Sights.Peers.GetValueOrDefault(node);
-        var (status, clusterReachable) = Membership(parts, info);
+        var info = _parts.Directory.Find(node);
+        var sight = _parts.Sights.Peers.GetValueOrDefault(node);
+        var (status, clusterReachable) = Membership(info);
         return new NodeView(
             node,
             info?.Roles ?? [],
@@ -78,29 +102,31 @@ internal static class NodePicture
             string.IsNullOrEmpty(info?.Http) ? null : info.Http,
             status,
             Reachability(sight, clusterReachable),
-            // The picture was taken a moment after `now`, perhaps.
+            // The picture was taken a moment after `_now`, perhaps.
             sight?.LastHeartbeat
                 is { } last
-                ? (now > last ? now - last : TimeSpan.Zero)
+                ? (_now > last ? _now - last : TimeSpan.Zero)
                 : null,
             sight?.Phi ?? 0,
             (sight?.Probe ?? ProbeState.Unknown).ToString().ToLowerInvariant(),
             state?.Maintenance.Contains(node) ?? false,
             info?.Version,
-            Replicas(parts, state, node, info, now)
+            Replicas(state, node, info)
         )
         {
             Redis = string.IsNullOrEmpty(info?.Redis) ? null : new Uri(info.Redis),
             IsStopped = sight?.Report is { IsStopping: true },
             Figures = sight?.Report?.Figures,
+            RoundTrip = sight is { Verdict: Verdict.Alive } ? sight.RoundTrip : null,
+            Alarms = NodeAlarms.Of(sight?.Report),
         };
     }
 
-    private static (string Status, bool Reachable) Membership(NodeParts parts, NodeInfo? info)
+    private (string Status, bool Reachable) Membership(NodeInfo? info)
     {
         if (info is null)
             return ("unknown", false);
-        var state = Cluster.Get(parts.System).State;
+        var state = Cluster.Get(_parts.System).State;
         var member = state.Members.FirstOrDefault(m => m.Address.ToString() == info.Address);
         return member is null
             ? ("down", false)
@@ -117,19 +143,13 @@ internal static class NodePicture
                 _ => "unreachable",
             };
 
-    private static ImmutableArray<ReplicaDocument> Replicas(
-        NodeParts parts,
-        FormationState? state,
-        NodeId node,
-        NodeInfo? info,
-        Instant now
-    )
+    private ImmutableArray<ReplicaDocument> Replicas(FormationState? state, NodeId node, NodeInfo? info)
     {
         var views = ImmutableArray.CreateBuilder<ReplicaDocument>();
         var reports =
-            node == parts.Self
-                ? parts.Board.Report(now)
-                : parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Replicas ?? [];
+            node == _parts.Self
+                ? [.. _own.Values]
+                : _parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Replicas ?? [];
         foreach (var report in reports)
         {
             var view = state?.ViewOf(report.Partition);
@@ -141,8 +161,8 @@ internal static class NodePicture
                     report.Epoch.Value,
                     new(report.Last.Epoch.Value, report.Last.Sequence),
                     report.Commit,
-                    Lag(parts, view, report, now),
-                    node == parts.Self ? Views.Milliseconds(LeaseLeft(parts, report, now)) : null,
+                    Lag(view, report),
+                    node == _parts.Self ? Views.Milliseconds(LeaseLeft(report)) : null,
                     report.Trouble
                 )
             );
@@ -154,11 +174,11 @@ internal static class NodePicture
         return views.ToImmutable();
     }
 
-    private static TimeSpan? LeaseLeft(NodeParts parts, ReplicaReport report, Instant now) =>
-        parts.Board.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
+    private TimeSpan? LeaseLeft(ReplicaReport report) =>
+        _parts.Board.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
         && lease.Epoch == report.Epoch
         && !report.Released
-            ? until - now
+            ? until - _now
             : null;
 
     private static IEnumerable<ReplicaDocument> Unheard(FormationState state, NodeId node) =>
@@ -183,44 +203,45 @@ internal static class NodePicture
         : view.Contains(replica) ? "standby"
         : "joining";
 
-    private static long? Lag(NodeParts parts, View? view, ReplicaReport report, Instant now)
+    private long? Lag(View? view, ReplicaReport report)
     {
         if (view is null)
             return null;
-        var primary = ReportOf(parts, view.Primary.Node, report.Partition, now);
+        var primary = ReportOf(view.Primary.Node, report.Partition);
         // Heartbeats of two nodes are of two instants: a replica may seem ahead for one of them.
         return primary is null ? null : Math.Max(0, primary.Last.Sequence - report.Last.Sequence);
     }
 
-    private static PartitionView Partition(NodeParts parts, PartitionId partition, View view, Instant now)
+    private PartitionView Partition(PartitionId partition, View view)
     {
-        var primary = Lives(parts, view.Primary.Node) ? ReportOf(parts, view.Primary.Node, partition, now) : null;
+        var primary = Lives(view.Primary.Node) ? ReportOf(view.Primary.Node, partition) : null;
         var serving =
             primary is { Role: ReplicaRole.Primary, Released: false }
             && primary.Epoch == view.Epoch
             && !view.Follows
-            && parts.Board.SiteHeldUntil > now
-            && (primary.Replica.Node != parts.Self || LeaseLeft(parts, primary, now) > TimeSpan.Zero)
-            && HasMajority(parts, parts.Knowledge.State!);
+            && _parts.Board.SiteHeldUntil > _now
+            && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > TimeSpan.Zero)
+            && HasMajority(_parts.Knowledge.State!);
         return new PartitionView(
             partition,
             view.Epoch,
             view.Primary.Node,
             [.. view.InSync.Select(r => r.Node)],
             serving
-        );
+        )
+        {
+            IsBlocked = _blocked.Contains(partition),
+        };
     }
 
-    private static ReplicaReport? ReportOf(NodeParts parts, NodeId node, PartitionId partition, Instant now) =>
-        node == parts.Self
-            ? parts.Board.Report(now).FirstOrDefault(r => r.Partition == partition)
-            : parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(partition);
+    private ReplicaReport? ReportOf(NodeId node, PartitionId partition) =>
+        node == _parts.Self
+            ? _own.GetValueOrDefault(partition)
+            : _parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(partition);
 
-    private static bool Lives(NodeParts parts, NodeId node) =>
-        parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Alive };
+    private bool Lives(NodeId node) => _parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Alive };
 
-    private static bool HasMajority(NodeParts parts, FormationState state) =>
-        state.Electorate.IsMajority(node => Lives(parts, node));
+    private bool HasMajority(FormationState state) => state.Electorate.IsMajority(node => Lives(node));
 
     private static HistoryView History(Core.Views.HistoryEvent entry) =>
         new(
@@ -258,53 +279,52 @@ internal static class NodePicture
         };
 
     /// <summary>What other nodes say of themselves; this one's own troubles are its problems.</summary>
-    private static IEnumerable<string> Troubles(NodeParts parts) =>
-        from peer in parts.Sights.Peers
+    private IEnumerable<string> Troubles() =>
+        from peer in _parts.Sights.Peers
         orderby peer.Key
-        where peer.Key != parts.Self && peer.Value is { Verdict: Verdict.Alive, Report: not null }
+        where peer.Key != _parts.Self && peer.Value is { Verdict: Verdict.Alive, Report: not null }
         from trouble in peer.Value.Report!.Replicas.Select(r => r.Trouble).OfType<string>().Distinct()
         select $"{peer.Key}: {trouble}";
 
     /// <summary>A refusal is this node's problem while it keeps it from the others. Else somebody else is mistaken.</summary>
-    private static bool IsKeptOut(NodeParts parts) =>
-        !parts.Directory.Standing.TakesPart || parts.Directory.Nodes.Count <= 1;
+    private bool IsKeptOut() => !_parts.Directory.Standing.TakesPart || _parts.Directory.Nodes.Count <= 1;
 
-    private static ImmutableArray<string> Problems(NodeParts parts, FormationState? state)
+    private ImmutableArray<string> Problems(FormationState? state, ImmutableArray<PartitionView> partitions)
     {
         var problems = ImmutableArray.CreateBuilder<string>();
-        if (IsKeptOut(parts))
-            problems.AddRange(parts.Directory.Standing.Refusals);
+        if (IsKeptOut())
+            problems.AddRange(_parts.Directory.Standing.Refusals);
         if (state is null)
             problems.Add("the formation's state is not known yet");
-        else if (!HasMajority(parts, state))
+        else if (!HasMajority(state))
         {
-            var answering = state.Voters.Count(v => Lives(parts, v));
+            var answering = state.Voters.Count(v => Lives(v));
             var verb = answering == 1 ? "answers" : "answer";
             problems.Add($"{answering} of {state.Voters.Length} voters {verb}: no write is accepted");
         }
 
-        foreach (var node in parts.Directory.Nodes.Keys.Order())
+        foreach (var node in _parts.Directory.Nodes.Keys.Order())
         {
-            if (parts.Sights.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
+            if (_parts.Sights.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
                 problems.Add($"no heartbeat of {node} was heard yet: can its heartbeat port be reached?");
         }
 
-        if (parts.Board.Ailment is { } ailment)
+        if (_parts.Board.Ailment is { } ailment)
             problems.Add(ailment);
-        foreach (var line in parts.Board.Report(parts.Clock.Now))
-        {
-            if (line.Trouble is { } trouble)
-                problems.Add($"partition {line.Partition}: {trouble}");
-            else if (line.Role == ReplicaRole.Starting)
-                problems.Add($"partition {line.Partition} is starting");
-        }
+        foreach (var same in _own.Values.Where(r => r.Trouble is not null).GroupBy(r => r.Trouble, r => r.Partition))
+            problems.Add($"{Wording.Partitions(same)}: {same.Key}");
 
-        foreach (var partition in state?.Views.Keys ?? [])
-        {
-            if (LostData.Of(parts, partition) is { } lost)
-                problems.Add(lost);
-        }
-
+        // The grace period for a failover does not apply to a partition that this node has never seen serve.
+        var hasGrace = _outages is not null || state?.Site is { IsActive: false };
+        PartitionId[] starting =
+        [
+            .. _own
+                .Values.Where(r => r is { Role: ReplicaRole.Starting, Trouble: null })
+                .Select(r => r.Partition)
+                .Union(partitions.Where(p => !hasGrace && !p.Serving).Select(p => p.Partition)),
+        ];
+        if (starting is not [])
+            problems.Add($"{Wording.Partitions(starting)} {(starting.Length == 1 ? "is" : "are")} starting");
         return problems.ToImmutable();
     }
 }

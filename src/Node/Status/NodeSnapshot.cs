@@ -1,3 +1,4 @@
+using Failover.Core.Voting;
 using Failover.Node.Http;
 
 namespace Failover.Node.Status;
@@ -34,6 +35,12 @@ internal sealed record NodeSnapshot(
     /// <summary>What deserves a person's attention though nothing is broken now. Not a problem: it makes no node unhealthy.</summary>
     public ImmutableArray<string> Alarms { get; init; } = [];
 
+    /// <summary>Why requests through this node fail, the worst first. <see cref="Problems"/> are about the node itself.</summary>
+    public IReadOnlyList<Outage> Outages { get; init; } = [];
+
+    /// <summary>Worth knowing, and no fault. Computed when enumerated, because most readers of a snapshot do not need it.</summary>
+    public IEnumerable<string> Notices { get; init; } = [];
+
     /// <summary>The state of the application that this node's handler puts into its role: <c>primary</c>, <c>standby</c>, <c>changing</c>; null without a handler.</summary>
     public string? Application { get; init; }
 
@@ -64,7 +71,13 @@ internal sealed record NodeView(
     /// <summary>It ended, or is about to, because it was asked to.</summary>
     public bool IsStopped { get; init; }
 
-    public Core.Voting.NodeFigures? Figures { get; init; }
+    public NodeFigures? Figures { get; init; }
+
+    /// <summary>From this node; null for itself, for an unreachable peer, and until it is measured.</summary>
+    public TimeSpan? RoundTrip { get; init; }
+
+    /// <inheritdoc cref="NodeAlarms"/>
+    public ImmutableArray<string> Alarms { get; init; } = [];
 }
 
 internal sealed record PartitionView(
@@ -73,7 +86,13 @@ internal sealed record PartitionView(
     NodeId? Primary,
     ImmutableArray<NodeId> InSync,
     bool Serving
-);
+)
+{
+    /// <summary>An outage blocks reads through this node. The primary may still hold its role, so role checks ignore this.</summary>
+    public bool IsBlocked { get; init; }
+
+    public bool Answers => Serving && !IsBlocked;
+}
 
 /// <param name="Kind"><c>created</c>, <c>failover</c>, <c>switchover</c>, <c>forced</c>, <c>in-sync-added</c>, <c>in-sync-removed</c>, <c>maintenance-enabled</c>, …</param>
 internal sealed record HistoryView(

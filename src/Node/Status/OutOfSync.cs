@@ -16,14 +16,16 @@ internal static class OutOfSync
         where now.UnixMilliseconds - left.At.UnixMilliseconds >= Tolerated.TotalMilliseconds
         group left by (Partition: left.Partition!.Value, Node: left.From!.Value) into removals
         where state.ViewOf(removals.Key.Partition)?.On(removals.Key.Node) is null && lives(removals.Key.Node)
-        select Sentence(removals.Last());
+        group removals.Last() by removals.Key.Node into ofNode
+        // The history may be too short to name every partition.
+        select Sentence(ofNode.Last(), state.Views.Where(v => v.Value.On(ofNode.Key) is null).Select(v => v.Key));
 
-    private static string Sentence(HistoryEvent left)
+    private static string Sentence(HistoryEvent left, IEnumerable<PartitionId> partitions)
     {
         var since = DateTimeOffset.FromUnixTimeMilliseconds(left.At.UnixMilliseconds);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{left.From} has been out of sync in partition {left.Partition} since {since:HH:mm:ss} UTC: {left.Reason}"
+            $"{left.From} has been out of sync in {Wording.Partitions(partitions)} since {since:HH:mm:ss} UTC: {left.Reason}"
         );
     }
 }

@@ -1,3 +1,4 @@
+using Failover.Core.Voting;
 using Failover.Node.Http;
 using Jint;
 
@@ -43,13 +44,22 @@ public sealed class DashboardWordsTests : HttpTests
         {
             Partitions = [Service.Current.Partitions[0] with { Serving = false }],
             Problems = ["1 of 3 voters answers: no write is accepted"],
+            Outages =
+            [
+                new(
+                    new(OutageCause.NoMajority, "no majority", "start app2"),
+                    [new(0)],
+                    new(new DateTimeOffset(2026, 11, 20, 11, 58, 0, TimeSpan.Zero).ToUnixTimeMilliseconds())
+                ),
+            ],
         };
 
         var findings = await Findings();
 
+        Assert.Equal("bad: Partition 0: no majority.", findings[0]);
         Assert.Equal(
-            "bad: No write is accepted since 11:58:00 (2 min): monitor1 and app2 do not answer, and 2 of 3 nodes are needed.",
-            findings[0]
+            "Start app2. Reads and writes have failed since 11:58:00 (2 min).",
+            await Evaluate("findings({ cluster, history, samples: [] }, now)[0].hint")
         );
         Assert.Equal(3, findings.Length);
     }

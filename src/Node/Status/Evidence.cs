@@ -1,0 +1,231 @@
+using Failover.Core.Detection;
+using Failover.Core.Replication;
+using Failover.Core.Views;
+using Failover.Core.Voting;
+using static Failover.Node.Status.Wording;
+
+namespace Failover.Node.Status;
+
+/// <summary>What one node knows at one instant, and what that says about each partition.</summary>
+/// <param name="State">Null until the node has read it from a majority.</param>
+/// <param name="Electorate">The state's, or else the configured voters.</param>
+/// <param name="Sights">Every node, this one included.</param>
+internal sealed record Evidence(
+    NodeId Self,
+    FormationState? State,
+    Electorate Electorate,
+    IReadOnlyDictionary<NodeId, PeerSight> Sights
+)
+{
+    /// <summary>False while one of two sites may not acknowledge anything.</summary>
+    public bool HoldsSiteLease { get; init; } = true;
+
+    /// <summary>This node's <c>failover.monitor.recovery-wait</c>.</summary>
+    public TimeSpan RecoveryTimeout { get; init; }
+
+    /// <returns>The root cause if there are several; null if no report shows an obstacle.</returns>
+    public Diagnosis? Diagnose(PartitionId partition)
+    {
+        var view = State?.ViewOf(partition);
+        if (!Electorate.IsMajority(Votes))
+            return IsBootstrapping ? null : WithoutMajority(partition, view);
+        if (view is null)
+            return null;
+        var primary = ReportOf(view.Primary.Node, partition);
+        return WhyDown(view, primary) is { } down ? WithoutPrimary(partition, view, down)
+            : view.Follows ? null
+            : OfSite() ?? OfPrimary(view, primary!);
+    }
+
+    /// <summary>For a read that gets no reply although <see cref="Diagnose"/> finds nothing in its way.</summary>
+    public Diagnosis NoReply(NodeId primary) =>
+        primary == Self
+            ? new(OutageCause.NoReply, $"the primary {primary} does not answer reads", "check its CPU load and its log")
+            : new(
+                OutageCause.NoReply,
+                $"the primary {primary} sends heartbeats but does not answer reads from {Self}",
+                $"check the connection between their data ports, and the CPU load of {primary}"
+            );
+
+    /// <summary>The voters of a new formation are all empty, and have lost nothing.</summary>
+    private bool IsBootstrapping => State is null && Sights.Values.All(sight => sight.Report?.Formation is null);
+
+    private NodeReport? Live(NodeId node) =>
+        Sights.GetValueOrDefault(node) is { Verdict: Verdict.Alive } sight ? sight.Report : null;
+
+    private bool Votes(NodeId node) => Live(node) is { HasNoVotes: false };
+
+    private ReplicaReport? ReportOf(NodeId node, PartitionId partition) => Live(node)?.Of(partition);
+
+    private NodeId[] Unreachable(IEnumerable<NodeId> nodes) => [.. nodes.Where(node => Live(node) is null).Order()];
+
+    /// <summary>The live nodes that have every acknowledged write.</summary>
+    private NodeId[] Holders(PartitionId partition, View view) =>
+        [.. view.InSync.Where(r => ReportOf(r.Node, partition)?.Replica == r).Select(r => r.Node)];
+
+    private Diagnosis WithoutMajority(PartitionId partition, View? view)
+    {
+        var down = Unreachable(Electorate.All);
+        NodeId[] empty = [.. Electorate.All.Where(node => Live(node) is { HasNoVotes: true }).Order()];
+        var emptied = $"{List(empty)} started with an empty data directory and cannot vote";
+        if (!Electorate.IsInEveryMajority(node => !empty.Contains(node)))
+            return new(
+                OutageCause.VotersLost,
+                $"no majority, because {emptied}",
+                "bring back the original data directories, or follow \"Too many voters lost their disks\" in docs/operations.md"
+            );
+
+        string[] reasons =
+        [
+            .. down is [] ? [] : new[] { $"{Are(down)} unreachable" },
+            .. empty is [] ? [] : new[] { emptied },
+        ];
+        return new(
+            OutageCause.NoMajority,
+            $"no majority, because {string.Join(", and ", reasons)}",
+            down is [] ? "wait until the votes are recovered from the other voters" : WhomToStart(partition, view, down)
+        );
+    }
+
+    /// <summary>A majority alone does not help unless an in-sync replica runs, too.</summary>
+    private string WhomToStart(PartitionId partition, View? view, NodeId[] down)
+    {
+        // Without a view, any of them may be the only one in sync.
+        if (view is null)
+            return $"start {List(down)}";
+        var missing = Electorate.Lists.Max(list => FormationState.MajorityOf(list.Length) - list.Count(Votes));
+        var voters =
+            missing >= down.Length ? List(down)
+            : missing == 1 ? List(down, "or")
+            : $"{missing} of {List(down)}";
+        var holders = Unreachable(view.InSync.Select(r => r.Node));
+        return Holders(partition, view) is not [] || holders is [] ? $"start {voters}"
+            : missing == 1 && holders.All(down.Contains) ? Start(holders)
+            : $"{Start(holders)}; a majority needs {voters}";
+    }
+
+    private static string Start(NodeId[] holders) =>
+        $"start {List(holders)}, the only {(holders.Length == 1 ? "node" : "nodes")} with every acknowledged write";
+
+    private string? WhyDown(View view, ReplicaReport? primary) =>
+        primary switch
+        {
+            null => Live(view.Primary.Node) is null ? "is unreachable" : "runs no replica",
+            _ when primary.Replica != view.Primary => "has lost its data",
+            { Role: ReplicaRole.Starting } => "has restarted",
+            { Role: ReplicaRole.Candidate } when primary.Epoch == view.Epoch => "has restarted",
+            { Role: ReplicaRole.Failed } => $"has failed{Trouble(primary)}",
+            _ when primary.Idle >= Live(view.Primary.Node)!.Timing?.HungAfter => $"hangs{Trouble(primary)}",
+            _ => null,
+        };
+
+    private static string Trouble(ReplicaReport report) => report.Trouble is { } trouble ? $" ({trouble})" : "";
+
+    private Diagnosis WithoutPrimary(PartitionId partition, View view, string down)
+    {
+        if (LostData.Diagnose(view, node => ReportOf(node, partition)) is { } lost)
+            return lost;
+        var holders = Holders(partition, view);
+        if (!State!.Paused && RecoveryWait.Awaited(view, node => ReportOf(node, partition)) is [_, ..] awaited)
+            return new(
+                OutageCause.RecoveryWait,
+                $"recovery waits up to {RecoveryTimeout.TotalSeconds:0} s for {List(awaited)}, because {List(holders.Except(awaited))} restarted and may have lost writes",
+                $"start {List(awaited)}, or end the wait at that risk with `{FailoverCommand()}`"
+            );
+        return new(
+            OutageCause.NoPrimary,
+            $"the primary {view.Primary.Node} {down}",
+            HowToReplace(partition, view, holders)
+        );
+    }
+
+    private string FailoverCommand(string options = "") =>
+        $"failover failover{(State!.Views.Count > 1 ? " --partition N" : "")}{options}";
+
+    private string HowToReplace(PartitionId partition, View view, NodeId[] holders)
+    {
+        if (holders is [])
+            return $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is gone for good, run `{FailoverCommand(" --accept-data-loss")}`";
+        var fit = Array.FindAll(
+            holders,
+            node =>
+                ReportOf(node, partition) is { Trouble: null } report
+                && (node != view.Primary.Node || report.Role is ReplicaRole.Candidate or ReplicaRole.Starting)
+        );
+        NodeId[] eligible = [.. fit.Except(State!.Maintenance)];
+        return fit is []
+                ? $"no in-sync replica is healthy: repair or restart {List(view.InSync.Select(r => r.Node), "or")}"
+            : State.Paused ? $"automatic failover is paused: run `failover resume` to promote {List(fit, "or")}"
+            : eligible is [] ? $"{Are(fit)} in sync but in maintenance: run `failover maintenance disable {fit[0]}`"
+            : $"{Are(eligible)} in sync: wait for the failover, or force it with `{FailoverCommand()}`";
+    }
+
+    private Diagnosis? OfSite() =>
+        HoldsSiteLease ? null
+        : State!.Site is null
+            ? new(
+                OutageCause.SiteUnpaired,
+                "this site does not know yet which site is active",
+                "start the other site, and check failover.site.follow"
+            )
+        : new(
+            OutageCause.SiteLease,
+            "neither the other site nor the witness confirms that this site is active",
+            "restore the connection to one of them"
+        );
+
+    private Diagnosis? OfPrimary(View view, ReplicaReport primary)
+    {
+        var node = view.Primary.Node;
+        if (primary.Role != ReplicaRole.Primary || primary.Epoch != view.Epoch)
+            return new(
+                OutageCause.Promoting,
+                $"{node} has not completed its {(primary.Role == ReplicaRole.Draining ? "switchover" : "promotion")}{Trouble(primary)}",
+                CheckReplication(view)
+            );
+        return (primary.Released ? Obstacle.NoLease : primary.Obstacle) switch
+        {
+            Obstacle.NoLease => new(
+                OutageCause.NoLease,
+                $"the primary {node} has no lease",
+                $"check latency and packet loss between {node} and the voters' heartbeat ports"
+            ),
+            Obstacle.Stalled => new(
+                OutageCause.Stalled,
+                $"writes do not commit on the primary {node}{Trouble(primary)}",
+                CheckReplication(view)
+            ),
+            Obstacle.TooFewInSync => new(
+                OutageCause.MinInSync,
+                $"writes are refused, because only {Are([.. view.InSync.Select(r => r.Node)])} in sync and min-in-sync requires more",
+                HowToAddReplica(view)
+            ),
+            Obstacle.Full => new(
+                OutageCause.Full,
+                $"the store is full on {node}, so writes that add data are refused",
+                "delete keys, or give every data node more memory"
+            ),
+            _ => null,
+        };
+    }
+
+    private static string CheckReplication(View view) =>
+        view.InSync is [var only]
+            ? $"check the disk of {only.Node}"
+            : $"check the disks of {List(view.InSync.Select(r => r.Node))}, and the connections between their data ports";
+
+    private string HowToAddReplica(View view)
+    {
+        // A voter that has never reported may hold data.
+        NodeId[] others =
+        [
+            .. Sights
+                .Keys.Union(Electorate.All)
+                .Where(node => view.On(node) is null && Sights.GetValueOrDefault(node)?.Report is not { Replicas: [] })
+                .Order(),
+        ];
+        return Unreachable(others) is [_, ..] down ? $"start {List(down)}"
+            : others is [] ? "add a data node, or lower failover.replication.min-in-sync"
+            : $"{List(others)} must catch up";
+    }
+}

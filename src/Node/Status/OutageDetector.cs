@@ -1,0 +1,95 @@
+using Failover.Core.Voting;
+
+namespace Failover.Node.Status;
+
+/// <summary>Turns faults into outages once they have lasted longer than a failover takes.</summary>
+/// <remarks>Reads no clock. One thread drives an instance.</remarks>
+/// <param name="configuredPartitions">Counts until the formation's state is known.</param>
+internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions)
+{
+    public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan ShortestGrace = TimeSpan.FromMilliseconds(900);
+
+    /// <summary>With two steps, this stays within the 2 s in which an outage must show.</summary>
+    private static readonly TimeSpan LongestGrace = TimeSpan.FromMilliseconds(1500);
+
+    private readonly Dictionary<PartitionId, Fault> _faults = [];
+    private Instant _steppedAt;
+
+    /// <summary>Stands still while this process is paused: a read that it slept through says nothing about the primary.</summary>
+    private Instant _now;
+
+    /// <param name="ReportedSince">Null during the grace period.</param>
+    private sealed record Fault(Diagnosis Diagnosis, Instant Since, WallTime? ReportedSince);
+
+    /// <summary>The worst first. Null from start-up until all partitions are free of faults, or one has an outage.</summary>
+    public IReadOnlyList<Outage>? Outages { get; private set; }
+
+    /// <param name="roundTrip">To the farthest live peer.</param>
+    public void Step(Evidence evidence, TimeSpan roundTrip, Instant now, WallTime wallNow)
+    {
+        _now += (now - _steppedAt).AtMost(StepEvery * 2);
+        _steppedAt = now;
+        var views = evidence.State?.Views;
+        probes.Step(views?.Where(v => IsProbed(v.Key)).ToDictionary(v => v.Key, v => v.Value.Primary.Node) ?? [], _now);
+
+        var grace = (ShortestGrace + (roundTrip * 4)).AtMost(LongestGrace).AtLeast(roundTrip * 2);
+        var count = views?.Count ?? configuredPartitions;
+        for (var i = 0; i < Math.Max(count, configuredPartitions); i++)
+        {
+            var partition = new PartitionId(i);
+            if (i < count && Examine(evidence, partition, grace, wallNow) is { } fault)
+                _faults[partition] = fault;
+            else
+                _faults.Remove(partition);
+        }
+
+        Outage[] outages =
+        [
+            .. from fault in _faults
+            where fault.Value.ReportedSince is not null
+            orderby fault.Value.Diagnosis.Cause, fault.Key
+            group fault by fault.Value.Diagnosis into same
+            select new Outage(
+                same.Key,
+                [.. same.Select(f => f.Key)],
+                same.MinBy(f => f.Value.Since).Value.ReportedSince!.Value
+            ),
+        ];
+        if (Outages is not null || outages is not [] || (views is not null && _faults.Count == 0))
+            Outages = outages;
+    }
+
+    /// <summary>Reads would pile up at a primary that is known to hold them back.</summary>
+    private bool IsProbed(PartitionId partition) =>
+        _faults.GetValueOrDefault(partition)
+            is not { ReportedSince: not null, Diagnosis: { BlocksReads: true, Cause: not OutageCause.NoReply } };
+
+    private Fault? Examine(Evidence evidence, PartitionId partition, TimeSpan grace, WallTime wallNow)
+    {
+        var primary = evidence.State?.ViewOf(partition)?.Primary.Node;
+        var unanswered = primary is null ? null : probes.UnansweredSince(partition, primary.Value);
+        var diagnosis = evidence.Diagnose(partition);
+        if (diagnosis is not { BlocksReads: true } && _now - unanswered >= grace)
+            diagnosis = evidence.NoReply(primary!.Value);
+        // A reply is newer evidence than the last heartbeat.
+        if (diagnosis is null || (diagnosis.BlocksReads && probes.HasAnswered(partition)))
+            return null;
+
+        var before = _faults.GetValueOrDefault(partition);
+        // A full store fails over like any other: a worse fault gets its own grace period.
+        if (before is { Diagnosis.BlocksReads: false } && diagnosis.BlocksReads)
+        {
+            if (!(_now - unanswered >= grace))
+                return before;
+            before = null;
+        }
+
+        var since = before?.Since ?? unanswered ?? _now;
+        // The primary has already waited before it reports a stall.
+        var isDue = _now - since >= grace || diagnosis.Cause == OutageCause.Stalled;
+        var began = new WallTime(wallNow.UnixMilliseconds - (long)(_now - since).TotalMilliseconds);
+        return new Fault(diagnosis, since, before?.ReportedSince ?? (isDue ? began : null));
+    }
+}

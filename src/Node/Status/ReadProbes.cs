@@ -1,0 +1,65 @@
+namespace Failover.Node.Status;
+
+/// <summary>Reads from the partitions as a client would, to find the faults that no heartbeat reports.</summary>
+/// <remarks>
+/// Each step sends one new read to each primary, whose partitions take turns, so the cost does not grow with their number.
+/// A primary that answers none of its reads counts as silent for all its partitions. One thread drives an instance.
+/// </remarks>
+/// <param name="read">Completes with whether the partition answered. It never completes if this node's router hangs.</param>
+internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
+{
+    private const int MostInFlight = 8;
+
+    private readonly Dictionary<PartitionId, Probe> _inFlight = [];
+    private readonly Dictionary<NodeId, Instant> _silentSince = [];
+    private readonly HashSet<PartitionId> _answered = [];
+    private long _turn;
+
+    private sealed record Probe(NodeId Primary, Instant Since, Task<bool> Reply);
+
+    /// <summary>Whether the partition answered between the last two steps.</summary>
+    public bool HasAnswered(PartitionId partition) => _answered.Contains(partition);
+
+    public Instant? UnansweredSince(PartitionId partition, NodeId primary) =>
+        Instant.Earliest(
+            _inFlight.GetValueOrDefault(partition)?.Since,
+            _silentSince.TryGetValue(primary, out var since) ? since : null
+        );
+
+    /// <param name="primaries">The partitions to read from.</param>
+    public void Step(IReadOnlyDictionary<PartitionId, NodeId> primaries, Instant now)
+    {
+        Collect(primaries);
+        _turn++;
+        foreach (var led in primaries.GroupBy(entry => entry.Value, entry => entry.Key))
+        {
+            PartitionId[] idle = [.. led.Where(partition => !_inFlight.ContainsKey(partition))];
+            if (idle is [] || led.Count() - idle.Length >= MostInFlight)
+                continue;
+            var next = idle[_turn % idle.Length];
+            _inFlight[next] = new Probe(led.Key, now, read(next));
+            _silentSince.TryAdd(led.Key, now);
+        }
+    }
+
+    private void Collect(IReadOnlyDictionary<PartitionId, NodeId> primaries)
+    {
+        _answered.Clear();
+        foreach (var (partition, probe) in _inFlight.ToArray())
+        {
+            if (probe.Reply is { IsCompletedSuccessfully: true, Result: true })
+                _answered.Add(partition);
+            if (_answered.Contains(partition) || !primaries.TryGetValue(partition, out var primary))
+            {
+                _inFlight.Remove(partition);
+                _silentSince.Remove(probe.Primary);
+                continue;
+            }
+
+            // The router takes the read along to a new primary.
+            if (primary != probe.Primary)
+                _silentSince.Remove(probe.Primary);
+            _inFlight[partition] = new(primary, probe.Since, probe.Reply.IsCompleted ? read(partition) : probe.Reply);
+        }
+    }
+}
