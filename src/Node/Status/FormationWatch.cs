@@ -21,9 +21,13 @@ internal sealed partial class FormationWatch(
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ListTailsEvery = TimeSpan.FromSeconds(1);
 
+    /// <summary>An outage that returns within this time is not logged again, such as a store that hovers at its limit.</summary>
+    private static readonly TimeSpan RecoveredAfter = TimeSpan.FromSeconds(5);
+
     /// <summary>What the log has said since all partitions last served.</summary>
     private readonly HashSet<Diagnosis> _logged = [];
     private OutageDetector? _detector;
+    private Instant _lastOutageAt;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -88,11 +92,12 @@ internal sealed partial class FormationWatch(
 
         foreach (var outage in detector.Outages ?? [])
         {
+            _lastOutageAt = now;
             if (_logged.Add(outage.Diagnosis))
                 LogOutage(Wording.Line(outage));
         }
 
-        if (detector.Outages is [] && _logged.Count > 0)
+        if (_logged.Count > 0 && now - _lastOutageAt >= RecoveredAfter)
         {
             _logged.Clear();
             LogRecovered();

@@ -87,8 +87,8 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         }
 
         var since = before?.Since ?? unanswered ?? _now;
-        // The primary has already waited before it reports a stall.
-        var isDue = _now - since >= grace || diagnosis.Cause == OutageCause.Stalled;
+        // No failover explains an obstacle to writes alone: they are refused at once, or have waited already.
+        var isDue = _now - since >= grace || !diagnosis.BlocksReads;
         var began = new WallTime(wallNow.UnixMilliseconds - (long)(_now - since).TotalMilliseconds);
         return new Fault(diagnosis, since, before?.ReportedSince ?? (isDue ? began : null));
     }
