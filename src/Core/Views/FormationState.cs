@@ -162,4 +162,7 @@ public enum DecisionKind
 
     /// <summary>All members know the secret: nobody without it is heard from now on.</summary>
     SecretRequired,
+
+    /// <summary>An import raised all epochs and versions above those of earlier formations.</summary>
+    EpochsRaised,
 }

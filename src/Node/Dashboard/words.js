@@ -157,6 +157,7 @@ function told(event) {
     case 'maintenance-disabled': return { tone: 'good', text: `${to ?? from} is back from maintenance.` };
     case 'voter-added': return { tone: '', text: `${to ?? from} got a vote.` };
     case 'voter-removed': return { tone: '', text: `${to ?? from} lost its vote.` };
+    case 'epochs-raised': return { tone: '', text: 'An import raised all epochs and versions.' };
     case 'level-raised': return { tone: '', text: 'All nodes use what the newer release adds.' };
     case 'secret-required': return { tone: '', text: 'Only nodes that know the secret are heard from now on.' };
     default: return { tone: '', text: sentence(plain(reason)) };

@@ -80,12 +80,12 @@ internal sealed partial class FormationWatch(
     private void Detect()
     {
         var parts = host.Actors.Parts;
-        var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), parts.Partitions);
+        var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), settings.Partitions);
         var (state, now) = (parts.Knowledge.State, parts.Clock.Now);
         var evidence = new Evidence(parts.Self, state, state?.Electorate ?? settings.Voters, parts.Sights.Peers)
         {
             HoldsSiteLease = parts.Board.SiteHeldUntil > now,
-            RecoveryTimeout = settings.Config.GetTimeSpan("failover.monitor.recovery-wait"),
+            RecoveryTimeout = settings.RecoveryWait,
         };
         detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
         parts.Board.Outages = detector.Outages;

@@ -273,6 +273,7 @@ internal sealed class NodePicture
             DecisionKind.MaintenanceDisabled => "maintenance-disabled",
             DecisionKind.VoterAdded => "voter-added",
             DecisionKind.VoterRemoved => "voter-removed",
+            DecisionKind.EpochsRaised => "epochs-raised",
             DecisionKind.LevelRaised => "level-raised",
             DecisionKind.SecretRequired => "secret-required",
             _ => kind.ToString().ToLowerInvariant(),

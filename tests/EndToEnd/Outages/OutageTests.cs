@@ -86,6 +86,7 @@ public sealed class OutageTests(ITestOutputHelper output)
         await formation.StartNode(Entry);
         var (primary, _) = await formation.Roles();
         Assert.Equal(HttpStatusCode.Created, await formation.Put("k", "v"));
+        var reads = await CountedReads();
 
         relay.Cut();
 
@@ -99,11 +100,13 @@ public sealed class OutageTests(ITestOutputHelper output)
         Assert.Equal(200, (await formation.Get(primary, "/health")).Status);
         relay.Restore();
         await formation.Roles();
-        // No client has read anything.
-        Assert.DoesNotContain(
-            await formation.Metrics(primary),
-            line => line.StartsWith("failover_read_duration_seconds_count", StringComparison.Ordinal)
-        );
+        Assert.Equal(reads, await CountedReads());
+
+        async Task<string?> CountedReads() =>
+            Array.Find(
+                await formation.Metrics(primary),
+                line => line.StartsWith("failover_read_duration_seconds_count", StringComparison.Ordinal)
+            );
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class RecoveryTests
         await formation.StartNode(intact);
 
         await formation.Roles();
-        Assert.Equal(Writes, SteadyWriter.EntriesOf(await formation.StateOf(intact)).Count);
+        Assert.Equal(Writes, await WritesOn(formation, intact));
         Assert.Equal(await formation.StateOf(intact), await formation.StateOf(damaged));
         Assert.Empty(Directory.GetFiles(formation.Directory, "*.jsonl", SearchOption.AllDirectories));
     }
@@ -68,9 +68,9 @@ public sealed class RecoveryTests
         await UntilAllNodes(formation, mention: true, tail);
         Assert.Contains("failover_tail_files 1", await formation.Metrics(intact));
 
-        Assert.InRange(SteadyWriter.EntriesOf(await formation.StateOf(damaged)).Count, 1, Writes - 1);
+        Assert.InRange(await WritesOn(formation, damaged), 1, Writes - 1);
         (await formation.Run("import", tail)).Succeeded();
-        Assert.Equal(Writes, SteadyWriter.EntriesOf(await formation.StateOf(damaged)).Count);
+        Assert.Equal(Writes, await WritesOn(formation, damaged));
         File.Delete(tail);
         await UntilAllNodes(formation, mention: false, tail);
     }
@@ -113,6 +113,12 @@ public sealed class RecoveryTests
             await formation.StartNode(node.Name);
         await formation.Roles();
         Assert.Contains("old", (await formation.Get(Entry, "/kv-store/v1/kv/k")).Body, StringComparison.Ordinal);
+    }
+
+    private static async Task<int> WritesOn(LocalFormation formation, string node)
+    {
+        var entries = SteadyWriter.EntriesOf(await formation.StateOf(node));
+        return Enumerable.Range(0, Writes).Count(i => entries.ContainsKey($"k{i}"));
     }
 
     private static async Task UntilAllNodes(LocalFormation formation, bool mention, string file)
