@@ -33,6 +33,7 @@ internal static class Mutant
         "empty-majority",
         "ack-before-standby",
         "no-barrier",
+        "keep-versions",
         "keep-diverged-tail",
         "forget-promise",
         "tell-before-saved",
@@ -53,7 +54,20 @@ internal static class Mutant
     ];
 
     /// <summary>Those that only the simulation of two sites can notice.</summary>
-    public static readonly string[] OfSites = ["ignore-site-grant", "forget-term", "drop-tail"];
+    public static readonly string[] OfSites =
+    [
+        "ignore-site-grant",
+        "forget-term",
+        "switch-witness-early",
+        "any-witness",
+        "trust-no-witness",
+        "trust-name",
+        "trust-first",
+        "ignore-register-holds",
+        "ignore-witness-holds",
+        "forget-longer-hold",
+        "drop-tail",
+    ];
 
     public static bool NoFencing => _active == "no-fencing";
     public static bool OwnStopTimeout => _active == "own-stop-timeout";
@@ -68,6 +82,15 @@ internal static class Mutant
     public static bool DiscardContradicted => _active == "discard-contradicted";
     public static bool EmptyMajority => _active == "empty-majority";
     public static bool AckBeforeStandby => _active == "ack-before-standby";
+    public static bool KeepVersions => _active == "keep-versions";
+    public static bool ForgetLongerHold => _active == "forget-longer-hold";
+    public static bool IgnoreWitnessHolds => _active == "ignore-witness-holds";
+    public static bool IgnoreRegisterHolds => _active == "ignore-register-holds";
+    public static bool TrustFirst => _active == "trust-first";
+    public static bool TrustName => _active == "trust-name";
+    public static bool TrustNoWitness => _active == "trust-no-witness";
+    public static bool AnyWitness => _active == "any-witness";
+    public static bool SwitchWitnessEarly => _active == "switch-witness-early";
     public static bool NoBarrier => _active == "no-barrier";
     public static bool KeepDivergedTail => _active == "keep-diverged-tail";
     public static bool ForgetPromise => _active == "forget-promise";
@@ -103,6 +126,15 @@ internal static class Mutant
     public static bool DiscardContradicted => false;
     public static bool EmptyMajority => false;
     public static bool AckBeforeStandby => false;
+    public static bool KeepVersions => false;
+    public static bool ForgetLongerHold => false;
+    public static bool IgnoreWitnessHolds => false;
+    public static bool IgnoreRegisterHolds => false;
+    public static bool TrustFirst => false;
+    public static bool TrustName => false;
+    public static bool TrustNoWitness => false;
+    public static bool AnyWitness => false;
+    public static bool SwitchWitnessEarly => false;
     public static bool NoBarrier => false;
     public static bool KeepDivergedTail => false;
     public static bool ForgetPromise => false;

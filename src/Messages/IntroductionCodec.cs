@@ -71,6 +71,7 @@ internal static class IntroductionCodec
             Version = node.Version,
             Uid = node.Uid,
             Redis = node.Redis,
+            HasSite = node.HasSite,
         };
 
     private static NodeInfo FromWire(NodeInfoPb wire) =>
@@ -87,5 +88,6 @@ internal static class IntroductionCodec
         {
             Uid = wire.Uid,
             Redis = wire.Redis,
+            HasSite = wire.HasSite,
         };
 }

@@ -23,6 +23,7 @@ internal static class RequestCodec
                 break;
             case Request.Read m:
                 (wire.Kind, wire.Key) = (RequestKindPb.RequestRead, CommandCodec.Wrap(m.Key));
+                wire.Probe = m.IsProbe;
                 break;
             case Request.Peek m:
                 (wire.Kind, wire.Key) = (RequestKindPb.RequestPeek, CommandCodec.Wrap(m.Key));
@@ -60,7 +61,10 @@ internal static class RequestCodec
                 CommandCodec.FromWire(wire.Session),
                 wire.HasTerm ? new Epoch(wire.Term) : null
             ),
-            RequestKindPb.RequestRead => new Request.Read(wire.Id, partition, CommandCodec.Unwrap(wire.Key)),
+            RequestKindPb.RequestRead => new Request.Read(wire.Id, partition, CommandCodec.Unwrap(wire.Key))
+            {
+                IsProbe = wire.Probe,
+            },
             RequestKindPb.RequestPeek => new Request.Peek(wire.Id, partition, CommandCodec.Unwrap(wire.Key)),
             RequestKindPb.RequestReadMap => new Request.ReadMap(wire.Id, partition),
             RequestKindPb.RequestCopyMap => new Request.CopyMap(wire.Id, partition)

@@ -105,8 +105,9 @@ public static class StateCodec
             Site = state.Site is { } site ? FromWire(site) : null,
         };
 
-    private static SiteStatePb ToWire(SiteState site) =>
-        new()
+    private static SiteStatePb ToWire(SiteState site)
+    {
+        var wire = new SiteStatePb
         {
             Name = site.Name,
             Term = site.Term,
@@ -114,12 +115,31 @@ public static class StateCodec
             Pair = CommandCodec.ToWire(site.Pair.Value),
             Grants = site.Grants,
             Ceded = site.IsCeded,
+            Holds = { site.Holds.All.Select(h => new SiteHoldPb { Number = h.Number, Ticks = h.Duration.Ticks }) },
+            OtherStopsTicks = site.OtherStopsWithin.Ticks,
         };
+        if (site.Witness is { } witness)
+            wire.Witness = new()
+            {
+                Id = CommandCodec.ToWire(witness.Id),
+                Generation = witness.Generation,
+                Pending = witness.IsPending,
+            };
+        if (site.OddTerms is { } odd)
+            wire.OddTerms = odd;
+        return wire;
+    }
 
     private static SiteState FromWire(SiteStatePb site) =>
         new(site.Name, site.Term, site.Active, new(CommandCodec.FromWire(site.Pair)), site.Grants)
         {
             IsCeded = site.Ceded,
+            Holds = new([.. site.Holds.Select(h => new SiteHold(h.Number, new(h.Ticks)))]),
+            OtherStopsWithin = new(site.OtherStopsTicks),
+            Witness = site.Witness is { } witness
+                ? new(CommandCodec.FromWire(witness.Id), witness.Generation, witness.Pending)
+                : null,
+            OddTerms = site.HasOddTerms ? site.OddTerms : null,
         };
 
     private static NodeLimitsPb ToWire(NodeId node, NodeLimits limits) =>
@@ -139,6 +159,7 @@ public static class StateCodec
             Primary = CommandCodec.ToWire(view.Primary),
             InSync = { view.InSync.Select(CommandCodec.ToWire) },
             Follows = view.Follows,
+            Floor = view.Floor.Value,
             PrimaryRun = view.PrimaryRun.Value,
             Unclean = { view.Unclean.Select(e => e.Value) },
         };
@@ -147,6 +168,7 @@ public static class StateCodec
         new(new(view.Epoch), CommandCodec.FromWire(view.Primary), [.. view.InSync.Select(CommandCodec.FromWire)])
         {
             Follows = view.Follows,
+            Floor = new(view.Floor),
             PrimaryRun = new(view.PrimaryRun),
             Unclean = [.. view.Unclean.Select(e => new Epoch(e))],
         };

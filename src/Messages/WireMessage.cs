@@ -43,6 +43,9 @@ public sealed record NodeInfo(
     /// <summary>Where it serves clients of Redis, as a URL; empty if nowhere.</summary>
     public string Redis { get; init; } = "";
 
+    /// <summary>It is configured as part of one of two sites.</summary>
+    internal bool HasSite { get; init; }
+
     public const string DataRole = "data";
 
     public const string MonitorRole = "monitor";
@@ -62,7 +65,11 @@ public abstract record Request(long Id, PartitionId Partition) : IWireMessage
         Epoch? Term = null
     ) : Request(Id, Partition);
 
-    public sealed record Read(long Id, PartitionId Partition, Bytes Key) : Request(Id, Partition);
+    public sealed record Read(long Id, PartitionId Partition, Bytes Key) : Request(Id, Partition)
+    {
+        /// <summary>A node's own health check, which request metrics leave out.</summary>
+        public bool IsProbe { get; init; }
+    }
 
     /// <summary>One key as the receiving replica has it, which may be behind.</summary>
     public sealed record Peek(long Id, PartitionId Partition, Bytes Key) : Request(Id, Partition);

@@ -25,6 +25,7 @@ public sealed class MutantTests
     [InlineData("empty-majority", 1)]
     [InlineData("ack-before-standby", 1)]
     [InlineData("no-barrier", 2)]
+    [InlineData("keep-versions", 1)]
     [InlineData("keep-diverged-tail", 1)]
     [InlineData("forget-promise", 2)]
     [InlineData("tell-before-saved", 1)]

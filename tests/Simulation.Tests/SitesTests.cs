@@ -16,6 +16,14 @@ public sealed class SitesTests
     [InlineData("ignore-site-grant")]
     [InlineData("forget-term")]
     [InlineData("drop-tail")]
+    [InlineData("forget-longer-hold")]
+    [InlineData("ignore-witness-holds")]
+    [InlineData("ignore-register-holds")]
+    [InlineData("trust-first")]
+    [InlineData("trust-name")]
+    [InlineData("trust-no-witness")]
+    [InlineData("any-witness")]
+    [InlineData("switch-witness-early")]
     public void A_mistake_is_noticed(string mutant) =>
         Assert.Contains(Enumerable.Range(1, 100), seed => SitesCampaign.Run((ulong)seed, mutant).Violation is not null);
 }

@@ -24,6 +24,7 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
         new("empty-majority", "empty voters confirm the first state of an existing formation", "1, 2"),
         new("ack-before-standby", "the primary does not wait for its in-sync standbys", "1"),
         new("no-barrier", "a new primary serves before an entry of its own epoch is committed", "1"),
+        new("keep-versions", "a restore raises the epochs but not the versions", "2"),
         new("keep-diverged-tail", "a replica keeps entries that differ from its primary's", "1, 4"),
         new("forget-promise", "a voter forgets across a restart what it promised and accepted", "2"),
         new("tell-before-saved", "a voter tells what it promised before that is on its disk", "2"),

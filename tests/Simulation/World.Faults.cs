@@ -121,6 +121,9 @@ internal sealed partial class World
             case FaultKind.ForcedFailoverWithLoss:
                 acting?.Force(partition, acceptDataLoss: true);
                 break;
+            case FaultKind.Restore:
+                Ask(new Change.RaiseEpochs(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds)));
+                break;
             case FaultKind.PauseFormation:
                 acting?.Propose(new Change.SetPaused(true), TimeSpan.FromSeconds(2), _ => { });
                 After(fault.For, () => Ask(new Change.SetPaused(false)));

@@ -173,6 +173,8 @@ internal sealed partial class World
         foreach (var ledger in Ledgers)
         {
             var view = ledger.NewestView!;
+            if (view.IsBelowFloor)
+                return $"{view} has not reached epoch {view.Floor}";
             foreach (var machine in Machines.Where(m => m.HasData && m != _dead))
             {
                 if (machine.Process is not { } process)

@@ -19,7 +19,7 @@ internal static class MapExport
         var node = api.Client.Endpoints[0];
         try
         {
-            await using var body = await api.Client.OpenAsync(node, "/state/export", cancel);
+            await using var body = await api.Client.OpenAsync(node, "/state/export?linked=true", cancel);
             using var lines = new StreamReader(body);
             var count = 0L;
             for (; await lines.ReadLineAsync(cancel) is { } line; count++)

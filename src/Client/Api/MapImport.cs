@@ -15,13 +15,32 @@ internal sealed class MapImport(FormationApi api, int partitions)
 
     private const int RequestsAtOnce = 32;
 
+    /// <summary>Raises the formation's epochs and versions above those of the formation that the backup is from.</summary>
+    /// <returns>False if an older release prevents it.</returns>
+    public static async Task<bool> BumpAsync(FormationApi api, long highestVersion, CancellationToken cancel)
+    {
+        var request = new ApiRequest(HttpMethod.Post, $"/restore?highestVersion={highestVersion}")
+        {
+            IsIdempotent = true,
+        };
+        var answer = await api.Client.SendAsync(request, cancel);
+        if (answer.Status is 404 or 405)
+            return false;
+        if (!answer.IsSuccess)
+            throw new CommandException(
+                $"{answer.Problem?.Detail ?? $"{answer.Endpoint} answered HTTP {answer.Status}"}; nothing was applied"
+            );
+        var done = FormationApi.Parse(answer, DocumentsContext.Default.JsonElement);
+        return !(done.TryGetProperty("epoch", out var epoch) && epoch.GetInt64() == 0);
+    }
+
     /// <summary>Later lines count over earlier ones with the same key.</summary>
     /// <returns>How many lines there were.</returns>
-    public async Task<long> WriteAsync(IEnumerable<MapLine> lines, CancellationToken cancel)
+    public async Task<long> WriteAsync(IAsyncEnumerable<MapLine> lines, CancellationToken cancel)
     {
         var (count, characters) = (0L, 0);
         var batch = new Dictionary<string, MapLine>(StringComparer.Ordinal);
-        foreach (var line in lines)
+        await foreach (var line in lines)
         {
             if (batch.Count == MostKeys || characters > MostCharacters)
                 await WriteBatch();

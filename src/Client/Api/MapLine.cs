@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -8,12 +9,18 @@ namespace Failover.Client.Api;
 /// <param name="Ttl">After how many seconds it is deleted.</param>
 /// <param name="Version">Its version then; a key that is written again gets another one.</param>
 /// <param name="PartedAt">In the files that a lost site leaves behind.</param>
+/// <param name="First">The line begins a backup with <see cref="Messages.BackupLinks"/>.</param>
+/// <param name="Next">The link to the next key.</param>
+/// <param name="Rest">The group that all later keys belong to.</param>
 internal sealed record MapLine(
     [property: JsonRequired] string Key,
     [property: JsonRequired] JsonElement Value,
     double? Ttl = null,
     long? Version = null,
-    long? PartedAt = null
+    long? PartedAt = null,
+    bool First = false,
+    uint? Next = null,
+    string? Rest = null
 )
 {
     /// <summary>The value, or with a time to live both, as the interface takes them.</summary>
@@ -24,14 +31,21 @@ internal sealed record MapLine(
 
     /// <summary>Reads a file line by line; blank lines do not count.</summary>
     /// <exception cref="CommandException">A line is no such document; the message names it.</exception>
-    public static IEnumerable<MapLine> Read(string file, string name)
+    public static async IAsyncEnumerable<MapLine> ReadAsync(
+        string file,
+        string name,
+        [EnumeratorCancellation] CancellationToken cancel
+    )
     {
-        foreach (var (index, line) in File.ReadLines(file).Index())
+        await using var stream = File.OpenRead(file);
+        await foreach (var (number, line, problem) in TextLines.ReadAsync(stream, cancel))
         {
+            if (problem is not null)
+                throw new CommandException($"{name}:{number}: {problem}; nothing was applied");
             if (!string.IsNullOrWhiteSpace(line))
                 yield return Parse(line)
                     ?? throw new CommandException(
-                        $$"""{{name}}:{{index + 1}}: expected {"key": …, "value": …} but found '{{(line.Length <= 60 ? line : line[..60] + "…")}}'; nothing was applied"""
+                        $$"""{{name}}:{{number}}: expected {"key": …, "value": …} but found '{{(line.Length <= 60 ? line : line[..60] + "…")}}'; nothing was applied"""
                     );
         }
     }

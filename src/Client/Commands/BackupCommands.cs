@@ -13,6 +13,11 @@ internal static class BackupCommands
         var to = Symbols.Argument("FILE", "where to write it [default: standard output]");
         to.DefaultValueFactory = _ => Stream;
         var from = Symbols.Argument("FILE", "what export has written; - reads standard input");
+        var partial = Symbols.Flag("--partial", "accept a backup whose end is missing");
+        var noBump = Symbols.Flag(
+            "--no-bump",
+            "do not raise epochs and versions: the file is not from another formation"
+        );
         return
         [
             remote.Command(
@@ -39,13 +44,33 @@ internal static class BackupCommands
                     // It is read twice: first to see whether all of it can be understood.
                     using var copy = name == Stream ? await TemporaryCopy.OfInputAsync(cancel) : null;
                     var file = copy?.Path ?? Path.Combine(surroundings.WorkingDirectory, name);
-                    foreach (var _ in MapLine.Read(file, name))
-                        cancel.ThrowIfCancellationRequested();
+                    var check = new BackupCheck();
+                    await foreach (var line in MapLine.ReadAsync(file, name, cancel))
+                        check.Add(line);
+                    if (check.IsTruncated && !parsed.GetValue(partial))
+                        throw new CommandException(
+                            $"{name} is truncated after {Keys(check.Count)} (--partial imports what is there); nothing was applied"
+                        );
+                    if (check.Doubt is { } doubt && !parsed.GetValue(partial))
+                        surroundings.Error.WriteLine($"failover: warning: {name} {doubt}");
+                    if (
+                        !check.IsTail
+                        && !parsed.GetValue(noBump)
+                        && !await MapImport.BumpAsync(api, check.HighestVersion, cancel)
+                    )
+                        surroundings.Error.WriteLine(
+                            "failover: warning: not all nodes are upgraded, so versions and epochs may repeat those of the backup's formation"
+                        );
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
-                    var count = await new MapImport(api, partitions).WriteAsync(MapLine.Read(file, name), cancel);
+                    var count = await new MapImport(api, partitions).WriteAsync(
+                        MapLine.ReadAsync(file, name, cancel),
+                        cancel
+                    );
                     surroundings.Out.WriteLine($"imported {Keys(count)}");
                 },
-                from
+                from,
+                partial,
+                noBump
             ),
         ];
     }

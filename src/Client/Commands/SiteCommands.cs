@@ -13,6 +13,10 @@ internal static class SiteCommands
     public static Command Create(Surroundings surroundings, Remote remote)
     {
         var to = Symbols.Option<string?>("--to", "SITE", "the site that becomes active: the other one");
+        var force = Symbols.Flag(
+            "--force",
+            "also without the witness that the sites agreed on; the other site must be down"
+        );
         return Symbols.Command(
             "site",
             "Two sites: which one is active, and changing that",
@@ -44,13 +48,21 @@ internal static class SiteCommands
                 "Make the site active that follows; its former one must be silent",
                 async (api, parsed, cancel) =>
                 {
+                    var (sites, isForced) = (await SitesAsync(api, cancel), parsed.GetValue(force));
                     var (_, node) = Choose(
-                        await SitesAsync(api, cancel),
-                        site => site.Active != site.Site,
+                        sites,
+                        site => site.Active != site.Site || (isForced && sites.Count == 1),
                         "no site that follows answers"
                     );
-                    await OperateAsync(api, node, "/site/takeover", null, cancel);
-                }
+                    await OperateAsync(
+                        api,
+                        node,
+                        isForced ? "/site/takeover?force=true" : "/site/takeover",
+                        null,
+                        cancel
+                    );
+                },
+                force
             ),
             remote.Command(
                 "handover",

@@ -61,11 +61,12 @@ public sealed partial class Replica
 
         var start = Math.Max(shared, _log.Start.Sequence);
         var entries = start < _log.Last.Sequence ? _log.Slice(start + 1, int.MaxValue, int.MaxValue) : [];
+        var (after, through) = (_log.VersionAt(shared), _log.VersionAt(start));
         var written =
-            start > shared ? _map.Snapshot().Where(e => e.Value.Version > shared && e.Value.Version <= start) : [];
+            start > shared ? _map.Snapshot().Where(e => e.Value.Version > after && e.Value.Version <= through) : [];
         var tail = new Tail(
             _options.Partition,
-            shared,
+            after,
             [.. written.OrderBy(e => e.Value.Version)],
             [.. entries.Where(e => e.Command is not Command.Barrier)]
         );

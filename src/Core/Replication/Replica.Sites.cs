@@ -18,8 +18,9 @@ public sealed partial class Replica
     /// <summary>The copy that takes the place of the whole log when the next epoch begins.</summary>
     private ReplicaInput.Adopt? _adopting;
 
-    /// <summary>Whether this epoch must end, because the site has another part to play or the log is to be replaced.</summary>
-    private bool MustTurn => _turning || _adopting is not null || (_site is { } site && !site.Suits(_view!));
+    /// <summary>Whether this epoch must end, because the site has another part to play, the log is to be replaced, or a restore asks for it.</summary>
+    private bool MustTurn =>
+        _turning || _adopting is not null || (_site is { } site ? !site.Suits(_view!) : _view!.IsBelowFloor);
 
     private void OnOtherSite(ReplicaInput.BetweenSites input, Instant now, ICollection<ReplicaEffect> effects)
     {
@@ -101,7 +102,9 @@ public sealed partial class Replica
         _leaseUntil = null;
         Release(effects);
         effects.Add(
-            new ReplicaEffect.Propose(new Change.BeginEpoch(_options.Partition, Epoch, Alone: _adopting is not null))
+            new ReplicaEffect.Propose(
+                new Change.BeginEpoch(_options.Partition, Epoch, Alone: _adopting is not null) { Run = _options.Run }
+            )
         );
     }
 

@@ -80,6 +80,9 @@ internal sealed class ReplicatedLog
         return null;
     }
 
+    /// <summary>Also for a dropped entry. Too low if its epoch is forgotten.</summary>
+    public long VersionAt(long sequence) => new Position(EpochAt(sequence) ?? default, sequence).Version;
+
     public Position PositionAt(long sequence) => sequence == Start.Sequence ? Start : this[sequence].Position;
 
     /// <summary>Entries from <paramref name="first"/> on, as many as fit the limits but at least one.</summary>

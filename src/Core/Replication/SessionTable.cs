@@ -54,11 +54,11 @@ internal sealed class SessionTable
     {
         var (command, session) = entry.Decode();
         if (session is not { } stamp)
-            return map.Apply(command, entry.Sequence);
+            return map.Apply(command, entry.Position.Version);
         var fingerprint = command.Fingerprint;
         if (Find(stamp, fingerprint) is { } first && !Mutant.ForgetSession)
             return first;
-        var result = map.Apply(command, entry.Sequence);
+        var result = map.Apply(command, entry.Position.Version);
         Record(stamp, fingerprint, result, entry.Position);
         return result;
     }

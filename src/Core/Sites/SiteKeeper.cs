@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Failover.Core.Leases;
 using Failover.Core.Views;
 
 namespace Failover.Core.Sites;
@@ -13,9 +14,11 @@ namespace Failover.Core.Sites;
 /// own clock, until no more time has been asked for. So neither wall clocks nor the dates of files matter, nor how many nodes
 /// of a site ask.
 /// </remarks>
-public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
+public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 {
     private readonly Instant _startedAt = startedAt;
+    private readonly HoldTimer _registerHolds = new();
+    private readonly HoldTimer _witnessHolds = new();
     private SiteReport? _own;
     private SiteReport? _other;
     private Instant? _otherAt;
@@ -26,11 +29,14 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
 
     /// <summary>When this site asked for the newest time that it was granted, and for which term.</summary>
     private (long Term, Instant AskedAt)? _byOther;
-    private (long Term, Instant AskedAt)? _byWitness;
+
+    /// <summary>Until when this node may rely on its newest record.</summary>
+    private (long Term, Instant Until)? _byWitness;
 
     /// <summary>This process saw its site become active: nobody can have taken over before it started.</summary>
     private bool _sawBeginning;
     private Instant? _orderedUntil;
+    private bool _isForced;
     private Instant? _proposeAgainAt;
     private Instant _nextAsk = startedAt;
 
@@ -57,18 +63,14 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     {
         if (State is not { IsActive: true } state)
             return null;
-        if (!options.HasWitness)
+        if (!PairHasWitness)
             return _sawBeginning || _byOther?.Term == state.Term || now - _startedAt >= options.TakeoverAfter
                 ? Instant.Never
                 : null;
-        Instant? until = null;
-        foreach (var grant in (ReadOnlySpan<(long Term, Instant AskedAt)?>)[_byOther, _byWitness])
-        {
-            if (grant is { } held && held.Term == state.Term && !(until >= held.AskedAt + options.Reliance))
-                until = held.AskedAt + options.Reliance;
-        }
-
-        return until;
+        var until = _byOther?.Term == state.Term ? _byOther?.AskedAt + options.Reliance : null;
+        return HasAgreedWitness && _byWitness is { } held && held.Term == state.Term && !(until >= held.Until)
+            ? held.Until
+            : until;
     }
 
     public void Step(SiteInput input, Instant now, ICollection<SiteEffect> effects)
@@ -87,8 +89,9 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
             case SiteInput.WitnessAnswered answered:
                 OnWitness(answered);
                 break;
-            case SiteInput.TakeoverOrdered:
-                _orderedUntil = now + (options.TakeoverAfter * 2);
+            case SiteInput.TakeoverOrdered order:
+                _orderedUntil = now + (Silence * 2);
+                _isForced = order.IsForced;
                 break;
             default:
                 throw new UnreachableException($"Unhandled input: {input}");
@@ -101,10 +104,16 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     }
 
     /// <returns>Why an operator's order to take over would be wrong or in vain; null if nothing speaks against it.</returns>
-    public string? WhyNotTakeOver(Instant now)
+    public string? WhyNotTakeOver(Instant now) => WhyNotTakeOver(now, isForced: false);
+
+    internal string? WhyNotTakeOver(Instant now, bool isForced)
     {
         if (HeldUntil(now) > now)
-            return $"site {options.Name} is active already";
+            return $"site {Name} is active already";
+        if (Mismatch is { } mismatch && State is not { IsActive: true })
+            return mismatch;
+        if (OwnWitness is not null && !HasAgreedWitness && !isForced)
+            return $"{WitnessDifference}, so it cannot tell whether the other site still serves: correct failover.site.witness, or make sure that the other site is down and use --force";
         return _other?.State is { IsActive: true } && now - _otherAt < options.AskEvery * 3
             ? $"site {_other.Name} is active and answers: let it hand over instead"
             : null;
@@ -121,8 +130,13 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
             _proposeAgainAt = null;
         if (state.IsActive && !isFirstSight && before is not { IsActive: true })
             _sawBeginning = true;
-        if (_granted?.State != state)
-            _granted = (state, _now);
+        // The operator gave the order on the strength of the previous witness.
+        if (before?.Witness is not null && state.Witness != before.Witness)
+            _orderedUntil = null;
+        _registerHolds.Observe(state.Holds, _now);
+        var granted = state with { Holds = SiteHolds.None };
+        if (_granted?.State != granted)
+            _granted = (granted, _now);
     }
 
     private void OnOther(SiteInput.OtherAnswered answered)
@@ -135,22 +149,31 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     private void OnWitness(SiteInput.WitnessAnswered answered)
     {
         var newest = answered.Newest;
+        if (newest.Witness != _witness?.Record.Witness)
+            (_witness, _byWitness) = (null, null);
         if (_witness is not { } seen || newest.Number > seen.Record.Number)
+        {
             _witness = (newest, _now);
+            _witnessHolds.Observe(newest.Holds, _now);
+        }
+
         if (answered.IsWritten)
         {
             _proposeAgainAt = null;
-            if (!(_byWitness?.AskedAt >= answered.AskedAt))
-                _byWitness = (newest.Term, answered.AskedAt);
+            // A node that raced for the same number may have stated its holds first.
+            var stated = newest.Holds.All is [.., var hold] ? hold.Duration : options.TakeoverAfter;
+            var until = answered.AskedAt + options.Reliance.AtMost(stated / LeaseOptions.Margin);
+            if (_byWitness?.Term != newest.Term || _byWitness?.Until < until)
+                _byWitness = (newest.Term, until);
         }
         // Another node of this site was faster. Its grant is older than this node's question, perhaps. An answer may be late:
         // only the newest record can be built on.
         else if (IsMine(_witness.Value.Record))
-            Write(_witness.Value.Record.Term);
+            Renew();
     }
 
     private bool IsMine(WitnessRecord record) =>
-        record.Holder == options.Name && State is { IsActive: true } state && state.Term == record.Term;
+        HasAgreedWitness && record.Holder == Name && State is { IsActive: true } state && state.Term == record.Term;
 
     private void Ask()
     {
@@ -159,15 +182,24 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
         if (!options.HasWitness)
             return;
         if (_witness is { } seen && IsMine(seen.Record))
-            Write(seen.Record.Term);
+            Renew();
         else
             _effects.Add(new SiteEffect.ReadWitness(_now));
     }
 
-    private void Write(long term) =>
-        _effects.Add(
-            new SiteEffect.WriteWitness(_now, new WitnessRecord((_witness?.Record.Number ?? 0) + 1, term, options.Name))
-        );
+    /// <summary>Only the site with the newest record may move on to the term that a restore needs.</summary>
+    private void Renew() => Write(_own!.NeedsTerm ? After(State!.Term) : State!.Term);
+
+    private void Write(long term)
+    {
+        var number = (_witness?.Record.Number ?? 0) + 1;
+        var record = new WitnessRecord(number, term, Name)
+        {
+            Witness = OwnWitness,
+            Holds = _witnessHolds.Unexpired(_now).With(new SiteHold(number, options.TakeoverAfter)),
+        };
+        _effects.Add(new SiteEffect.WriteWitness(_now, record));
+    }
 
     private void Propose(Change change)
     {
@@ -182,23 +214,49 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
         if (State is not { } state)
             Join();
         else if (_other?.State is { } theirs && theirs.Term > state.Term)
-            Propose(new Change.GrantSite(_other.Name, theirs.Term, state.Pair));
+            Propose(new Change.GrantSite(_other.Name, theirs.Term, state.Pair) { Witness = theirs.Witness });
+        else if (NextWitness(state) is { } next)
+            Propose(new Change.AgreeOnWitness(state.Term, state.Witness, next));
+        else if (state.Holds.All is [var oldest, _, ..] && _registerHolds.HasExpired(oldest, _now))
+            Propose(new Change.ReleaseHold(oldest));
+        else if (state.IsActive || Mismatch is null)
+            TryBeginTerm(state);
+    }
+
+    private void TryBeginTerm(SiteState state)
+    {
+        if (!HasAgreedWitness)
+        {
+            if (IsOrdered && _isForced && OwnWitness is { } own)
+                Propose(
+                    new Change.TakeSite(After(state.Term), null, "an operator forces it to take over")
+                    {
+                        Witness = new AgreedWitness(own, state.Witness!.Generation + 1),
+                    }
+                );
+        }
         else if (options.HasWitness)
             Take(state);
-        else if (!state.IsActive && (MaySucceed || IsOrdered))
-            Propose(new Change.TakeSite(After(state.Term), MaySucceed ? state.Grants : null, Why));
+        else if (IsRestoring || (!state.IsActive && (MaySucceed || IsOrdered)))
+            Propose(new Change.TakeSite(After(state.Term), IsRestoring || MaySucceed ? state.Grants : null, Why));
     }
+
+    private bool IsRestoring => _own!.NeedsTerm && HeldUntil(_now) > _now;
 
     private bool IsOrdered => _now < _orderedUntil;
 
-    /// <summary>The first site has the odd terms, the other one the even ones: not even two mistaken operators begin the same.</summary>
-    private long After(long term) => (term % 2 == 0) == options.IsFirst ? term + 1 : term + 2;
+    private long After(long term) =>
+        SiteState.TermAfter(
+            Math.Max(term, _own!.TermFloor),
+            odd: State is { } state && !Mutant.TrustFirst ? state.HasOddTerms : options.IsFirst
+        );
 
     /// <summary>The other site has ended its work for this one to go on: nothing need be waited for.</summary>
     private bool MaySucceed => _other is { } other && _own!.MaySucceed(other);
 
     private string Why =>
         MaySucceed ? $"site {_other!.Name} has handed over"
+        : _own!.NeedsTerm && State!.IsActive ? "a backup is imported"
         : IsOrdered ? "an operator orders it to take over"
         : $"site {_own!.State!.Active} is silent, here and at the witness";
 
@@ -206,9 +264,29 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     {
         // A site that lost its data follows, even if it was active: the other one has what is left.
         if (_other?.State is { } theirs)
-            Propose(new Change.JoinSites(options.Name, theirs.Term, _other.Name, theirs.Pair));
-        else if (IsOrdered || (options.IsFirst && IsNew))
-            Propose(new Change.JoinSites(options.Name, After(_witness?.Record.Term ?? 0), options.Name, Pair: null));
+        {
+            if (Mismatch is null)
+                Propose(
+                    new Change.JoinSites(Name, theirs.Term, _other.Name, theirs.Pair)
+                    {
+                        Witness = theirs.Witness,
+                        OddTerms = !theirs.HasOddTerms,
+                    }
+                );
+        }
+        else if (IsOrdered || (options.IsFirst && IsNew && _other is not { IsFirst: true }))
+        {
+            // What the other formation holds from a restore must not pass for a copy of this term.
+            var used = _other?.Partitions.Max(p => p.Last?.Epoch) ?? default;
+            var term = After(Math.Max(_witness?.Record.Term ?? 0, SiteState.TermOf(used)));
+            Propose(
+                new Change.JoinSites(Name, term, Name, Pair: null)
+                {
+                    Witness = OwnWitness is { } own ? new AgreedWitness(own, 1) : null,
+                    OddTerms = long.IsOddInteger(term),
+                }
+            );
+        }
     }
 
     /// <summary>Nobody knows of a pair that has begun already.</summary>
@@ -219,28 +297,44 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     /// <summary>First the witness, then the own register: from then on no older term is granted anything by either.</summary>
     private void Take(SiteState state)
     {
-        if (_witness is not ({ } record, var recordedAt) || IsMine(record))
+        if (_witness is not ({ } record, var recordedAt))
             return;
-        var isTaken = record.Holder == options.Name && record.Term > state.Term;
+        if (IsMine(record))
+        {
+            if (IsRestoring)
+                Claim(After(state.Term));
+            return;
+        }
+
+        var isTaken = record.Holder == Name && record.Term > state.Term;
         // A site that handed over may have taken the role back since.
         var succeeds = MaySucceed && (isTaken || record.Term <= state.Term);
-        var isSilent = _now - recordedAt >= options.TakeoverAfter || Mutant.IgnoreSiteGrant;
+        var isSilent =
+            (
+                _now - recordedAt >= options.TakeoverAfter
+                && (_witnessHolds.AllExpired(_now) || Mutant.IgnoreWitnessHolds)
+            ) || Mutant.IgnoreSiteGrant;
         if (!isTaken && !isSilent && !succeeds && record.Number > 0)
             return;
         if (state.IsActive ? !MayGoOn(state, record, recordedAt) : !succeeds && !MayTakeOver())
             return;
-        if (isTaken && _byWitness is { } grant && grant.Term == record.Term && _now - grant.AskedAt < options.Reliance)
+        if (isTaken && _byWitness is { } grant && grant.Term == record.Term && _now < grant.Until)
         {
             Propose(new Change.TakeSite(record.Term, state.Grants, Why));
             return;
         }
 
-        _proposeAgainAt = _now + options.AskEvery;
-        Write(
+        Claim(
             isTaken ? record.Term
             : state.IsActive && record.Term < state.Term ? state.Term
             : After(Math.Max(record.Term, state.Term))
         );
+    }
+
+    private void Claim(long term)
+    {
+        _proposeAgainAt = _now + options.AskEvery;
+        Write(term);
     }
 
     /// <summary>
@@ -249,11 +343,12 @@ public sealed class SiteKeeper(SiteOptions options, Instant startedAt)
     /// </summary>
     private bool MayGoOn(SiteState state, WitnessRecord record, Instant recordedAt) =>
         record.Term <= state.Term
-        || record.Holder == options.Name
+        || record.Holder == Name
         || IsOrdered
         || (_byOther is { } grant && grant.Term == state.Term && grant.AskedAt > recordedAt);
 
     private bool MayTakeOver() =>
         _now - _granted!.Value.Since >= options.TakeoverAfter
-        && (IsOrdered || (options.IsAutomatic && _own!.IsCurrent));
+        && (_registerHolds.AllExpired(_now) || Mutant.IgnoreRegisterHolds)
+        && (IsOrdered || (options.IsAutomatic && _own!.IsCurrent && IsWitnessShared));
 }

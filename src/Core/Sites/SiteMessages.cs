@@ -7,6 +7,16 @@ namespace Failover.Core.Sites;
 public sealed record WitnessRecord(long Number, long Term, string Holder)
 {
     public static readonly WitnessRecord None = new(0, 0, "");
+
+    /// <summary>The witness that it is in, or is meant for.</summary>
+    internal Guid? Witness { get; init; }
+
+    /// <summary>None if an older release wrote it.</summary>
+    internal SiteHolds Holds { get; init; } = SiteHolds.None;
+
+    public bool Equals(WitnessRecord? other) => (Number, Term, Holder) == (other?.Number, other?.Term, other?.Holder);
+
+    public override int GetHashCode() => HashCode.Combine(Number, Term, Holder);
 }
 
 /// <summary>What happened, as a <see cref="SiteKeeper"/> is told.</summary>
@@ -34,6 +44,9 @@ public abstract record SiteInput
     public sealed record TakeoverOrdered : SiteInput
     {
         public static readonly TakeoverOrdered Instance = new();
+
+        /// <summary>Even without the pair's witness: the operator vouches that the other site is down.</summary>
+        internal bool IsForced { get; init; }
     }
 }
 

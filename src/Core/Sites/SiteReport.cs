@@ -1,3 +1,4 @@
+using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -12,6 +13,21 @@ public sealed record SiteReport(string Name, SiteState? State, ImmutableArray<Si
     /// <param name="Settled">The primary plays the part that its site has now: what an active site had begun is over.</param>
     public readonly record struct Partition(PartitionId Id, Position? Last, bool Settled);
 
+    /// <summary>The reporting node's <c>site.first</c>.</summary>
+    internal bool IsFirst { get; init; }
+
+    /// <summary>The witness that the reporting node sees: empty if it has none, null if unknown.</summary>
+    internal Guid? Witness { get; init; }
+
+    /// <summary>Null while its formation is not known.</summary>
+    internal Level? Level { get; init; }
+
+    /// <summary>A new term must exceed this, or its epochs would be lower than those that a restore has asked for.</summary>
+    internal long TermFloor { get; init; }
+
+    /// <summary>A restore waits for epochs beyond the current term.</summary>
+    internal bool NeedsTerm { get; init; }
+
     /// <param name="reportOf">The report of a living node on its replica of the partition; null if it does not live or has none.</param>
     public static SiteReport Of(string name, FormationState? state, Func<NodeId, PartitionId, ReplicaReport?> reportOf)
     {
@@ -25,7 +41,13 @@ public sealed record SiteReport(string Name, SiteState? State, ImmutableArray<Si
             );
         }
 
-        return new SiteReport(name, state?.Site, partitions.ToImmutable());
+        var views = state?.Views.Values ?? [];
+        return new SiteReport(state?.Site?.Name ?? name, state?.Site, partitions.ToImmutable())
+        {
+            Level = state?.Level,
+            TermFloor = views.Select(v => SiteState.TermOf(v.IsBelowFloor ? v.Floor : v.Epoch)).DefaultIfEmpty().Max(),
+            NeedsTerm = views.Any(v => v.IsBelowFloor && v.Floor > state!.Site?.FirstEpoch),
+        };
     }
 
     /// <summary>Whether this site holds something of every partition from the term that it knows: an older copy must not take over by itself.</summary>

@@ -5,7 +5,7 @@ namespace Failover.Core.Store;
 
 /// <summary>A value with the sequence of the entry that wrote it: a deleted and re-created key never repeats a version.</summary>
 /// <param name="Json">The value as JSON text.</param>
-/// <param name="Version">The writing entry's log sequence; larger is later.</param>
+/// <param name="Version">The writing entry's log sequence, plus its epoch after a restore; larger is later.</param>
 /// <param name="Ttl">Its time to live: for how long it stays after it was written. Zero: until it is deleted. See also <see cref="TimeToLive"/>.</param>
 public readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl = default);
 
@@ -72,7 +72,7 @@ public sealed class ReplicatedMap
         ?? [];
 
     /// <param name="command">What to do.</param>
-    /// <param name="sequence">The entry's sequence: the version of all that it writes.</param>
+    /// <param name="sequence">The version of all that the entry writes.</param>
     public CommandResult Apply(Command command, long sequence)
     {
         switch (command)

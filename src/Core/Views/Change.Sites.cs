@@ -33,11 +33,26 @@ public abstract partial record Change
     /// <param name="Pair">Null if this one is the first.</param>
     public sealed record JoinSites(string Name, long Term, string Active, FormationId? Pair) : Change
     {
+        /// <inheritdoc cref="SiteState.Witness"/>
+        internal AgreedWitness? Witness { get; init; }
+
+        /// <inheritdoc cref="SiteState.OddTerms"/>
+        internal bool? OddTerms { get; init; }
+
         internal ChangeResult Apply(FormationState state, Signature signature) =>
             state.Site is not null
                 ? new ChangeResult.Unchanged(state)
                 : new ChangeResult.Next(
-                    (state with { Site = new SiteState(Name, Term, Active, Pair ?? state.Formation) }).Next(
+                    (
+                        state with
+                        {
+                            Site = new SiteState(Name, Term, Active, Pair ?? state.Formation)
+                            {
+                                Witness = Witness,
+                                OddTerms = OddTerms,
+                            },
+                        }
+                    ).Next(
                         signature,
                         Active == Name ? DecisionKind.SiteActive : DecisionKind.SiteFollows,
                         $"site {Name} joins: site {Active} is active"
@@ -48,15 +63,37 @@ public abstract partial record Change
     /// <summary>Grants the active site time. A site that hears of a later term this way follows from now on.</summary>
     public sealed record GrantSite(string To, long Term, FormationId Pair) : OfSite
     {
+        /// <inheritdoc cref="SiteState.Witness"/>
+        internal AgreedWitness? Witness { get; init; }
+
+        /// <summary>The asking node's <c>site.takeover-after</c>; null if it states none.</summary>
+        internal TimeSpan? Duration { get; init; }
+
+        /// <inheritdoc cref="SiteState.OtherStopsWithin"/>
+        internal TimeSpan? StopsWithin { get; init; }
+
         private protected override ChangeResult Apply(FormationState state, SiteState site, Signature signature)
         {
             if (Pair != site.Pair)
                 return new ChangeResult.Refused($"site {To} was founded anew: what it has is not what {site.Name} has");
+            if (To == site.Name)
+                return new ChangeResult.Refused($"site {To} cannot grant itself time");
             if (Term < site.Term && !Mutant.ForgetTerm)
                 return new ChangeResult.Refused($"site {site.Active} is active in the later term {site.Term}");
             if (Term == site.Term && To != site.Active)
                 return new ChangeResult.Refused($"site {To} has given up term {site.Term}");
-            var next = site with { Term = Term, Active = To, Grants = site.Grants + 1, IsCeded = false };
+            var next = site with
+            {
+                Term = Term,
+                Active = To,
+                Grants = site.Grants + 1,
+                IsCeded = false,
+                Witness = Term == site.Term ? site.Witness : Witness,
+                Holds = Duration is { } duration
+                    ? site.Holds.With(new SiteHold(site.Grants + 1, duration))
+                    : site.Holds,
+                OtherStopsWithin = StopsWithin ?? site.OtherStopsWithin,
+            };
             return site.Active == To
                 ? new ChangeResult.Next(state with { Version = state.Version + 1, Site = next })
                 : Turned(state, next, signature, $"site {To} is active in term {Term}");
@@ -67,6 +104,9 @@ public abstract partial record Change
     /// <param name="IfGrants">Only if the other site was granted no time since; null when it takes over by force.</param>
     public sealed record TakeSite(long Term, long? IfGrants, string Reason) : OfSite
     {
+        /// <summary>Replaces the agreed witness, in a forced takeover.</summary>
+        internal AgreedWitness? Witness { get; init; }
+
         private protected override ChangeResult Apply(FormationState state, SiteState site, Signature signature)
         {
             if (site.IsActive && site.Term == Term)
@@ -75,8 +115,47 @@ public abstract partial record Change
                 return new ChangeResult.Refused($"term {Term} is over: site {site.Active} is active in {site.Term}");
             if (IfGrants is { } grants && grants != site.Grants && !Mutant.IgnoreSiteGrant)
                 return new ChangeResult.Refused($"site {site.Active} was granted more time meanwhile");
-            return Turned(state, site with { Term = Term, Active = site.Name, IsCeded = false }, signature, Reason);
+            return Turned(
+                state,
+                site with
+                {
+                    Term = Term,
+                    Active = site.Name,
+                    IsCeded = false,
+                    Witness = Witness ?? site.Witness,
+                },
+                signature,
+                Reason
+            );
         }
+    }
+
+    /// <summary>One step of a change of the witness. It counts as a grant, which voids a takeover through the previous one.</summary>
+    internal sealed record AgreeOnWitness(long Term, AgreedWitness? From, AgreedWitness To) : OfSite
+    {
+        private protected override ChangeResult Apply(FormationState state, SiteState site, Signature signature) =>
+            site.Term == Term && site.Witness == From
+                ? new ChangeResult.Next(
+                    state with
+                    {
+                        Version = state.Version + 1,
+                        Site = site with { Witness = To, Grants = site.Grants + 1 },
+                    }
+                )
+                : new ChangeResult.Refused("the term or the witness has changed meanwhile");
+    }
+
+    /// <summary>Drops an expired hold, which a restarted node would otherwise wait for again.</summary>
+    internal sealed record ReleaseHold(SiteHold Hold) : OfSite
+    {
+        private protected override ChangeResult Apply(FormationState state, SiteState site, Signature signature) =>
+            new ChangeResult.Next(
+                state with
+                {
+                    Version = state.Version + 1,
+                    Site = site with { Holds = new(site.Holds.All.Remove(Hold)) },
+                }
+            );
     }
 
     /// <summary>The active site hands over: it ends its work, and the other one may begin the next term.</summary>
@@ -97,10 +176,13 @@ public abstract partial record Change
                 : new ChangeResult.Refused($"site {site.Name} is not active");
     }
 
-    /// <summary>The same primary begins a new epoch, because its site has another part to play or its log is replaced.</summary>
+    /// <summary>The same primary begins a new epoch, because its site has another part to play, its log is replaced, or a restore asks for it.</summary>
     /// <param name="Alone">The other replicas join anew: their logs are no part of what follows.</param>
     public sealed record BeginEpoch(PartitionId Partition, Epoch Epoch, bool Alone) : OfView(Partition, Epoch)
     {
+        /// <inheritdoc cref="View.PrimaryRun"/>
+        internal Incarnation Run { get; init; }
+
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature) =>
             new ChangeResult.Next(
                 state with
@@ -108,7 +190,10 @@ public abstract partial record Change
                     Version = state.Version + 1,
                     Views = state.Views.SetItem(
                         Partition,
-                        state.After(view, view.Primary, Alone ? [view.Primary] : view.InSync)
+                        state.After(view, view.Primary, Alone ? [view.Primary] : view.InSync) with
+                        {
+                            PrimaryRun = Run,
+                        }
                     ),
                 }
             );

@@ -33,6 +33,7 @@ public abstract partial record Change
             (RaiseLevel change, { } state) => change.Apply(state, signature),
             (RequireSignatures, { } state) => RequireSignatures.Apply(state, signature),
             (RecordLimits change, { } state) => change.Apply(state),
+            (RaiseEpochs change, { } state) => change.Apply(state, signature),
             (SetPaused change, { } state) => change.Apply(state, signature),
             (SetMaintenance change, { } state) => change.Apply(state, signature),
             (OfVoters change, { } state) => change.Apply(state, signature),
@@ -170,7 +171,8 @@ public abstract partial record Change
             foreach (var entry in state.History)
             {
                 if (
-                    (entry.Partition, entry.Epoch, entry.Kind) == (Partition, Epoch.Next, Kind)
+                    (entry.Partition, entry.Kind) == (Partition, Kind)
+                    && entry.Epoch > Epoch
                     && (entry.To, entry.At, entry.By) == (Target.Node, signature.At, signature.By)
                 )
                     return true;

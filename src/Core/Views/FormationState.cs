@@ -62,9 +62,18 @@ public sealed record FormationState(
     /// <summary>The view of the epoch that follows.</summary>
     internal View After(View former, ReplicaId primary, ImmutableArray<ReplicaId> inSync)
     {
-        var epoch =
-            Site is { IsActive: true } site && site.FirstEpoch > former.Epoch ? site.FirstEpoch : former.Epoch.Next;
-        return new View(epoch, primary, inSync) { Follows = Site is { IsActive: false }, Unclean = former.Unclean };
+        // A site uses only the epochs of its term, so it reaches a floor by beginning another term.
+        var lowest =
+            Site is not { } site ? former.Floor
+            : site.IsActive ? site.FirstEpoch
+            : default;
+        var epoch = lowest > former.Epoch ? lowest : former.Epoch.Next;
+        return new View(epoch, primary, inSync)
+        {
+            Follows = Site is { IsActive: false },
+            Unclean = former.Unclean,
+            Floor = former.Floor,
+        };
     }
 
     /// <summary>The next version of the state, with a decision in its history.</summary>

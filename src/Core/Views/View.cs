@@ -24,6 +24,11 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
         Unclean.Any(epoch => epoch > after && epoch <= through)
         || (Unclean.Length == UncleanKept && after < Unclean[0]);
 
+    /// <summary>The lowest epoch that the last restore allows.</summary>
+    internal Epoch Floor { get; init; }
+
+    internal bool IsBelowFloor => Epoch < Floor;
+
     public bool Contains(ReplicaId replica) => InSync.Contains(replica);
 
     /// <summary>The in-sync replica that lives on <paramref name="node"/>, if any.</summary>
@@ -51,6 +56,7 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
         other is not null
         && Epoch == other.Epoch
         && Follows == other.Follows
+        && Floor == other.Floor
         && Primary == other.Primary
         && InSync.AsSpan().SequenceEqual(other.InSync.AsSpan());
 

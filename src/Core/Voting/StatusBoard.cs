@@ -45,6 +45,7 @@ public sealed class StatusBoard(int partitions)
     private volatile NodeFigures? _figures;
     private volatile string? _health;
     private volatile string? _handler;
+    private volatile string? _site;
     private volatile string? _application;
     private volatile IReadOnlyList<Outage>? _outages;
 
@@ -127,7 +128,14 @@ public sealed class StatusBoard(int partitions)
     public bool WasStopped { get; init; }
 
     /// <summary>Why the application on this node is unhealthy; null while it is healthy, or nobody asks it.</summary>
-    public string? Ailment => _health ?? _handler;
+    public string? Ailment => _health ?? _handler ?? _site;
+
+    /// <summary>Why this node's site settings keep it from being primary.</summary>
+    internal string? SiteAilment
+    {
+        get => _site;
+        set => _site = value;
+    }
 
     /// <summary>The complaint of the application's health check.</summary>
     public string? HealthAilment

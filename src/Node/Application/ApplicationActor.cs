@@ -128,7 +128,8 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (state?.Site is { IsActive: false })
         {
             // Nobody there says when its application has ended: once this site is active, it waits as long as that may take.
-            _otherSiteHasEnded = _setup.Clock.Now + _setup.Lease + _setup.Keeper.Timeout;
+            _otherSiteHasEnded =
+                _setup.Clock.Now + _setup.Lease + _setup.Keeper.Timeout.AtLeast(state.Site.OtherStopsWithin);
             return new RoleWish(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, null);
         }
 

@@ -39,6 +39,7 @@ internal sealed partial class NodeActors
     /// <summary>A node without it could not run the actor.</summary>
     public void StartProxy(PrimaryActorType actor)
     {
+        HandlerTracking.For(_system);
         var setup = new PrimaryActorSetup(
             actor.Name,
             _settings.Node,

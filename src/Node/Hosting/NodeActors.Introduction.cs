@@ -28,6 +28,7 @@ internal sealed partial class NodeActors
         {
             Uid = Akka.Cluster.Cluster.Get(_system).SelfUniqueAddress.Uid,
             Redis = _settings.Redis.Url,
+            HasSite = _settings.Site is not null,
         };
         var seeds = _settings.Config.GetStringList("akka.cluster.seed-nodes").Select(Address.Parse).ToArray();
         var setup = new DirectorySetup(

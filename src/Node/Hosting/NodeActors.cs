@@ -112,6 +112,8 @@ internal sealed partial class NodeActors : IDisposable
         );
         if (settings.Site is { } site)
             Sites = StartSite(site);
+        else if (settings.HasData)
+            StartVital(Props.Create(() => new MissingSiteWatch(_board, _directory)), "missing-site-watch");
         Action<int> adopt = AdoptPartitions;
         StartVital(Props.Create(() => new PartitionWatch(_knowledge, adopt)), "partition-watch");
     }
@@ -120,6 +122,8 @@ internal sealed partial class NodeActors : IDisposable
     public SiteService? Sites { get; }
 
     public NodeObserver Observer { get; }
+
+    public TailFiles Tails => _tails;
 
     public NodeParts Parts =>
         new(
@@ -152,7 +156,8 @@ internal sealed partial class NodeActors : IDisposable
             _board,
             _clock,
             _voter,
-            () => SiteService.Report(site.Name, parts)
+            () => SiteService.Report(site.Name, parts),
+            _knowledge
         );
         var actor = StartVital(Props.Create(() => new SiteActor(setup)), "site");
         return new SiteService(site, _siteSight, _tails, parts, actor);

@@ -40,6 +40,8 @@ internal sealed partial class NodeHost(
 
     public INodeService Service => _service ?? throw new InvalidOperationException("The node has not started yet.");
 
+    public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
+
     /// <summary>Why it has ended, or is about to.</summary>
     public Ending Ending =>
         CoordinatedShutdown.Get(_system!).ShutdownReason switch

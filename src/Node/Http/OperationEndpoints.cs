@@ -12,6 +12,10 @@ internal static class OperationEndpoints
         operations.MapPost("/failover", ForceFailover).Accepts<FailoverRequest>("application/json");
         operations.MapPost("/rebalance", (HttpRequest request) => Ask(request, new Operation.Rebalance()));
         operations.MapPost("/upgrade", (HttpRequest request) => Ask(request, new Operation.Upgrade()));
+        operations.MapPost(
+            "/restore",
+            (HttpRequest request, long? highestVersion) => Ask(request, new Operation.Restore(highestVersion ?? 0))
+        );
         operations.MapPost("/pause", (HttpRequest request) => Ask(request, new Operation.SetPaused(true)));
         operations.MapPost("/resume", (HttpRequest request) => Ask(request, new Operation.SetPaused(false)));
         const string maintenance = "/maintenance/{node}";

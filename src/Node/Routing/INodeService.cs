@@ -139,6 +139,10 @@ internal abstract record Operation
     /// <summary>Uses what the newer release adds, which an older one cannot read.</summary>
     public sealed record Upgrade : Operation;
 
+    /// <summary>Raises epochs and versions above those of every earlier formation.</summary>
+    /// <param name="HighestVersion">In the backup. It exposes a clock that is behind.</param>
+    public sealed record Restore(long HighestVersion) : Operation;
+
     /// <summary>Gives a node a vote, or takes it away.</summary>
     public sealed record SetVoter(NodeId Node, bool Votes) : Operation;
 }

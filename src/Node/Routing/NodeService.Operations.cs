@@ -32,6 +32,7 @@ internal sealed partial class NodeService
                 timeout
             ),
             Operation.Rebalance => Rebalance(timeout, cancellation),
+            Operation.Restore m => Restore(m.HighestVersion, timeout, cancellation),
             Operation.Upgrade => Upgrade(timeout),
             Operation.SetVoter m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
                 new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")

@@ -26,7 +26,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
         Receive<SiteInput>(OnInput);
         Receive<StateLearned>(_ => Observe());
         Receive<Unanswered>(OnUnanswered);
-        Receive<TakeOver>(_ => OnTakeOver());
+        Receive<TakeOver>(m => OnTakeOver(m.IsForced));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -38,10 +38,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     public TimeSpan Patience => _setup.Settings.Options.AskEvery;
 
     /// <summary>An operator's order; answered with <see cref="Ordered"/>.</summary>
-    internal sealed record TakeOver
-    {
-        public static readonly TakeOver Instance = new();
-    }
+    internal sealed record TakeOver(bool IsForced);
 
     /// <param name="Refusal">Null if this site takes over as soon as it may.</param>
     internal sealed record Ordered(string? Refusal);
@@ -84,7 +81,16 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     {
         var trouble = _troubles.Count > 0 ? string.Join("; ", _troubles.Select(t => $"{t.Key}: {t.Value}")) : null;
         var until = _setup.Board.SiteHeldUntil;
-        _setup.Sight.Newest = new(keeper.Other, keeper.OtherHeardAt, until, keeper.IsStranger, trouble);
+        ImmutableArray<string> complaints = [.. keeper.Complaints()];
+        foreach (var complaint in complaints.Except(_setup.Sight.Newest?.Complaints ?? []))
+            _log.Warning("{0}", complaint);
+        _setup.Sight.Newest = new(keeper.Other, keeper.OtherHeardAt, until, keeper.IsStranger, trouble)
+        {
+            Witness = keeper.OwnWitness,
+            Silence = keeper.Silence,
+            Mismatch = keeper.Mismatch,
+            Complaints = complaints,
+        };
     }
 
     public void WakeSite(Instant at)
@@ -130,10 +136,18 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 
     private async Task<SiteInput> AskOther(SiteEffect.AskOther ask)
     {
-        var pair = _setup.Report()?.State?.Pair;
-        var answer = await _setup.Other.Ask(
-            ask.Term is { } term && pair is { } known ? new GrantRequest(_setup.Settings.Name, known.Value, term) : null
-        );
+        var request =
+            _setup.Knowledge.State is { Site: { } site } state && site.Term == ask.Term
+                ? new GrantRequest(
+                    site.Name,
+                    site.Pair.Value,
+                    site.Term,
+                    _setup.Settings.Options.TakeoverAfter.TotalSeconds,
+                    state.LongestLimits.StopsWithin.TotalSeconds,
+                    site.Witness
+                )
+                : null;
+        var answer = await _setup.Other.Ask(request);
         return new SiteInput.OtherAnswered(ask.AskedAt, SiteDocuments.ReportOf(answer), answer.Granted);
     }
 
@@ -147,11 +161,11 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
         _troubles[unanswered.By] = unanswered.Why;
     }
 
-    private void OnTakeOver()
+    private void OnTakeOver(bool isForced)
     {
-        var refusal = _keeper.Keeper.WhyNotTakeOver(_setup.Clock.Now);
+        var refusal = _keeper.Keeper.WhyNotTakeOver(_setup.Clock.Now, isForced);
         if (refusal is null)
-            _keeper.Tell(SiteInput.TakeoverOrdered.Instance);
+            _keeper.Tell(new SiteInput.TakeoverOrdered { IsForced = isForced });
         Sender.Tell(new Ordered(refusal));
     }
 }
@@ -165,5 +179,6 @@ internal sealed record SiteSetup(
     StatusBoard Board,
     MonotonicClock Clock,
     IActorRef Voter,
-    Func<SiteReport?> Report
+    Func<SiteReport?> Report,
+    Routing.Knowledge Knowledge
 );

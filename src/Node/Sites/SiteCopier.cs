@@ -49,10 +49,12 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
     private bool Leads =>
         setup.State()?.ViewOf(partition) is { Follows: true } view
         && setup.Board.Of(partition) is { Role: ReplicaRole.Primary } replica
-        && replica.Epoch == view.Epoch;
+        && replica.Epoch == view.Epoch
+        && setup.Sight.Newest?.Mismatch is null;
 
     /// <summary>The asker says its name: the other site's addresses may belong to another program by now.</summary>
-    private string OwnPair => $"pair={setup.State()!.Site!.Pair}";
+    private string OwnPair =>
+        $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={setup.State()!.Level}";
 
     private void Note(string trouble)
     {

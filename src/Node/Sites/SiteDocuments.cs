@@ -14,15 +14,21 @@ namespace Failover.Node.Sites;
 /// <param name="Other">The other site's name; null before it was heard.</param>
 /// <param name="OtherNodes">Addresses of its nodes.</param>
 /// <param name="Granted">The term for which the asking site is granted time, from when it asked.</param>
+/// <param name="Witness">The identity of the witness that this node sees; all zeros if it has none.</param>
+/// <param name="Level">The formation's protocol level.</param>
 internal sealed record SiteDocument(
     string Site, string? Active, long Term, string? Following, long? Lag, double? LagSeconds, double? LastHeard,
     IReadOnlyList<SitePartitionDocument> Partitions, IReadOnlyList<string> Tails, IReadOnlyList<string> Nodes,
-    Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null);
+    Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null,
+    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0);
 
 /// <param name="Epoch">Of the last entry, as <paramref name="Sequence"/>; null if no primary answers.</param>
 internal sealed record SitePartitionDocument(int Partition, long? Epoch, long? Sequence, bool Settled);
 
-internal sealed record GrantRequest(string Site, Guid Pair, long Term);
+/// <param name="TakeoverAfter">Seconds for which the grant forbids a takeover; null from an older release.</param>
+/// <param name="StopsWithin">Seconds for which the asking site's services may run on after that.</param>
+internal sealed record GrantRequest(
+    string Site, Guid Pair, long Term, double? TakeoverAfter = null, double? StopsWithin = null, AgreedWitness? Witness = null);
 
 internal sealed record HandOverRequest(string? To = null);
 // csharpier-ignore-end
@@ -41,6 +47,8 @@ internal sealed partial class SiteDocuments : JsonSerializerContext
                 ? new SiteState(document.Site, document.Term, active, new FormationId(pair))
                 {
                     IsCeded = document.Ceded,
+                    Witness = document.AgreedWitness,
+                    OddTerms = document.OddTerms,
                 }
                 : null,
             [
@@ -50,5 +58,10 @@ internal sealed partial class SiteDocuments : JsonSerializerContext
                     p.Settled
                 )),
             ]
-        );
+        )
+        {
+            IsFirst = document.First,
+            Witness = document.Witness,
+            Level = document.Partitions.Count > 0 ? new(document.Level) : null,
+        };
 }

@@ -8,6 +8,9 @@ namespace Failover.Node.Sites;
 /// <summary>The requests of one site to the other, and of operators to both.</summary>
 internal static class SiteEndpoints
 {
+    /// <summary>Beyond what the settings allow.</summary>
+    private const double LongestSeconds = 7_200;
+
     /// <summary>How often a stream says that it lives, when there is nothing to send.</summary>
     public static readonly TimeSpan SignOfLifeEvery = TimeSpan.FromMilliseconds(500);
 
@@ -40,14 +43,22 @@ internal static class SiteEndpoints
         var asked =
             await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
             ?? throw new ProblemException(Problem.BadRequest("invalid-json", "there is no body"));
+        if (asked is { TakeoverAfter: <= 0 or > LongestSeconds } or { StopsWithin: < 0 or > LongestSeconds })
+            throw new ProblemException(
+                Problem.BadRequest("invalid-json", "takeoverAfter and stopsWithin are seconds, up to two hours")
+            );
         return TypedResults.Json(await Sites(node).Grant(asked), SiteDocuments.Default.SiteDocument);
     }
 
     private static async Task<OperationAnswer> TakeOver(
         HttpRequest request,
         INodeService node,
-        NodeSettings settings
-    ) => Answer(await Sites(node).TakeOver(TimeoutOf(request, settings), request.HttpContext.RequestAborted));
+        NodeSettings settings,
+        bool? force
+    ) =>
+        Answer(
+            await Sites(node).TakeOver(force is true, TimeoutOf(request, settings), request.HttpContext.RequestAborted)
+        );
 
     private static async Task<OperationAnswer> HandOver(HttpRequest request, INodeService node, NodeSettings settings)
     {
@@ -67,15 +78,26 @@ internal static class SiteEndpoints
     }
 
     /// <summary>Sends what is committed behind a position, and goes on as long as the other site listens and this node is the primary.</summary>
-    private static async Task Log(HttpContext context, INodeService node, int partition, string after, Guid? pair)
+    private static async Task Log(
+        HttpContext context,
+        INodeService node,
+        int partition,
+        string after,
+        Guid? pair,
+        int? partitions,
+        int? level
+    )
     {
         var (sites, id, aborted) = (Sites(node), new PartitionId(partition), context.RequestAborted);
-        RefuseStranger(sites, pair);
+        RefuseStranger(sites, pair, partitions, level);
         if (!LogPositions.TryParse(after, out var positions) || positions is not [var last])
             throw new ProblemException(Problem.BadRequest("bad-position", "after must be EPOCH:SEQUENCE"));
         var isStarted = false;
         while (await sites.Ask(id, token => new ReplicaInput.ReadLog(token, last)) is var outcome)
         {
+            // A restore may begin while the stream is open.
+            if (isStarted && sites.WhyNotCopy(partitions, level) is not null)
+                return;
             if (outcome is not RequestOutcome.LogRead read)
             {
                 if (isStarted)
@@ -113,11 +135,13 @@ internal static class SiteEndpoints
         INodeService node,
         NodeSettings settings,
         int partition,
-        Guid? pair
+        Guid? pair,
+        int? partitions,
+        int? level
     )
     {
         var id = new PartitionId(partition);
-        RefuseStranger(Sites(node), pair);
+        RefuseStranger(Sites(node), pair, partitions, level);
         if (
             await Sites(node).Ask(id, token => new ReplicaInput.ReadSnapshot(token))
             is not RequestOutcome.SnapshotRead { Snapshot: var snapshot }
@@ -140,8 +164,10 @@ internal static class SiteEndpoints
 
     /// <summary>An address may have been given away: the log of one pair of sites is nothing for another one.</summary>
     /// <param name="pair">Null: an older release, which does not say.</param>
-    private static void RefuseStranger(SiteService sites, Guid? pair)
+    private static void RefuseStranger(SiteService sites, Guid? pair, int? partitions, int? level)
     {
+        if (sites.WhyNotCopy(partitions, level) is { } reason)
+            throw new ProblemException(new Problem(409, "conflict", reason));
         if (pair is { } theirs && sites.Describe().Pair is { } ours && theirs != ours)
             throw new ProblemException(
                 new Problem(409, "other-pair", $"this site belongs to the pair {ours}, and the asking one to {theirs}")

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Sites;
 using Failover.Core.Views;
@@ -18,16 +19,19 @@ internal sealed class SiteService(
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
 
-    public string Name => settings.Name;
+    public string Name => parts.Knowledge.State?.Site?.Name ?? settings.Name;
+
+    /// <summary>Null until the other site has replied.</summary>
+    public Level? OtherLevel => sight.Newest?.Other?.Level;
 
     public SiteDocument Describe(long? granted = null)
     {
-        var report = Report(settings.Name, parts);
+        var report = Report(Name, parts);
         var (state, now, news) = (report?.State, parts.Clock.Now, sight.Newest);
         var follows = state is { IsActive: false };
         var copies = sight.Copies.Values;
         return new SiteDocument(
-            settings.Name,
+            Name,
             state?.Active,
             state?.Term ?? 0,
             follows ? state!.Active : null,
@@ -48,7 +52,12 @@ internal sealed class SiteService(
             state?.IsCeded ?? false,
             granted,
             news?.Other?.Name,
-            [.. settings.Follow.Select(address => address.GetLeftPart(UriPartial.Authority))]
+            [.. settings.Follow.Select(address => address.GetLeftPart(UriPartial.Authority))],
+            settings.Options.IsFirst,
+            news?.Witness,
+            state?.Witness,
+            state?.HasOddTerms,
+            report?.Level?.Value ?? 0
         );
     }
 
@@ -57,10 +66,10 @@ internal sealed class SiteService(
     {
         get
         {
-            foreach (var tail in tails.Kept)
-                yield return $"writes that the other site never got are kept in {tail} on {parts.Self}: re-apply what is still wanted, then remove the file";
             if (sight.Newest is not { } news)
                 yield break;
+            foreach (var complaint in news.Complaints)
+                yield return $"{parts.Self}: {complaint}";
             if (news.IsStranger)
                 yield return $"site {news.Other!.Name} was founded anew, and is no part of this pair: neither copies the other";
             if (parts.Knowledge.State?.Site is { IsActive: true } && !(news.HeldUntil > parts.Clock.Now))
@@ -116,21 +125,30 @@ internal sealed class SiteService(
     /// <summary>The other site is active, or wants to know whether it still is.</summary>
     public async Task<SiteDocument> Grant(GrantRequest request)
     {
-        var change = new Change.GrantSite(request.Site, request.Term, new FormationId(request.Pair));
+        var change = new Change.GrantSite(request.Site, request.Term, new FormationId(request.Pair))
+        {
+            Duration = request.TakeoverAfter * TimeSpan.FromSeconds(1),
+            StopsWithin = request.StopsWithin * TimeSpan.FromSeconds(1),
+            Witness = request.Witness,
+        };
         var ended = await Propose(change, settings.Options.AskEvery);
         return Describe(granted: ended is ProposalOutcome.Done ? request.Term : null);
     }
 
-    public async Task<ServiceAnswer<OperationDone>> TakeOver(TimeSpan timeout, CancellationToken cancellation)
+    public async Task<ServiceAnswer<OperationDone>> TakeOver(
+        bool isForced,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
-        var ordered = await actor.Ask<SiteActor.Ordered>(SiteActor.TakeOver.Instance, timeout, cancellation);
+        var ordered = await actor.Ask<SiteActor.Ordered>(new SiteActor.TakeOver(isForced), timeout, cancellation);
         if (ordered.Refusal is { } refusal)
             return new Refusal(RefusalReason.Conflict, refusal);
         return await Until(Serves, timeout, cancellation)
-            ? Done($"site {settings.Name} is active in term {parts.Knowledge.State!.Site!.Term}")
+            ? Done($"site {Name} is active in term {parts.Knowledge.State!.Site!.Term}")
             : new Refusal(
                 RefusalReason.NoPrimary,
-                $"not yet: the other site must have been silent for {settings.Options.TakeoverAfter.TotalSeconds:0.#} s, here and at the witness; site {settings.Name} goes on trying for as long again"
+                $"not yet: the other site must have been silent for {sight.Newest!.Silence.TotalSeconds:0.#} s, here and at the witness; site {Name} goes on trying for as long again"
             );
     }
 
@@ -142,7 +160,7 @@ internal sealed class SiteService(
     )
     {
         if (parts.Knowledge.State?.Site is not { IsActive: true } site)
-            return new Refusal(RefusalReason.Conflict, $"site {settings.Name} is not active");
+            return new Refusal(RefusalReason.Conflict, $"site {Name} is not active");
         // What it said last may be from before it followed: its next answer counts.
         var asked = parts.Clock.Now;
         if (
@@ -156,6 +174,10 @@ internal sealed class SiteService(
         var other = sight.Newest!.Other!;
         if (to is not null && to != other.Name)
             return new Refusal(RefusalReason.Conflict, $"the other site is {other.Name}, not {to}");
+        if (sight.Newest.Mismatch is { } mismatch)
+            return new Refusal(RefusalReason.Conflict, mismatch);
+        if (other.Witness is { } theirs && site.Witness is { } agreed && theirs != agreed.Id)
+            return new Refusal(RefusalReason.Conflict, $"failover.site.witness differs at site {other.Name}");
         var ended = await Propose(new Change.CedeSite(other.Name), timeout);
         if (ended is not ProposalOutcome.Done)
             return new Refusal(RefusalReason.Conflict, $"the register did not agree: {ended}");
@@ -163,7 +185,7 @@ internal sealed class SiteService(
             ? Done($"site {other.Name} is active in term {parts.Knowledge.State!.Site!.Term}")
             : new Refusal(
                 RefusalReason.NoPrimary,
-                $"site {other.Name} has not begun yet; if it cannot, let site {settings.Name} take over again"
+                $"site {other.Name} has not begun yet; if it cannot, let site {Name} take over again"
             );
     }
 
@@ -201,6 +223,16 @@ internal sealed class SiteService(
             return null;
         }
     }
+
+    /// <returns>Why the asking site would misread this one's data; null if it can copy it.</returns>
+    public string? WhyNotCopy(int? partitions, int? level) =>
+        parts.Knowledge.State is not { } state ? null
+        : partitions is not null && partitions != state.Views.Count
+            ? $"this site has {state.Views.Count} partitions, and the asking one {partitions}"
+        : !(level >= Level.Measured.Value)
+        && state.Views.Values.Any(v => v.Floor != default || v.Epoch >= RestoredEpochs.First)
+            ? "this site holds a restored backup: upgrade the asking site"
+        : null;
 
     /// <summary>Asks this node's replica for its log. Another node's is asked there.</summary>
     public async Task<RequestOutcome> Ask(PartitionId partition, Func<RequestToken, ReplicaInput.BetweenSites> make) =>

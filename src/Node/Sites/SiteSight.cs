@@ -17,7 +17,20 @@ internal sealed class SiteSight
         Instant? HeldUntil,
         bool IsStranger,
         string? Trouble
-    );
+    )
+    {
+        /// <inheritdoc cref="SiteKeeper.OwnWitness"/>
+        public Guid? Witness { get; init; }
+
+        /// <inheritdoc cref="SiteKeeper.Silence"/>
+        public TimeSpan Silence { get; init; }
+
+        /// <inheritdoc cref="SiteKeeper.Mismatch"/>
+        public string? Mismatch { get; init; }
+
+        /// <inheritdoc cref="SiteKeeper.Complaints"/>
+        public ImmutableArray<string> Complaints { get; init; } = [];
+    }
 
     /// <param name="Missing">Entries that the active site has committed and this one does not have.</param>
     /// <param name="LevelAt">When none was missing last.</param>

@@ -47,21 +47,21 @@ internal sealed class TailFiles(string directory)
         switch (entry.Command)
         {
             case Command.Put put:
-                Write(lines, tail, put.Key, put.Value, entry.Sequence);
+                Write(lines, tail, put.Key, put.Value, entry.Position.Version);
                 break;
             case Command.Delete delete:
-                Write(lines, tail, delete.Key, null, entry.Sequence);
+                Write(lines, tail, delete.Key, null, entry.Position.Version);
                 break;
             case Command.Add add:
-                Write(lines, tail, add.Key, null, entry.Sequence, add.Amount);
+                Write(lines, tail, add.Key, null, entry.Position.Version, add.Amount);
                 break;
             case Command.Update update:
                 foreach (var (key, value) in update.Entries)
-                    Write(lines, tail, key, value, entry.Sequence);
+                    Write(lines, tail, key, value, entry.Position.Version);
                 break;
             case Command.Transaction transaction:
                 foreach (var change in transaction.Changes)
-                    Write(lines, tail, change.Key, change.Value, entry.Sequence);
+                    Write(lines, tail, change.Key, change.Value, entry.Position.Version);
                 break;
             case Command.Barrier:
                 break;

@@ -6,6 +6,8 @@ namespace Failover.Node.Sites;
 /// <summary>
 /// The witness as a directory that both sites reach. Each record is a symbolic link whose name is its number and whose
 /// target is <c>TERM:SITE</c>: it comes into being whole, and only once, even if others try at the same time. <c>ls -l</c> shows who reigns.
+/// The link <c>NUMBER.holds</c>, made before its record, lists the holds as <c>NUMBER:MILLISECONDS</c>, and the link <c>id</c> names
+/// the witness. Older releases ignore both.
 /// </summary>
 /// <remarks>Neither the dates of the links nor any clock matter. Any number of processes may use it.</remarks>
 internal sealed class WitnessDirectory(string path)
@@ -16,8 +18,9 @@ internal sealed class WitnessDirectory(string path)
     /// <exception cref="IOException">The directory cannot be reached.</exception>
     public WitnessRecord Read()
     {
+        var id = Identity();
         var newest = Numbers().DefaultIfEmpty().Max();
-        return newest == 0 ? WitnessRecord.None : Read(newest);
+        return (newest == 0 ? WitnessRecord.None : Read(newest)) with { Witness = id };
     }
 
     /// <summary>Adds the record, unless its number is taken.</summary>
@@ -25,24 +28,74 @@ internal sealed class WitnessDirectory(string path)
     /// <exception cref="IOException">The directory cannot be reached; the record may have been added or not.</exception>
     public (WitnessRecord Newest, bool IsWritten) Write(WitnessRecord record)
     {
-        try
-        {
-            File.CreateSymbolicLink(NameOf(record.Number), $"{record.Term}:{record.Holder}");
-        }
-        catch (IOException) when (new FileInfo(NameOf(record.Number)).LinkTarget is not null)
-        {
+        if (record.Witness is { } meant && meant != Identity())
             return (Read(), false);
+        if (!record.Holds.All.IsEmpty)
+            TryLink(
+                HoldsOf(record.Number),
+                string.Join(
+                    ',',
+                    record.Holds.All.Select(h => $"{h.Number}:{(long)Math.Ceiling(h.Duration.TotalMilliseconds)}")
+                )
+            );
+        if (!TryLink(NameOf(record.Number), $"{record.Term}:{record.Holder}"))
+            return (Read(), false);
+
+        var numbers = Numbers().ToArray();
+        foreach (var old in numbers.Where(n => n <= record.Number - RecordsKept))
+        {
+            File.Delete(HoldsOf(old));
+            File.Delete(NameOf(old));
         }
 
-        foreach (var old in Numbers().Where(n => n <= record.Number - RecordsKept))
-            File.Delete(NameOf(old));
-        return (record, true);
+        // A node that was away for long finds its next number free again, because that record has been deleted.
+        return numbers.Any(n => n > record.Number)
+            ? (Read(), false)
+            : (record with { Holds = ReadHolds(record.Number) }, true);
     }
+
+    /// <returns>False if the link exists already.</returns>
+    private static bool TryLink(string name, string target)
+    {
+        try
+        {
+            File.CreateSymbolicLink(name, target);
+            return true;
+        }
+        catch (IOException) when (new FileInfo(name).LinkTarget is not null)
+        {
+            return false;
+        }
+    }
+
+    private Guid Identity()
+    {
+        var name = Path.Combine(path, "id");
+        if (new FileInfo(name).LinkTarget is null)
+            TryLink(name, $"{Guid.NewGuid()}");
+        return Guid.TryParse(new FileInfo(name).LinkTarget, out var id)
+            ? id
+            : throw new IOException($"{name} is not the identity of a witness");
+    }
+
+    private SiteHolds ReadHolds(long record)
+    {
+        return new([.. (new FileInfo(HoldsOf(record)).LinkTarget?.Split(',') ?? []).Select(Parse)]);
+
+        SiteHold Parse(string hold) =>
+            hold.Split(':') is [var first, var second]
+            && long.TryParse(first, CultureInfo.InvariantCulture, out var number)
+            && uint.TryParse(second, CultureInfo.InvariantCulture, out var milliseconds)
+                ? new SiteHold(number, TimeSpan.FromMilliseconds(milliseconds))
+                : throw new IOException($"{HoldsOf(record)} is not a list of holds");
+    }
+
+    private string HoldsOf(long number) => $"{NameOf(number)}.holds";
 
     private WitnessRecord Read(long number) =>
         new FileInfo(NameOf(number)).LinkTarget?.Split(':', 2) is [var term, var holder]
         && long.TryParse(term, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
-            ? new WitnessRecord(number, parsed, holder)
+            ? new WitnessRecord(number, parsed, holder) { Holds = ReadHolds(number) }
             : throw new IOException($"{NameOf(number)} is no record of a witness");
 
     private IEnumerable<long> Numbers() =>

@@ -25,7 +25,7 @@ public sealed class BackupCommandsTests : IDisposable
         (await CommandRun.AgainstAsync(node, "export", file)).Succeeds($"exported 2 keys to {file}");
 
         Assert.Equal(Lines, await File.ReadAllTextAsync(file));
-        Assert.Equal("/state/export", node.Requests[^1].Target);
+        Assert.Equal("/state/export?linked=true", node.Requests[^1].Target);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class BackupCommandsTests : IDisposable
             request.Target switch
             {
                 "/cluster" => Cluster,
-                "/state/export" => FakeAnswer.Problem(404, "there is nothing there", "no-such-route"),
+                "/state/export?linked=true" => FakeAnswer.Problem(404, "there is nothing there", "no-such-route"),
                 "/state?replica=primary" => """{"a":1.50,"gone":2,"lock":"me"}""",
                 "/kv-store/v1/kv/a" => """{"key":"a","value":7,"version":4}""",
                 "/kv-store/v1/kv/lock" => """{"key":"lock","value":"me","version":5,"ttl":2.25}""",
@@ -123,7 +123,7 @@ public sealed class BackupCommandsTests : IDisposable
 
         (await CommandRun.AgainstAsync(node, "import", file)).Succeeds("imported 2 keys");
 
-        Assert.Equal(["""{"a":1}""", """{"b":2}"""], node.Requests.Skip(1).Select(r => r.Body).Order());
+        Assert.Equal(["""{"a":1}""", """{"b":2}"""], node.Requests.Skip(2).Select(r => r.Body).Order());
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class BackupCommandsTests : IDisposable
 
         Assert.Equal(
             ["""{"k0":0,"k1":1}""", """{"k2":2}""", """{"k3":3,"k4":4}"""],
-            node.Requests.Skip(1).Select(r => r.Body).Where(b => b.Count(c => c == ':') <= 2).Order()
+            node.Requests.Skip(2).Select(r => r.Body).Where(b => b.Count(c => c == ':') <= 2).Order()
         );
     }
 

@@ -164,6 +164,63 @@ public sealed class SiteKeeperTests
         Assert.Empty(Takeovers());
     }
 
+    [Theory]
+    [InlineData("b", 1, "both sites are named b")]
+    [InlineData("a", 2, "failover.partitions is 1 at site b and 2 at site a")]
+    public void A_site_does_not_join_one_with_its_own_name_or_another_partition_count(
+        string name,
+        int partitions,
+        string alarm
+    )
+    {
+        Given("b", Following);
+        Step(new SiteInput.Observed(Report(Following) with { State = null }));
+        var other = Report(Active with { Name = name, Active = name });
+
+        Step(
+            new SiteInput.OtherAnswered(
+                _now,
+                other with
+                {
+                    Partitions = [.. Enumerable.Repeat(other.Partitions[0], partitions)],
+                },
+                null
+            )
+        );
+
+        Assert.Empty(Takeovers());
+        Assert.StartsWith(alarm, Assert.Single(_keeper.Complaints()), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a", true)]
+    [InlineData("b", false)]
+    public void Neither_site_begins_if_both_or_none_are_first(string site, bool isFirst)
+    {
+        Given(site, Following, hasWitness: false);
+        var unjoined = Report(Following) with { State = null, IsFirst = isFirst };
+        Step(new SiteInput.Observed(unjoined));
+
+        Step(new SiteInput.OtherAnswered(_now, unjoined with { Name = "c" }, null));
+
+        Assert.Empty(Takeovers());
+        Assert.Contains("at both sites", Assert.Single(_keeper.Complaints()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_without_the_agreed_witness_takes_over_only_by_force()
+    {
+        Given("b", Following with { Witness = new(Formation.Value, 1) }, hasWitness: false);
+        Assert.Contains("--force", _keeper.WhyNotTakeOver(_now), StringComparison.Ordinal);
+        Step(SiteInput.TakeoverOrdered.Instance);
+        Assert.Empty(Takeovers());
+
+        Step(new SiteInput.TakeoverOrdered { IsForced = true });
+
+        var take = Assert.IsType<Change.TakeSite>(Assert.IsType<SiteEffect.Propose>(Assert.Single(Takeovers())).Change);
+        Assert.Equal(new AgreedWitness(Guid.Empty, 2), take.Witness);
+    }
+
     private void Given(string site, SiteState state, bool hasWitness = true)
     {
         _keeper = new SiteKeeper(

@@ -43,6 +43,25 @@ public sealed class WitnessDirectoryTests : IDisposable
 
         Assert.Equal(1_000, Directory.EnumerateFileSystemEntries(_directory.Path).Count());
         Assert.Equal(1_005, Witness.Read().Number);
+        Assert.False(Witness.Write(new WitnessRecord(2, 1, "away for long")).IsWritten);
+    }
+
+    [Fact]
+    public void Holds_are_stored_beside_a_record_that_older_releases_can_read()
+    {
+        var holds = new SiteHolds([new(1, TimeSpan.FromMinutes(1)), new(2, TimeSpan.FromSeconds(2))]);
+
+        Witness.Write(new WitnessRecord(2, 1, "a") { Holds = holds });
+
+        Assert.Equal(holds, Witness.Read().Holds);
+        Assert.Equal("1:a", new FileInfo(Path.Combine(_directory.Path, "2")).LinkTarget);
+    }
+
+    [Fact]
+    public void A_record_for_another_witness_is_not_written()
+    {
+        Assert.False(Witness.Write(new WitnessRecord(1, 1, "a") { Witness = Guid.NewGuid() }).IsWritten);
+        Assert.True(Witness.Write(new WitnessRecord(1, 1, "a") { Witness = Witness.Read().Witness }).IsWritten);
     }
 
     [Fact]

@@ -137,6 +137,11 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             throw new Violation("only a primary commits", $"{shell.Self} committed {entry.Position} first");
         if (entry is { Session: null, Command: Command.Delete delete })
             OnExpired(delete);
+        if (
+            _views.GetValueOrDefault(entry.Position.Epoch).View is { IsBelowFloor: false } view
+            && entry.Position.Version <= view.Floor.Value
+        )
+            throw new Violation("a restore raises versions", $"{entry.Position} has version {entry.Position.Version}");
         _committed.Add(entry);
         _committedAt[entry.Position] = world.Now;
         _reference.Apply(entry);
@@ -147,7 +152,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     {
         if (!Map.TryGetValue(delete.Key, out var value) || value.Version != delete.IfVersion)
             return;
-        var lived = world.Now - _committedAt[_committed[(int)value.Version - 1].Position];
+        var lived = world.Now - _committedAt[_committed.FindLast(e => e.Position.Version == value.Version).Position];
         if (lived < value.Ttl * 0.95)
             throw new Violation("a key lives as long as it was told to", $"{delete.Key}: {lived} of {value.Ttl}");
         var now = world.Now.Ticks;

@@ -105,8 +105,8 @@ internal sealed class Reference(int sessionCapacity)
                 var known = map.TryGetValue(put.Key, out var before);
                 if (put.IfVersion is { } wanted && wanted != (known ? before.Version : 0))
                     return new CommandResult.VersionMismatch(known ? before.Version : 0);
-                map = map.SetItem(put.Key, new StoredValue(put.Value, entry.Sequence, put.Ttl));
-                return new CommandResult.Stored(entry.Sequence, !known);
+                map = map.SetItem(put.Key, new StoredValue(put.Value, entry.Position.Version, put.Ttl));
+                return new CommandResult.Stored(entry.Position.Version, !known);
             case Command.Delete delete:
                 if (!map.TryGetValue(delete.Key, out var old))
                     return CommandResult.NotFound.Instance;
@@ -117,12 +117,12 @@ internal sealed class Reference(int sessionCapacity)
             case Command.Add add:
                 var sum =
                     add.Amount + (map.TryGetValue(add.Key, out var number) ? long.Parse(number.Json.ToString()) : 0);
-                map = map.SetItem(add.Key, new StoredValue($"{sum}", entry.Sequence));
+                map = map.SetItem(add.Key, new StoredValue($"{sum}", entry.Position.Version));
                 return new CommandResult.Added(sum);
             case Command.Update update:
                 foreach (var (key, value) in update.Entries)
-                    map = map.SetItem(key, new StoredValue(value, entry.Sequence));
-                return new CommandResult.Updated(entry.Sequence, update.Entries.Length);
+                    map = map.SetItem(key, new StoredValue(value, entry.Position.Version));
+                return new CommandResult.Updated(entry.Position.Version, update.Entries.Length);
             case Command.Transaction transaction:
                 foreach (var (key, needed) in transaction.Expected)
                 {
@@ -133,9 +133,9 @@ internal sealed class Reference(int sessionCapacity)
 
                 foreach (var (key, value, ttl) in transaction.Changes)
                     map = value is { } set
-                        ? map.SetItem(key, new StoredValue(set, entry.Sequence, ttl))
+                        ? map.SetItem(key, new StoredValue(set, entry.Position.Version, ttl))
                         : map.Remove(key);
-                return new CommandResult.Updated(entry.Sequence, transaction.Changes.Length);
+                return new CommandResult.Updated(entry.Position.Version, transaction.Changes.Length);
             default:
                 return CommandResult.None.Instance;
         }

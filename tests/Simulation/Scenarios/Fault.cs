@@ -82,6 +82,9 @@ internal enum FaultKind
 
     /// <summary>The application on the node fails its health check; the node itself is well.</summary>
     Ailment,
+
+    /// <summary>An import raises the epochs.</summary>
+    Restore,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

@@ -9,6 +9,15 @@ internal sealed partial record Scenario
     private static Scenario WithLaterKinds(Scenario scenario) =>
         WithAilments(WithOutsiders(WithOtherHeartbeats(WithFewSessions(WithWipedVoters(WithLaterFaults(scenario))))));
 
+    private static Scenario WithRestores(Scenario scenario)
+    {
+        var random = new SeededRandom(scenario.Seed * 0xFF51AFD7ED558CCD);
+        if (random.Below(6) != 0)
+            return scenario;
+        var faults = PlanFaults(scenario, [FaultKind.Restore], 1 + random.Below(5), random);
+        return scenario with { Faults = [.. scenario.Faults.Concat(faults).OrderBy(f => f.At)] };
+    }
+
     private static Scenario WithAilments(Scenario scenario)
     {
         var random = new SeededRandom(scenario.Seed * 0xC2B2AE3D27D4EB4F);

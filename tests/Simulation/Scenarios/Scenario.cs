@@ -75,7 +75,7 @@ internal sealed partial record Scenario
         };
         if (scenario.OneStaysDead)
             scenario = scenario with { MinInSync = 1 };
-        return WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) }));
+        return WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })));
     }
 
     private static List<Fault> PlanFaults(Scenario scenario, SeededRandom random)

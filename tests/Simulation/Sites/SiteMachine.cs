@@ -10,13 +10,12 @@ namespace Failover.Simulation.Sites;
 
 /// <summary>
 /// A whole site: a formation of one node, with the machines and the keeper that run in production. Its disk survives the
-/// end of its process.
+/// end of its process. With mixed settings a second keeper stands for another node that could be primary.
 /// </summary>
 internal sealed class SiteMachine(SitesWorld world, string name, double clockRate)
     : IVoterHost,
         IDeciderHost,
-        IReplicaHost,
-        ISiteHost
+        IReplicaHost
 {
     private static readonly PartitionId P0 = new(0);
 
@@ -32,7 +31,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     private VoterStation _voter = null!;
     private ReplicaStation _replica = null!;
     private DeciderStation _monitor = null!;
-    private SiteStation _keeper = null!;
+    private SiteNode[] _nodes = [];
     private StatusBoard _board = null!;
     private bool _isCopying;
     private long _ids;
@@ -68,8 +67,11 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         && lease.Epoch == Replica.Epoch
         && until > Now;
 
+    /// <summary>Whether any of its nodes could acknowledge, if it were primary.</summary>
+    public bool IsHeld => IsUp && _nodes.Any(node => node.Keeper.HeldUntil(Now) > Now);
+
     public override string ToString() =>
-        $"[{name} {State?.Site} {Replica.View} {Replica.Role} {Replica.Last} committed {Replica.Commit}, lease {_board.LeaseOf(P0).Current}, site {_board.SiteHeldUntil}, now {Now}]";
+        $"[{name} {State?.Site} {State?.Site?.Witness} {Replica.View} {Replica.Role} {Replica.Last} committed {Replica.Commit}, lease {_board.LeaseOf(P0).Current}, site {_board.SiteHeldUntil}, now {Now}]";
 
     public void Start()
     {
@@ -78,7 +80,9 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         _requests.Clear();
         _isCopying = false;
         _board = new StatusBoard(1) { SiteHeldUntil = null };
-        _keeper = new SiteStation(new SiteKeeper(world.Scenario.OptionsOf(name), Now), _board, this);
+        _nodes = [new SiteNode(world, this, _board)];
+        if (world.HasMixedSettings)
+            _nodes = [_nodes[0], new SiteNode(world, this, new StatusBoard(1))];
         var voter = new Voter(
             new VoterOptions
             {
@@ -98,6 +102,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             {
                 Self = new ReplicaId(_node, _log.Data),
                 Partition = P0,
+                Run = new Incarnation(Run),
                 RetainedEntries = world.Scenario.RetainedEntries,
             },
             replay.Committed,
@@ -134,28 +139,33 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     }
 
     /// <summary>The other site asks how this one stands, and perhaps for time.</summary>
-    public void OnAsked(string by, FormationId? pair, long? term, Action<SiteReport, long?> answer)
+    public void OnAsked(Change.GrantSite? grant, Action<SiteReport, long?> answer)
     {
-        if (term is not { } asked || pair is not { } known)
-            answer(Report(), null);
+        var node = world.SettingsRandom.Pick(_nodes);
+        if (grant is null)
+            answer(node.Describe(), null);
         else
-            Propose(
-                new Change.GrantSite(by, asked, known),
-                outcome => answer(Report(), outcome is ProposalOutcome.Done ? asked : null)
-            );
+            Propose(grant, outcome => answer(node.Describe(), outcome is ProposalOutcome.Done ? grant.Term : null));
     }
 
     public void HandOver() => Propose(new Change.CedeSite(Other.Name), _ => { });
 
-    public void TakeOver()
+    public void Restore(Epoch floor) => Propose(new Change.RaiseEpochs(floor), _ => { });
+
+    public void RestartSecondNode()
     {
-        if (_keeper.Keeper.WhyNotTakeOver(Now) is null)
-            _keeper.Tell(SiteInput.TakeoverOrdered.Instance);
+        _nodes[1].HasExited = true;
+        _nodes[1] = new SiteNode(world, this, new StatusBoard(1));
     }
 
-    SiteReport? ISiteHost.Report() => State is null ? null : Report();
+    /// <summary>In a pair without a witness the order is unsafe by design, so it is not given.</summary>
+    public void TakeOver()
+    {
+        if (State?.Site?.Witness?.Id != Guid.Empty && _nodes[0].Keeper.WhyNotTakeOver(Now) is null)
+            _nodes[0].Tell(SiteInput.TakeoverOrdered.Instance);
+    }
 
-    private SiteReport Report() => SiteReport.Of(name, State, (_, _) => _board.Report(Now) is [var own] ? own : null);
+    public SiteReport Report() => SiteReport.Of(name, State, (_, _) => _board.Report(Now) is [var own] ? own : null);
 
     /// <summary>The site's regular work: heartbeats, everybody's deadlines, and reading the other site's log.</summary>
     private void Beat(long run)
@@ -165,7 +175,8 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         Tell(VoterInput.DeadlineReached.Instance);
         Tell(ReplicaInput.DeadlineReached.Instance);
         _monitor.Tell(PolicyInput.DeadlineReached.Instance);
-        _keeper.Tell(SiteInput.DeadlineReached.Instance);
+        foreach (var node in _nodes)
+            node.Tell(SiteInput.DeadlineReached.Instance);
         Copy();
         // A little late, so that each beat finds its deadline reached.
         world.At(SitesWorld.BeatEvery * 1.01 / clockRate, () => Beat(run));
@@ -208,40 +219,6 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     private void Propose(Change change, Action<ProposalOutcome> ended) =>
         Tell(new VoterInput.Propose(ended, change, WallNow, Patience));
 
-    /// <summary>Each beat is early enough.</summary>
-    public void WakeSite(Instant at) { }
-
-    public void Perform(SiteEffect effect)
-    {
-        switch (effect)
-        {
-            case SiteEffect.AskOther ask:
-                var pair = State?.Site?.Pair;
-                world.Request<(SiteReport Report, long? Granted)>(
-                    this,
-                    Other,
-                    answer => Other.OnAsked(name, pair, ask.Term, (report, granted) => answer((report, granted))),
-                    () => { },
-                    got => _keeper.Tell(new SiteInput.OtherAnswered(ask.AskedAt, got.Report, got.Granted))
-                );
-                break;
-            case SiteEffect.ReadWitness read:
-                world.AskWitness(
-                    this,
-                    null,
-                    (newest, _) => _keeper.Tell(new SiteInput.WitnessAnswered(read.AskedAt, newest, false))
-                );
-                break;
-            case SiteEffect.WriteWitness write:
-                world.AskWitness(
-                    this,
-                    write.Record,
-                    (newest, written) => _keeper.Tell(new SiteInput.WitnessAnswered(write.AskedAt, newest, written))
-                );
-                break;
-        }
-    }
-
     public void Tell(VoterInput input) => _voter.Tell(input);
 
     public void Tell(PartitionId partition, ReplicaInput input) => Tell(input);
@@ -260,8 +237,13 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 _formation = save.Formation;
                 break;
             case VoterEffect.StateLearned { State: var state }:
-                world.Log($"{name} {state.Site} {state.ViewOf(P0)} follows: {state.ViewOf(P0)!.Follows}");
-                _keeper.Tell(new SiteInput.Observed(Report()));
+                world.Log(
+                    $"{name} {state.Site} {state.Site?.Witness} {state.ViewOf(P0)} follows: {state.ViewOf(P0)!.Follows}"
+                );
+                if (state.Site?.Witness is { IsPending: true })
+                    world.OnWitnessProposed();
+                foreach (var node in _nodes)
+                    node.Tell(new SiteInput.Observed(Report()));
                 break;
             case VoterEffect.ProposalEnded { Asker: Action<ProposalOutcome> whenEnded } ended:
                 whenEnded(ended.Outcome);

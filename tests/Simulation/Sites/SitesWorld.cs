@@ -4,7 +4,7 @@ using Failover.Core.Store;
 namespace Failover.Simulation.Sites;
 
 /// <summary>Two sites, a witness, the network between them, and clients who write wherever they are let.</summary>
-internal sealed class SitesWorld
+internal sealed partial class SitesWorld
 {
     public static readonly TimeSpan BeatEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
@@ -12,7 +12,6 @@ internal sealed class SitesWorld
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();
     private readonly HashSet<(string From, string To)> _cuts = [];
-    private readonly List<WitnessRecord> _records = [WitnessRecord.None];
     private readonly SiteMachine _a;
     private readonly SiteMachine _b;
     private readonly Action<string>? _log;
@@ -25,6 +24,9 @@ internal sealed class SitesWorld
     {
         (Scenario, _log) = (scenario, log);
         Random = new SeededRandom(scenario.Seed + 1);
+        SettingsRandom = new SeededRandom(scenario.Seed * 0xC4CEB9FE1A85EC53);
+        HasMixedSettings = SettingsRandom.Chance(0.6);
+        _mixesWitnesses = SettingsRandom.Chance(0.5);
         _a = new SiteMachine(this, "a", scenario.RateOfA);
         _b = new SiteMachine(this, "b", scenario.RateOfB);
         (_a.Other, _b.Other) = (_b, _a);
@@ -41,7 +43,7 @@ internal sealed class SitesWorld
     /// <summary>What clients lost, and found in a tail.</summary>
     public int Kept { get; private set; }
 
-    public int Terms => (int)_newestTerm;
+    public int Terms { get; private set; }
 
     private SiteMachine[] Sites => [_a, _b];
 
@@ -49,11 +51,13 @@ internal sealed class SitesWorld
     {
         _a.Start();
         _b.Start();
-        foreach (var (at, fault, duration) in Scenario.Faults)
+        foreach (var (at, fault, duration) in HasMixedSettings ? PlanIsolations() : Scenario.Faults)
             At(at, () => Strike(fault, duration));
         At(TimeSpan.FromSeconds(1), Write);
+        PlanRestartsAndRestores();
         RunUntil(SitesScenario.FaultsEnd + TimeSpan.FromSeconds(10));
         _cuts.Clear();
+        CorrectSettings();
         foreach (var site in Sites.Where(s => !s.IsUp))
             site.Start();
         RunUntil(Now + (SitesScenario.TakeoverAfter * 6));
@@ -101,9 +105,10 @@ internal sealed class SitesWorld
     }
 
     /// <param name="next">The record to add; null to read only.</param>
-    public void AskWitness(SiteMachine by, WitnessRecord? next, Action<WitnessRecord, bool> answered)
+    public void AskWitness(SiteMachine by, Guid witness, WitnessRecord? next, Action<WitnessRecord, bool> answered)
     {
         var run = by.Run;
+        var records = _witnesses[witness];
         if (_cuts.Contains((by.Name, Witness)))
             return;
         At(
@@ -111,11 +116,11 @@ internal sealed class SitesWorld
             () =>
             {
                 // A directory on a network may be shown as it was a while ago; what is created is checked by the server.
-                var newest = next is null && Random.Chance(0.1) ? Random.Pick(_records) : _records[^1];
-                var isWritten = next?.Number == _records[^1].Number + 1;
+                var newest = next is null && Random.Chance(0.1) ? Random.Pick(records) : records[^1];
+                var isWritten = next?.Number == records[^1].Number + 1;
                 if (isWritten)
                 {
-                    _records.Add(next!);
+                    records.Add(next!);
                     newest = next!;
                     Log($"witness: {next}");
                 }
@@ -144,7 +149,7 @@ internal sealed class SitesWorld
             var happens = _events.Dequeue();
             Now = due.At;
             happens();
-            if (_a.MayAcknowledge && _b.MayAcknowledge)
+            if ((_a.MayAcknowledge && _b.MayAcknowledge) || (_a.IsHeld && _b.IsHeld))
                 throw new Violation("one active site", $"both may acknowledge at {Now}");
         }
 
@@ -209,7 +214,7 @@ internal sealed class SitesWorld
     /// <summary>A client writes a key of its own, now here, now there.</summary>
     private void Write()
     {
-        At(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(80)), Write);
+        At(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(HasMixedSettings ? 400 : 80)), Write);
         var site = Random.Pick(Sites);
         if (!site.IsUp)
             return;
@@ -230,6 +235,10 @@ internal sealed class SitesWorld
         var term = SiteState.TermOf(written.Epoch);
         if (term < _newestTerm)
             throw new Violation("an older term is silent", $"{site.Name} in term {term} after {_newestTerm}");
+        if (long.IsOddInteger(term) != (site == _a))
+            throw new Violation("each site has terms of its own", $"{site.Name} in term {term}");
+        if (term > _newestTerm)
+            Terms++;
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
     }
@@ -238,6 +247,8 @@ internal sealed class SitesWorld
     {
         if (Sites.Where(s => s.MayAcknowledge).ToArray() is not [var active])
             throw new Violation("one site is active in the end", $"{_a} {_b}");
+        if (active.Replica.View!.IsBelowFloor || SiteState.TermOf(active.Replica.Epoch) != active.State!.Site!.Term)
+            throw new Violation("a restore reaches its epoch in a new term", $"{active}");
         var (map, copy) = (active.Replica.Committed, active.Other.Replica.Committed);
         // The clients go on writing: the copy may be a moment behind.
         if (copy.Count < map.Count - 50 || copy.Any(e => !map.TryGetValue(e.Key, out var value) || value != e.Value))

@@ -1,0 +1,82 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+
+namespace Failover.EndToEnd;
+
+[Trait("Tier", "Slow")]
+public sealed class RestoreTests
+{
+    [Fact]
+    public async Task Each_restore_of_a_backup_issues_larger_tokens_than_the_formation_before()
+    {
+        await using var first = await LocalFormation.Start("--nodes", "1", "--partitions", "2");
+        var file = Path.Combine(first.Directory, "old.jsonl");
+        await File.WriteAllTextAsync(file, """{"key":"color","value":"green","version":300}""");
+        var issued = await Tokens(first, "app1");
+        (await first.Run("import", file)).Succeeded();
+        Assert.Equal("1", (await first.Run("get", "a")).Succeeded().Output.Trim());
+        await IssuesLarger(first, "app1");
+
+        await using var second = await LocalFormation.Start("--sites", "2", "--nodes", "1", "--partitions", "2");
+        (await second.Run("import", file)).Succeeded();
+        await IssuesLarger(second, "a-app1");
+        (await second.Run("site", "handover", "--timeout", "30")).Succeeded();
+        Assert.Equal("green", (await second.Run("get", "color")).Succeeded().Output.Trim());
+        await IssuesLarger(second, "b-app1");
+
+        async Task IssuesLarger(LocalFormation formation, string node)
+        {
+            var highest = issued.Max();
+            issued = await Tokens(formation, node);
+            Assert.All(issued, token => Assert.InRange(token, highest + 1, 1L << 53));
+        }
+    }
+
+    [Fact]
+    public async Task A_truncated_backup_is_refused_and_a_filtered_one_is_imported()
+    {
+        await using var formation = await LocalFormation.Start("--nodes", "1");
+        (await formation.Run("put", "lock", "me", "--ttl", "600")).Succeeded();
+        (await formation.Run("put", "x", "1")).Succeeded();
+        (await formation.Run("put", "z", "me", "--ttl", "600")).Succeeded();
+        var lines = await Export();
+
+        Assert.Empty((await Import(lines)).Succeeded().Error);
+        foreach (var kept in new[] { 1, lines.Length - 2, lines.Length - 1 })
+            Assert.Contains("is truncated after", (await Import(lines[..kept])).Error, StringComparison.Ordinal);
+        Assert.Contains("is empty", (await Import([])).Error, StringComparison.Ordinal);
+        (await Import(lines[..1], "--partial")).Succeeded();
+        (await Import([lines[0], lines[^2]])).Succeeded();
+        (await Import(lines[1..2])).Succeeded();
+        (await formation.Run("put", "lock", "for good")).Succeeded();
+        (
+            await Import((await Export()).Where(line => !line.Contains("\"ttl\":", StringComparison.Ordinal)))
+        ).Succeeded();
+
+        async Task<string[]> Export() => (await formation.Run("export")).Succeeded().Output.TrimEnd().Split('\n');
+
+        async Task<CommandResult> Import(IEnumerable<string> content, params string[] options)
+        {
+            var file = Path.Combine(formation.Directory, "map.jsonl");
+            await File.WriteAllLinesAsync(file, content);
+            return await formation.Run(["import", file, .. options]);
+        }
+    }
+
+    /// <summary>The version and epoch of a write to each of two partitions.</summary>
+    private static async Task<List<long>> Tokens(LocalFormation formation, string node)
+    {
+        List<long> tokens = [];
+        foreach (var key in "ab")
+        {
+            using var response = await formation.Http.PutAsJsonAsync(
+                $"{formation.Node(node).Http}/kv-store/v1/kv/{key}",
+                new { value = 1 }
+            );
+            var written = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
+            tokens.AddRange(written.GetProperty("version").GetInt64(), written.GetProperty("epoch").GetInt64());
+        }
+
+        return tokens;
+    }
+}

@@ -1,0 +1,85 @@
+using Failover.Core.Sites;
+using Failover.Core.Voting;
+
+namespace Failover.Simulation.Sites;
+
+/// <summary>One run of a node's keeper, with settings of its own. The nodes of a site share its register.</summary>
+internal sealed class SiteNode : ISiteHost
+{
+    private readonly SitesWorld _world;
+    private readonly SiteMachine _site;
+    private readonly SiteOptions _options;
+    private readonly Guid _witness;
+    private readonly SiteStation _station;
+
+    public SiteNode(SitesWorld world, SiteMachine site, StatusBoard board)
+    {
+        (_world, _site) = (world, site);
+        (_options, _witness) = world.DrawSettings(site);
+        world.Log($"a node of {site.Name} starts with {_options}, witness {_witness}");
+        _station = new SiteStation(new SiteKeeper(_options, Now), board, this);
+    }
+
+    public SiteKeeper Keeper => _station.Keeper;
+
+    public bool HasExited { get; set; }
+
+    public Instant Now => _site.Now;
+
+    public WallTime WallNow => _site.WallNow;
+
+    public TimeSpan Patience => _site.Patience;
+
+    public SiteReport Describe() => _site.Report() with { IsFirst = _options.IsFirst, Witness = Keeper.OwnWitness };
+
+    public SiteReport? Report() => _site.State is null ? null : Describe();
+
+    public void Tell(VoterInput input) => _site.Tell(input);
+
+    public void Tell(SiteInput input)
+    {
+        if (!HasExited)
+            _station.Tell(input);
+    }
+
+    /// <summary>Each beat is early enough.</summary>
+    public void WakeSite(Instant at) { }
+
+    public void Perform(SiteEffect effect)
+    {
+        switch (effect)
+        {
+            case SiteEffect.AskOther ask:
+                var grant =
+                    _site.State?.Site is { } site && site.Term == ask.Term
+                        ? new Change.GrantSite(site.Name, site.Term, site.Pair)
+                        {
+                            Duration = _options.TakeoverAfter,
+                            Witness = site.Witness,
+                        }
+                        : null;
+                _world.Request<(SiteReport Report, long? Granted)>(
+                    _site,
+                    _site.Other,
+                    answer => _site.Other.OnAsked(grant, (report, granted) => answer((report, granted))),
+                    () => { },
+                    got => Tell(new SiteInput.OtherAnswered(ask.AskedAt, got.Report, got.Granted))
+                );
+                break;
+            case SiteEffect.ReadWitness read:
+                AskWitness(read.AskedAt, null);
+                break;
+            case SiteEffect.WriteWitness write:
+                AskWitness(write.AskedAt, write.Record);
+                break;
+        }
+    }
+
+    private void AskWitness(Instant askedAt, WitnessRecord? next) =>
+        _world.AskWitness(
+            _site,
+            _witness,
+            next,
+            (newest, written) => Tell(new SiteInput.WitnessAnswered(askedAt, newest, written))
+        );
+}
