@@ -36,7 +36,12 @@ public static class ProbeCodec
     /// <inheritdoc cref="Encode(Heartbeat)"/>
     public static byte[] Encode(Votes votes)
     {
-        var wire = new VotesPb { Voter = votes.Voter.Value, SentAtTicks = votes.SentAt.SinceStart.Ticks };
+        var wire = new VotesPb
+        {
+            Voter = votes.Voter.Value,
+            Run = votes.Run.Value,
+            SentAtTicks = votes.SentAt.SinceStart.Ticks,
+        };
         if (votes.Reliance is { } reliance)
             wire.RelianceTicks = reliance.Ticks;
         if (votes.AnsweredAt is { } answeredAt)
@@ -98,6 +103,7 @@ public static class ProbeCodec
                     [.. wire.Votes.Answers.Select(a => new LeaseAnswer(new(a.Partition), new(a.Epoch), a.Granted))]
                 )
                 {
+                    Run = new(wire.Votes.Run),
                     Reliance = wire.Votes.HasRelianceTicks ? new TimeSpan(wire.Votes.RelianceTicks) : null,
                     AnsweredAt = wire.Votes.HasAnsweredAtTicks ? At(wire.Votes.AnsweredAtTicks) : null,
                 },

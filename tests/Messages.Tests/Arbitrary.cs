@@ -548,7 +548,12 @@ internal static class Arbitrary
         )
         from reliance in Maybe(Duration)
         from answered in Maybe(Duration.Select(d => new Instant(d)))
-        select new Votes(voter, new Instant(sent), answers) { Reliance = reliance, AnsweredAt = answered };
+        select new Votes(voter, new Instant(sent), answers)
+        {
+            Reliance = reliance,
+            AnsweredAt = answered,
+            Run = new(sent.Ticks / 2),
+        };
 
     private static Gen<Request> OfKey(Func<long, PartitionId, string, Request> make) =>
         from id in Number

@@ -47,8 +47,8 @@ public sealed class MutantTests
     {
         var noticed = Enumerable
             .Range(0, SeedsAtMost)
-            .Select(i => Campaign.Run(Scenario.FromSeed(from + (ulong)i), mutant))
-            .Any(o => o.Violated);
+            .Select(i => Scenario.FromSeed(from + (ulong)i))
+            .Any(s => Campaign.Run(s, mutant).Violated && !Campaign.Run(s, mutant: null).Violated);
 
         Assert.True(noticed, $"{mutant} went unnoticed for {SeedsAtMost} seeds from {from}");
     }

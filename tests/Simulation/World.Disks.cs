@@ -71,14 +71,13 @@ internal sealed partial class World
 
     private void DamageSuccessor(Machine primary, PartitionId partition)
     {
-        if (primary is not { Process: { } process, Paused: false })
+        if (primary is not { Process: { } process, Paused: false } || primary == BadDisk)
             return;
         process.SwitchOver(partition, BadDisk.Name);
-        Pause(primary, TimeSpan.FromMilliseconds(Random.Between(0, 100)));
+        Pause(primary, TimeSpan.FromMilliseconds(Random.Between(300, 600)));
+        CutThenHeal([(primary, BadDisk)], TimeSpan.FromSeconds(1));
         CrashThenStart(BadDisk, TimeSpan.Zero, wipe: false);
         BadDisk.Logs[partition.Value].LoseTail(1 + Random.Below(5));
-        _slowDisks.Add(primary);
-        After(TimeSpan.FromSeconds(1), () => _slowDisks.Remove(primary));
     }
 
     private void RestartVoters(Machine primary, PartitionId partition, TimeSpan cutFor)

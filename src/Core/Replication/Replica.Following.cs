@@ -74,7 +74,9 @@ public sealed partial class Replica
             return;
         }
 
-        SuppliedAt(now);
+        // A primary that addresses an earlier process has not registered this one, which must attach again.
+        if (replicate.For is not { Value: > 0 } run || run == _options.Run)
+            SuppliedAt(now);
         _incoming = null;
         if (!TakeOver(replicate.Entries, now, effects))
             return;

@@ -9,7 +9,7 @@ public sealed partial class Voter
 
     private void CheckClock(Peer peer, Votes votes)
     {
-        if (votes.AnsweredAt is not { } answeredAt)
+        if (votes.AnsweredAt is not { } answeredAt || votes.Run != peer.Incarnation)
             return;
         peer.Clock.Replied(votes.SentAt, answeredAt, _now);
         if (!peer.Clock.Disagrees && _warnings.IsEmpty)

@@ -1,3 +1,4 @@
+using Failover.Core.Membership;
 using Failover.Core.Views;
 
 namespace Failover.Core.Voting;
@@ -243,6 +244,8 @@ public sealed partial class Voter
 
         _state = state;
         _voters = state.Electorate;
+        if (_limits is null && state.Level >= Level.Measured)
+            _board.LimitsArePending = _options.Application != default;
         // The next heartbeat says that this node counts by these voters: no replica may rely on others then.
         PublishAll();
         StepProposer(new ProposerInput.Learned(state));

@@ -28,7 +28,11 @@ public sealed partial class Voter
         peer.AnsweredAt = _now;
         var sender = ProcessId.Of(heartbeat.Report.Node, heartbeat.Report.Incarnation);
         _effects.Add(
-            new VoterEffect.Vote(link, sender, new Votes(_options.Self, heartbeat.SentAt, []) { AnsweredAt = _now })
+            new VoterEffect.Vote(
+                link,
+                sender,
+                new Votes(_options.Self, heartbeat.SentAt, []) { AnsweredAt = _now, Run = _options.Incarnation }
+            )
         );
     }
 

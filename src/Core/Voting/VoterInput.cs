@@ -23,6 +23,9 @@ public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnsw
 
     /// <summary>On the voter's clock, to compare clock rates.</summary>
     internal Instant? AnsweredAt { get; init; }
+
+    /// <summary>The voter's process: each has its own clock.</summary>
+    internal Incarnation Run { get; init; }
 }
 
 /// <summary>What happened, as a voter is told.</summary>
