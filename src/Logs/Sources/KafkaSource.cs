@@ -104,7 +104,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         consumer.Assign(
             (await Partitions(cancellation)).Select(partition => new TopicPartitionOffset(
                 partition,
-                positions.TryGetValue(Name(partition), out var position) ? position : Offset.Beginning
+                PositionOf(partition, positions) ?? Offset.Beginning
             ))
         );
         while (true)
@@ -125,7 +125,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         PartitionStatus Measure(TopicPartition partition)
         {
             var kept = _observer.Value.QueryWatermarkOffsets(partition, Patience);
-            var read = Math.Max(kept.Low, positions.GetValueOrDefault(Name(partition)));
+            var read = Math.Max(kept.Low, PositionOf(partition, positions) ?? 0);
             return new(Name(partition), read, kept.High - read);
         }
     }
@@ -227,6 +227,18 @@ internal sealed class KafkaSource : ISource, IDisposable
     private static string Name(TopicPartition partition) =>
         partition.Partition.Value.ToString(CultureInfo.InvariantCulture);
 
+    /// <summary>With the topic: a node that is configured for another one would otherwise skip its events.</summary>
+    private static string Key(TopicPartition partition) => $"{partition.Topic}/{Name(partition)}";
+
+    /// <summary>Older releases stored positions without the topic. Those count until a second topic appears.</summary>
+    private static long? PositionOf(TopicPartition partition, IReadOnlyDictionary<string, long> positions)
+    {
+        if (positions.TryGetValue(Key(partition), out var position))
+            return position;
+        var hasOtherTopic = positions.Keys.Any(key => key.Split('/') is [var topic, _] && topic != partition.Topic);
+        return !hasOtherTopic && positions.TryGetValue(Name(partition), out position) ? position : null;
+    }
+
     /// <summary>Waits for a message, and takes what else is there.</summary>
     private static IEnumerable<Batch> Next(IConsumer<Ignore, byte[]> consumer, CancellationToken cancellation)
     {
@@ -255,7 +267,7 @@ internal sealed class KafkaSource : ISource, IDisposable
                     )
                     .OfType<LogEvent>()
                     .ToArray();
-                return new Batch(Name(partition.Key), partition.Last().Offset.Value + 1, events) { Refused = refused };
+                return new Batch(Key(partition.Key), partition.Last().Offset.Value + 1, events) { Refused = refused };
             });
     }
 
