@@ -62,7 +62,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<MemoryShare>(OnMemoryShare);
     }
 
-    private readonly record struct Asker(IActorRef Actor, long Id, Instant Since);
+    private readonly record struct Asker(IActorRef Actor, long Id, Instant Since, bool IsProbe);
 
     private sealed record CheckpointEnded(Exception? Failure);
 
@@ -95,12 +95,13 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         _setup.Metrics.Store(_setup.Options.Partition, share.MapBytes);
     }
 
-    private RequestToken TokenFor(Request request) => TokenFor(Sender, request.Id);
+    private RequestToken TokenFor(Request request) =>
+        TokenFor(Sender, request.Id, request is Request.Read { IsProbe: true });
 
-    private RequestToken TokenFor(IActorRef asker, long id)
+    private RequestToken TokenFor(IActorRef asker, long id, bool isProbe = false)
     {
         var token = new RequestToken(++_tokens);
-        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now));
+        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe));
         return token;
     }
 
@@ -219,7 +220,8 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     {
         if (!_askers.Remove(token, out var asker))
             return;
-        Measure(outcome, _setup.Clock.Now - asker.Since);
+        if (!asker.IsProbe)
+            Measure(outcome, _setup.Clock.Now - asker.Since);
         if (outcome is RequestOutcome.ReadMany all)
             SendMap(asker.Actor, asker.Id, all.Entries);
         else

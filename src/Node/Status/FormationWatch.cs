@@ -67,7 +67,7 @@ internal sealed partial class FormationWatch(
             ErrandKind.Read,
             partition,
             ProbeTimeout,
-            errand => new Request.Read(errand.Id, partition, "")
+            errand => new Request.Read(errand.Id, partition, "") { IsProbe = true }
         );
         parts.Router.Tell(read, ActorRefs.NoSender);
         return await read.Answer
