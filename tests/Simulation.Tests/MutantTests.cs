@@ -11,6 +11,7 @@ public sealed class MutantTests
     /// <param name="mutant">The mistake.</param>
     /// <param name="from">Where to begin. The first seed that notices comes soon after; a change of the core moves it.</param>
     [Theory]
+    [Trait("Tier", "Slow")]
     [InlineData("no-fencing", 1)]
     [InlineData("own-lease-terms", 1)]
     [InlineData("forget-lease-limit", 1)]

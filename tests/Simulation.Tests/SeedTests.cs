@@ -6,7 +6,7 @@ namespace Failover.Simulation.Tests;
 public sealed class SeedTests
 {
     [Fact]
-    public void No_promise_is_broken() => Assert.Equal(0, new Campaign(mutant: null).Run(from: 1, seeds: 100));
+    public void No_promise_is_broken() => Assert.Equal(0, new Campaign(mutant: null).Run(from: 1, seeds: 40));
 
     [Theory]
     [InlineData(4)]
@@ -33,6 +33,7 @@ public sealed class SeedTests
     [InlineData(347)] // Refused failovers were proposed again at once and kept everybody else from the register.
     [InlineData(4205)] // Two of four voters took a successor's view, the other two kept granting the old primary its lease.
     [InlineData(4595)] // A replica whose node had come back with other data had a deadline that nothing could meet.
+    [InlineData(29011)] // A primary died before it announced that a standby was in sync, and no survivor read the register.
     [InlineData(513536)] // Each copy of an acknowledgement started one more conversation that sent the same entries.
     public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
         Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);

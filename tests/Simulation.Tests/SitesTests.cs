@@ -13,6 +13,7 @@ public sealed class SitesTests
     public void Of_two_sites_one_is_active(ulong seed) => Assert.Null(SitesCampaign.Run(seed, null).Violation);
 
     [Theory]
+    [Trait("Tier", "Slow")]
     [InlineData("ignore-site-grant")]
     [InlineData("forget-term")]
     [InlineData("drop-tail")]

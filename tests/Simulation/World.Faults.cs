@@ -238,7 +238,7 @@ internal sealed partial class World
         if (Scenario.IsUpgrade && !machine.IsOutsider && machine.Run > 1)
             machine.Speaks = MayGoBack(machine) && Random.Below(4) == 0 ? default : LevelRange.Own;
         machine.ClockStartedAt = TimeSpan.FromMilliseconds(Random.Between(1, 1_000_000)) - Now;
-        var settings = Settings.Draw(Scenario, Random);
+        var settings = Settings.Draw(Scenario, machine.Index, Random);
         if (Scenario.MixesSettings && !settings.Durable)
             Wipe(machine);
         machine.Process = new Process(this, machine, settings);

@@ -32,7 +32,7 @@ internal sealed partial class World
         if (Logs)
             Log($"{outsider.Kind} of {original.Name} starts at {machine.Address}");
         machine.Logs = [.. original.Logs.Select(_ => NewLog())];
-        machine.Run = Math.Max(0, original.Run + Random.Below(3) - 1) * 1_000;
+        machine.Run = Math.Max(1, original.Run + Random.Below(3) - 1) * 1_000;
         if (outsider.Kind == OutsiderKind.Copy)
             (machine.Acceptor, machine.Formation) = (original.Acceptor, original.Formation);
         if (outsider.Kind == OutsiderKind.Stranger)
@@ -73,7 +73,10 @@ internal sealed partial class World
     /// the level may rise at any moment.
     /// </summary>
     private bool MayGoBack(Machine machine) =>
-        !_healed && Machines.Any(m => m != machine && m.Process is not null && m.Speaks.Newest < Level.Newest);
+        !_healed
+        && Machines.Any(m =>
+            m != machine && m.Process is not null && m.Speaks.Newest < Level.Newest && !_removals.Contains(m)
+        );
 
     /// <summary>
     /// A voter whose running program does not speak the state's level. One that was silent for long may have lost its name to another

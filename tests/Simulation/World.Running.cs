@@ -102,12 +102,18 @@ internal sealed partial class World
     /// </summary>
     private bool Remember(Machine without) =>
         Register.Newest is not { } newest
-        || newest.Electorate.Lists.All(list =>
-        {
-            var majority = FormationState.MajorityOf(list.Length);
-            return list.Count(v => v != without.Name && !MachineOf(v).Acceptor.Forgetful)
-                >= (newest.Version > 1 ? list.Length - majority + 1 : majority);
-        });
+        || Machines
+            .Select(m => m.Acceptor.State)
+            .OfType<FormationState>()
+            .Where(state => state.Version > newest.Version)
+            .Append(newest)
+            .SelectMany(state => state.Electorate.Lists)
+            .All(list =>
+            {
+                var majority = FormationState.MajorityOf(list.Length);
+                return list.Count(v => v != without.Name && !MachineOf(v).Acceptor.Forgetful)
+                    >= (newest.Version > 1 ? list.Length - majority + 1 : majority);
+            });
 
     private bool Survives(ReplicaId replica, PartitionLedger ledger) =>
         MachineOf(replica.Node).Logs[ledger.Partition.Value].Data == replica.Data;
@@ -148,9 +154,10 @@ internal sealed partial class World
         }
 
         // Again and again until it is done: nobody is told whether a change got through.
-        if (Register.Newest is { Paused: true })
+        var known = Machines.Select(m => m.Process?.State).Append(Register.Newest).OfType<FormationState>().ToArray();
+        if (known.Any(state => state.Paused))
             Ask(new Change.SetPaused(false));
-        foreach (var node in Register.Newest?.Maintenance ?? [])
+        foreach (var node in known.SelectMany(state => state.Maintenance).Distinct())
             Ask(new Change.SetMaintenance(node, false));
         foreach (var ledger in Ledgers)
         {

@@ -62,7 +62,7 @@ internal sealed partial class World
         foreach (var one in deaf)
             CutThenHeal([(primary, one), (one, primary)], fault.For + TimeSpan.FromSeconds(1));
         After(
-            TimeSpan.FromMilliseconds(Random.Between(340, 480)),
+            TimeSpan.FromMilliseconds(Random.Between(340, 480)) + TimeSpan.FromSeconds(Scenario.HasLongLease ? 2 : 0),
             () =>
             {
                 if (_healed)

@@ -35,6 +35,16 @@ public sealed partial class Voter
     /// <summary>Why the state could not be read last.</summary>
     private string? _unread;
 
+    /// <summary>
+    /// This voter accepted a state whose proposer failed before announcing the outcome. It may be committed, and may name the only
+    /// replica that can take over. The delay keeps this read out of the way of an ordinary failover.
+    /// </summary>
+    private bool HasAbandonedState =>
+        _acceptor.State.State?.Version > _state?.Version
+        && _peers.TryGetValue(_acceptor.State.AcceptedAt.Proposer, out var proposer)
+        && proposer.Told is { Assessment.IsDown: true }
+        && !(_now - proposer.Health.LastHeartbeat < ReadPatience / 2);
+
     private void Send(NodeId to, RegisterMessage message)
     {
         if (to == _options.Self)

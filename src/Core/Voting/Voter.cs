@@ -180,7 +180,7 @@ public sealed partial class Voter
             JudgeAll();
         }
 
-        if (_mustRead && !_reading)
+        if ((_mustRead || HasAbandonedState) && !_reading)
             ReadFromMajority();
     }
 

@@ -15,16 +15,18 @@ internal sealed record Settings(LeaseOptions Lease, DetectionOptions Detection, 
 
     public required TimeSpan RecoveryWait { get; init; }
 
-    public static Settings Draw(Scenario scenario, SeededRandom random)
+    public static Settings Draw(Scenario scenario, int machine, SeededRandom random)
     {
         var interval = scenario.MixesSettings ? Ms(random.Pick([15, 25, 100, 500, 1_000])) : scenario.HeartbeatEvery;
+        if (scenario.HasLongLease && machine == 0)
+            interval = Ms(1_000);
         var detection = new DetectionOptions
         {
             Interval = interval,
             Misses = Math.Max(1, (int)(Ms(200) / interval) - 1),
         };
         var settings = new Settings(
-            new LeaseOptions { Interval = interval },
+            new LeaseOptions { Interval = interval, Duration = Ms(300).AtLeast(interval * 2) },
             detection,
             scenario.Durable,
             scenario.MinInSync

@@ -22,6 +22,9 @@ internal sealed partial record Scenario
     /// <summary>Each process draws its own settings, and data nodes run a primary service.</summary>
     public bool MixesSettings { get; init; }
 
+    /// <summary>The first primary sends a heartbeat a second, and relies on each grant for much longer than the others would.</summary>
+    public bool HasLongLease { get; init; }
+
     /// <summary>The shortest that any node is configured with.</summary>
     public TimeSpan RecoveryWait { get; init; } = Ms(8_000);
 
@@ -33,6 +36,9 @@ internal sealed partial record Scenario
         var random = new SeededRandom(scenario.Seed * 0xBF58476D1CE4E5B9);
         if (random.Below(50) == 0)
             return OfLostMajority(scenario);
+
+        if (scenario.Seed % 50 == 7)
+            return OfLongLease(scenario, random);
 
         List<Fault> faults = [.. scenario.Faults];
         var mixes = random.Below(4) == 0;
@@ -48,8 +54,10 @@ internal sealed partial record Scenario
         {
             MixesSettings = mixes,
             Latency = latency,
+            // With one or two sessions, a distant client's would be evicted before each of its requests arrives.
+            SessionCapacity = latency > TimeSpan.Zero ? ReplicaOptions.UsualSessionCapacity : scenario.SessionCapacity,
             // A replica catches up by one batch a round trip. With tiny batches the clients would outrun it.
-            BatchEntries = latency > TimeSpan.Zero ? 4_096 : scenario.BatchEntries,
+            BatchEntries = stretch > 1 ? 4_096 : scenario.BatchEntries,
             LatencyFrom = random.Below(2) == 0 ? TimeSpan.Zero : scenario.FaultsFor * random.Unit(),
             RecoveryWait = Ms(random.Pick([300, 8_000, 8_000])),
             BadDisk = random.Below(scenario.DataNodes),
@@ -57,6 +65,29 @@ internal sealed partial record Scenario
             Faults = [.. faults.Select(f => f with { At = f.At * stretch, For = f.For * stretch }).OrderBy(f => f.At)],
         };
     }
+
+    private static Scenario OfLongLease(Scenario scenario, SeededRandom random) =>
+        scenario with
+        {
+            HasLongLease = true,
+            DataNodes = 5 - scenario.MonitorNodes,
+            Durable = true,
+            Clients = 4,
+            BatchEntries = 4_096,
+            IsUpgrade = false,
+            Outsiders = [],
+            FaultsFor = Ms(10_000),
+            Faults =
+            [
+                new Fault(
+                    Ms(4_000),
+                    random.Pick([FaultKind.VotersRestart, FaultKind.ReplaceVotersOfPrimary]),
+                    Aim.Primary,
+                    0,
+                    Ms(3_000)
+                ),
+            ],
+        };
 
     /// <summary>No other fault: empty voters that cannot reach the survivor rightly bootstrap a new formation.</summary>
     private static Scenario OfLostMajority(Scenario scenario) =>
