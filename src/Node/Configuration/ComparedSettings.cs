@@ -30,6 +30,11 @@ internal static class ComparedSettings
             values["replication.replica-timeout"] = settings.Replication.ReplicaTimeout;
             values["service.stop-timeout"] = settings.ServiceStopTimeout;
             values["application.wait"] = (object?)settings.Handler?.Wait ?? "no handler";
+            foreach (
+                var key in (string[])
+                    ["logs.source", "logs.store", "logs.directory", "logs.kafka.brokers", "logs.kafka.topic"]
+            )
+                values[key] = settings.Config.GetString($"failover.{key}");
             values["site.name"] = settings.Site?.Name ?? "none";
         }
 
