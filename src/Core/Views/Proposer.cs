@@ -127,7 +127,9 @@ public sealed partial class Proposer(ProposerOptions options)
     private void Begin(ProposerInput.Propose propose, Instant now, ICollection<ProposerEffect> effects)
     {
         _current = propose;
-        _givesUpAt = now + propose.Patience;
+
+        // Distant rivals need several back-offs to get out of each other's way, and each new proposal starts without one.
+        _givesUpAt = now + propose.Patience + (Allowance * 30);
         _lostRounds = 0;
         _knowsRound = false;
         Prepare(now, effects);
