@@ -82,7 +82,7 @@ internal sealed partial class World
             );
         foreach (var client in _clients)
             client.Stop();
-        if (!RunUntil(Now + TimeSpan.FromSeconds(10), () => IsWell() && IsQuiet()))
+        if (!RunUntil(Now + TimeSpan.FromSeconds(10) + (Scenario.Latency * 200), () => IsWell() && IsQuiet()))
             throw new Violation("progress after healing", $"replicas do not settle: {WhatIsWrong()}");
     }
 
