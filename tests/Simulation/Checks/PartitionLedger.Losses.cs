@@ -18,7 +18,13 @@ internal sealed partial class PartitionLedger
             || !DiskOf(decision.To!.Value).IsDamaged
         )
             return false;
-        if (!previous.InSync.Any(r => DiskOf(r.Node) is { IsDamaged: false } disk && disk.Data == r.Data))
+        if (
+            !previous.InSync.Any(r =>
+                DiskOf(r.Node) is { IsDamaged: false } disk
+                && disk.Data == r.Data
+                && !world.MachineOf(r.Node).WasReplaced
+            )
+        )
             return true;
 
         var hasWaited = world.Now - _views[previous.Epoch].ChosenAt >= world.Scenario.RecoveryWait * 0.95;

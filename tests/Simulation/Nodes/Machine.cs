@@ -23,6 +23,9 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>Counts the starts; what belongs to an earlier run never reaches a later one.</summary>
     public long Run { get; set; }
 
+    /// <summary>An empty twin was admitted under its name. To the formation, that is the loss of this machine's disk.</summary>
+    public bool WasReplaced { get; set; }
+
     public bool Paused { get; set; }
 
     /// <summary>The messages that came while the process was stopped, in order.</summary>

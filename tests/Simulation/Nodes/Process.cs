@@ -324,6 +324,7 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
             );
         if (machine.IsOutsider && !_machine.IsOutsider)
             _world.After(TimeSpan.FromMilliseconds(200), () => _world.TakeAway(machine));
+        _world.MachineOf(guest.Node).WasReplaced |= _world.IsTwin(machine) && !_machine.IsOutsider;
         _guests[guest.Node] = machine;
         _links.Remove(machine);
         Tell(new VoterInput.NodeMet(guest.Node, guest.Incarnation));
