@@ -36,6 +36,7 @@ public sealed class SeedTests
     [InlineData(29011)] // A primary died before it announced that a standby was in sync, and no survivor read the register.
     [InlineData(513536)] // Each copy of an acknowledgement started one more conversation that sent the same entries.
     [InlineData(1005155)] // Four proposers 300 ms apart gave up before their back-offs had separated them.
+    [InlineData(2030758)] // A voter of an older release was added while the proposal to raise the level was in flight.
     public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
         Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);
 }

@@ -8,16 +8,19 @@ public abstract partial record Change
     /// <summary>All members speak this level. There is no way back: older releases are refused from now on.</summary>
     public sealed record RaiseLevel(Level To) : Change
     {
+        /// <summary>The list of voters that was checked. A voter that was added since may run an older release.</summary>
+        internal long? VotersSince { get; init; }
+
         internal ChangeResult Apply(FormationState state, Signature signature) =>
-            state.Level >= To
-                ? new ChangeResult.Unchanged(state)
-                : new ChangeResult.Next(
-                    (state with { Level = To }).Next(
-                        signature,
-                        DecisionKind.LevelRaised,
-                        $"all members speak protocol level {To}"
-                    )
-                );
+            state.Level >= To ? new ChangeResult.Unchanged(state)
+            : VotersSince < state.VotersSince ? new ChangeResult.Refused("the voters have changed meanwhile")
+            : new ChangeResult.Next(
+                (state with { Level = To }).Next(
+                    signature,
+                    DecisionKind.LevelRaised,
+                    $"all members speak protocol level {To}"
+                )
+            );
     }
 
     /// <summary>All members sign what they say.</summary>

@@ -15,7 +15,8 @@ public sealed partial class MonitorPolicy
             return;
         var all = Abilities.Of(state, ReportOf, _nodes.Keys.Where(IsUp));
         Change? change =
-            all.Level > state.Level && options.UpgradesItself ? new Change.RaiseLevel(all.Level)
+            all.Level > state.Level && options.UpgradesItself
+                ? new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince }
             : all.Sign && !state.IsSigned && state.Level >= Level.Named ? new Change.RequireSignatures()
             : null;
         if (change is null)

@@ -168,7 +168,7 @@ internal sealed partial class NodeService
                 $"these nodes run an older release, or do not answer: {string.Join(", ", all.Holding)}"
             );
         return await Propose(
-                new Change.RaiseLevel(all.Level),
+                new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince },
                 $"the protocol level is {all.Level}: older releases cannot join any more",
                 timeout
             )
