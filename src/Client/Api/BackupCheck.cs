@@ -2,7 +2,7 @@ using Failover.Messages;
 
 namespace Failover.Client.Api;
 
-/// <summary>What a first pass over a file finds, before anything is written.</summary>
+/// <summary>The result of a first pass over a file, before anything is written.</summary>
 internal sealed class BackupCheck
 {
     private readonly HashSet<string> _groups = [];

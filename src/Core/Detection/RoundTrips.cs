@@ -22,7 +22,7 @@ internal sealed class RoundTrips
     /// <summary>Null until most of the window is filled.</summary>
     public TimeSpan? Median { get; private set; }
 
-    /// <summary>What a timeout adds for each round trip to this peer.</summary>
+    /// <summary>The time that a timeout adds for each round trip to this peer.</summary>
     public TimeSpan Allowance => Median > Lan ? Median.Value.AtMost(Longest) - Lan : TimeSpan.Zero;
 
     public void Replied(Instant sentAt, Instant now)

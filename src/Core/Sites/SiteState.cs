@@ -13,7 +13,7 @@ public sealed record SiteState(string Name, long Term, string Active, FormationI
     /// <summary>This site has handed over: it serves no more, and the other one need not wait.</summary>
     public bool IsCeded { get; init; }
 
-    /// <summary>What this formation has granted the other site.</summary>
+    /// <summary>The time that this formation has granted the other site.</summary>
     internal SiteHolds Holds { get; init; } = SiteHolds.None;
 
     /// <summary>How long the other site's services may run after it has stopped acknowledging.</summary>

@@ -75,7 +75,7 @@ public sealed class StatusBoard(int partitions)
         set => Volatile.Write(ref _siteHeldUntil, value?.SinceStart.Ticks ?? -1);
     }
 
-    /// <summary>What a timeout adds for each round trip to the farthest live peer. Zero on a LAN.</summary>
+    /// <summary>The time that a timeout adds for each round trip to the farthest live peer. Zero on a LAN.</summary>
     internal TimeSpan Allowance
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _allowance));

@@ -40,7 +40,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         parts.Knowledge.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
 
     /// <summary>Holds a request until its key can be routed.</summary>
-    /// <returns>What is left of the timeout.</returns>
+    /// <returns>The remaining timeout.</returns>
     private async ValueTask<ServiceAnswer<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
     {
         if (parts.Knowledge.Partitions is not null)
