@@ -1,0 +1,139 @@
+namespace Failover.Redis.Protocol;
+
+/// <summary>A reply, before it is encoded as RESP2 or RESP3. It refers to stored values without copying them.</summary>
+internal sealed class Reply
+{
+    /// <summary>A type byte, a 64-bit number and two line ends.</summary>
+    private const int MaxFraming = 32;
+
+    public static readonly Reply Ok = Simple("OK");
+    public static readonly Reply Null = new('$') { IsNull = true };
+    public static readonly Reply NullArray = new('*') { IsNull = true };
+
+    private static readonly Reply Zero = new(':');
+    private static readonly Reply One = new(':') { Number = 1 };
+
+    private Reply(char kind, Bytes text = default, IReadOnlyCollection<Reply>? items = null) =>
+        (Kind, Text, Items) = (kind, text, items);
+
+    /// <summary>The RESP type byte, such as <c>$</c> for a bulk string.</summary>
+    public char Kind { get; }
+
+    public Bytes Text { get; }
+    public long Number { get; private init; }
+
+    /// <summary>Null unless this is an aggregate.</summary>
+    public IReadOnlyCollection<Reply>? Items { get; }
+
+    public bool IsNull { get; private init; }
+    public bool IsError => Kind == '-';
+
+    /// <summary>An upper bound of the encoded length.</summary>
+    public long Size => MaxFraming + Text.Length + (Items?.Sum(item => item.Size) ?? 0);
+
+    public static Reply Simple(string text) => new('+', OneLine(text));
+
+    /// <param name="text">Its first word is the error code.</param>
+    public static Reply Error(string text) => new('-', OneLine(text));
+
+    public static Reply Integer(long number) =>
+        number switch
+        {
+            0 => Zero,
+            1 => One,
+            _ => new(':') { Number = number },
+        };
+
+    public static Reply Flag(bool value) => value ? One : Zero;
+
+    public static Reply Bulk(string text) => Bulk(Encoding.UTF8.GetBytes(text));
+
+    public static Reply Bulk(byte[] bytes) => new('$', new Bytes(bytes));
+
+    public static Reply Bulk(Bytes bytes) => new('$', bytes);
+
+    public static Reply BulkOrNull(Bytes? bytes) => bytes is { } text ? new('$', text) : Null;
+
+    /// <summary>Text that a client displays without quoting.</summary>
+    public static Reply Verbatim(string text) => new('=', new Bytes(Encoding.UTF8.GetBytes(text)));
+
+    public static Reply Array(params IReadOnlyCollection<Reply> items) => new('*', items: items);
+
+    /// <param name="items">Alternating keys and values.</param>
+    public static Reply Map(params IReadOnlyCollection<Reply> items) => new('%', items: items);
+
+    /// <summary>An out-of-band message.</summary>
+    public static Reply Push(params IReadOnlyCollection<Reply> items) => new('>', items: items);
+
+    /// <summary>Several replies to one request.</summary>
+    public static Reply Several(IReadOnlyCollection<Reply> items) => new('\0', items: items);
+
+    /// <summary>A reply that the primary has already encoded.</summary>
+    public static Reply Encoded(Bytes resp) => new('\0', resp);
+
+    public void WriteTo(IBufferWriter<byte> output, bool isResp3)
+    {
+        if (Items is null)
+        {
+            output.Advance(WriteScalar(output.GetSpan(MaxFraming + Text.Length), isResp3));
+            return;
+        }
+
+        if (Kind != '\0')
+            output.Advance(
+                Header(
+                    output.GetSpan(MaxFraming),
+                    isResp3 ? Kind : '*',
+                    isResp3 && Kind == '%' ? Items.Count / 2 : Items.Count
+                )
+            );
+        foreach (var item in Items)
+            item.WriteTo(output, isResp3);
+    }
+
+    private int WriteScalar(Span<byte> to, bool isResp3)
+    {
+        if (IsNull)
+            return isResp3 ? Copy("_\r\n"u8, to, 0) : Header(to, Kind, -1);
+        var length = 1;
+        switch (Kind)
+        {
+            case ':':
+                return Header(to, Kind, Number);
+            case '\0':
+                return Copy(Text.Span, to, 0);
+            case '=' when isResp3:
+                length = Copy("txt:"u8, to, Header(to, Kind, "txt:".Length + Text.Length));
+                break;
+            case '$' or '=':
+                length = Header(to, '$', Text.Length);
+                break;
+            default:
+                to[0] = (byte)Kind;
+                break;
+        }
+
+        return Copy("\r\n"u8, to, Copy(Text.Span, to, length));
+    }
+
+    private static int Header(Span<byte> to, char kind, long number)
+    {
+        to[0] = (byte)kind;
+        number.TryFormat(to[1..], out var digits, default, CultureInfo.InvariantCulture);
+        return Copy("\r\n"u8, to, 1 + digits);
+    }
+
+    private static int Copy(ReadOnlySpan<byte> bytes, Span<byte> to, int at)
+    {
+        bytes.CopyTo(to[at..]);
+        return at + bytes.Length;
+    }
+
+    /// <summary>A client would read a second line as the reply to its next request.</summary>
+    private static Bytes OneLine(string text) =>
+        new(Encoding.UTF8.GetBytes(text.Replace('\r', ' ').Replace('\n', ' ')));
+}
+
+/// <summary>Fails a command.</summary>
+/// <param name="text">The error reply, in Redis' words.</param>
+internal sealed class ErrorReplyException(string text) : Exception(text);
