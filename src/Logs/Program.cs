@@ -4,6 +4,7 @@ using Failover.Logs.Sources;
 using Failover.Node;
 using Failover.Node.Configuration;
 using Failover.Node.Hosting;
+using Failover.Transport.Loop;
 
 // Started as a node is: --config FILE [--set KEY=VALUE]…
 // Exit codes: 0 stopped as asked · 1 could not run · 2 bad usage or settings.

@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Failover.Node;
 using Failover.Node.Application;
 using Failover.Node.Hosting;
-using Failover.Node.Storage;
 using Microsoft.Extensions.Logging.Console;
 
 // What comes in on a socket is handed on by the thread that waited for it: one switch of threads less for each message.

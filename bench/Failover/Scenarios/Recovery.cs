@@ -5,7 +5,7 @@ using Failover.Core;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Formation;
-using Failover.Node.Storage;
+using Failover.Storage;
 
 namespace Failover.Bench.Failover.Scenarios;
 

@@ -7,9 +7,6 @@ using Failover.Node.Sites;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>A setting that is missing, malformed or out of bounds. Its message is one line for the operator.</summary>
-public sealed class SettingsException(string message) : Exception(message);
-
 /// <summary>The checked <c>failover { }</c> settings of one node, and the whole configuration they came from.</summary>
 /// <remarks><c>hocon/reference.conf</c> says what each setting means.</remarks>
 internal sealed record NodeSettings

@@ -1,6 +1,5 @@
 using System.Net;
 using Akka.Actor;
-using Failover.Node.Threads;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text;
 using Failover.Node.Http;
 using Failover.Node.Redis;
-using Failover.Node.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;

@@ -17,8 +17,6 @@ using Failover.Node.Replication;
 using Failover.Node.Routing;
 using Failover.Node.Services;
 using Failover.Node.Sites;
-using Failover.Node.Storage;
-using Failover.Node.Threads;
 using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Hosting;

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
 using Failover.Node.Services;
-using Failover.Node.Storage;
 using Microsoft.AspNetCore.Hosting.Server;
 
 namespace Failover.Node.Hosting;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Failover.Core.Replication;
 using Failover.Node.Metrics;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Hosting;
 

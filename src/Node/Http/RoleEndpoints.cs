@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Failover.Node.Hosting;
 using Failover.Node.Routing;
-using Failover.Node.Threads;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Primitives;

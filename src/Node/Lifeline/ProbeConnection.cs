@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using Akka.Actor;
 using Failover.Core.Voting;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Lifeline;
 

@@ -5,7 +5,6 @@ using Akka.Actor;
 using Failover.Core.Detection;
 using Failover.Core.Membership;
 using Failover.Core.Voting;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Lifeline;
 

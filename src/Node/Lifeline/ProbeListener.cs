@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Lifeline;
 

@@ -8,8 +8,6 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
-using Failover.Node.Storage;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Lifeline;
 

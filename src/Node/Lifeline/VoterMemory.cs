@@ -1,6 +1,5 @@
 using Failover.Core.Membership;
 using Failover.Core.Views;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Lifeline;
 

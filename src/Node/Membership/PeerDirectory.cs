@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Membership;
 

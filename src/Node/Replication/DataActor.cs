@@ -7,7 +7,6 @@ using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
 using Failover.Node.Sites;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Replication;
 

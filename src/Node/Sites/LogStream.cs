@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Http.Headers;
 using Failover.Core.Replication;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Sites;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Failover.Core.Replication;
 using Failover.Node.Replication;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Sites;
 

@@ -1,7 +1,6 @@
 using Failover.Core.Replication;
 using Failover.Node.Http;
 using Failover.Node.Routing;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Sites;
 

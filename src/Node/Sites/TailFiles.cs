@@ -3,7 +3,6 @@ using System.Text.Json;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Node.Http;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Sites;
 

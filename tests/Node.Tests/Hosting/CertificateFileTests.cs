@@ -1,6 +1,5 @@
 using Failover.Node.Configuration;
 using Failover.Node.Tests.Threads;
-using Failover.Node.Tls;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 

@@ -5,9 +5,7 @@ using Failover.Node.Hosting;
 using Failover.Node.Lifeline;
 using Failover.Node.Metrics;
 using Failover.Node.Services;
-using Failover.Node.Storage;
 using Failover.Node.Tests.Configuration;
-using Failover.Node.Threads;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Hosting;

@@ -6,7 +6,6 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Lifeline;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Lifeline;
 

@@ -4,7 +4,6 @@ using System.Text;
 using Failover.Node.Redis;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
-using Failover.Node.Threads;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;

@@ -11,7 +11,6 @@ using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
 using Failover.Node.Sites;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Tests.Replication;
 

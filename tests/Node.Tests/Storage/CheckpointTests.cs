@@ -1,4 +1,3 @@
-using Failover.Node.Storage;
 using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;

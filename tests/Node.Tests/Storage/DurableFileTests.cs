@@ -1,5 +1,3 @@
-using Failover.Node.Storage;
-
 namespace Failover.Node.Tests.Storage;
 
 public sealed class DurableFileTests

@@ -1,6 +1,5 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Node.Storage;
 using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;

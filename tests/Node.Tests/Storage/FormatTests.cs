@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Failover.Core.Membership;
 using Failover.Core.Views;
 using Failover.Node.Lifeline;
-using Failover.Node.Storage;
 using Microsoft.Extensions.Time.Testing;
 using static Failover.Node.Tests.Storage.StorageSamples;
 

@@ -1,4 +1,3 @@
-using Failover.Node.Storage;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Storage;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Node.Lifeline;
-using Failover.Node.Storage;
+using Failover.Storage.Legacy;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Storage;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Failover.Node.Storage;
 
 namespace Failover.Node.Tests.Storage;
 

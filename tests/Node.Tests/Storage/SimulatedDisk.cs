@@ -1,5 +1,3 @@
-using Failover.Node.Storage;
-
 namespace Failover.Node.Tests.Storage;
 
 /// <summary>The machine died in the middle of a disk operation.</summary>

@@ -1,5 +1,4 @@
 using Failover.Core.Store;
-using Failover.Node.Storage;
 using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Threads;
 

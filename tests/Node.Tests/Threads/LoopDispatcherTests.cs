@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Failover.Node.Configuration;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Threads;
 
@@ -84,7 +83,7 @@ public sealed class LoopDispatcherTests : IDisposable
         ConfigurationFactory.ParseString(
             $$"""
             {{LoopDispatcher.Lifeline}} {
-              type = "{{typeof(LoopDispatcherConfigurator).FullName}}, Failover.Node"
+              type = "Failover.Node.Threads.LoopDispatcherConfigurator, Failover.Node"
               throughput = 10
             }
             """

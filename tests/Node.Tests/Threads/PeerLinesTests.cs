@@ -6,7 +6,6 @@ using Failover.Core.Membership;
 using Failover.Core.Views;
 using Failover.Messages;
 using Failover.Node.Configuration;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Threads;
 

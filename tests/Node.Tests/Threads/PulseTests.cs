@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Failover.Node.Configuration;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Threads;
 

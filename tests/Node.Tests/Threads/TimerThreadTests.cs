@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Failover.Node.Threads;
 
 namespace Failover.Node.Tests.Threads;
 

@@ -6,7 +6,6 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Failover.Messages;
 using Failover.Node.Tests.Storage;
-using Failover.Node.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Tls;

@@ -1,0 +1,95 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Failover.Storage.Disk;
+
+/// <summary>
+/// The disk of this machine. .NET's own calls report every error but those of a sync, so on Linux the kernel is asked
+/// directly. On Windows and macOS .NET syncs files, and directories are not synced: enough to develop on.
+/// </summary>
+internal sealed partial class LocalDisk : IDisk
+{
+    private const int CloseOnExec = 0x80000;
+    private const int Interrupted = 4;
+
+    public static LocalDisk Instance { get; } = new();
+
+    public IDiskFile Open(string path, FileMode mode, long reserve = 0)
+    {
+        const FileShare Any = FileShare.ReadWrite | FileShare.Delete;
+        var handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Any, preallocationSize: reserve);
+        if (reserve > 0)
+            RandomAccess.SetLength(handle, reserve);
+        return new LocalFile(path, handle);
+    }
+
+    public Stream OpenRead(string path) => File.OpenRead(path);
+
+    public string[] List(string directory)
+    {
+        var paths = Directory.GetFileSystemEntries(directory);
+        Array.Sort(paths, string.CompareOrdinal);
+        return paths;
+    }
+
+    public void CreateDirectory(string path) => Directory.CreateDirectory(path);
+
+    public void Rename(string from, string to)
+    {
+        if (Directory.Exists(from))
+            Directory.Move(from, to);
+        else
+            File.Move(from, to, overwrite: true);
+    }
+
+    public void Delete(string path) => File.Delete(path);
+
+    public void SyncDirectory(string path)
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        using var directory = OpenDirectory(path, CloseOnExec);
+        if (directory.IsInvalid)
+            throw StorageException.FromErrno("open", path, Marshal.GetLastPInvokeError());
+        // Not fdatasync: it may leave out new entries.
+        Check("fsync", SyncAll, directory, path);
+    }
+
+    /// <summary>Never repeats a sync that failed: the kernel has dropped the pages, and the next call would claim success.</summary>
+    private static void Check(string operation, Func<SafeFileHandle, int> sync, SafeFileHandle file, string path)
+    {
+        while (sync(file) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
+                throw StorageException.FromErrno(operation, path, error);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial SafeFileHandle OpenDirectory(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static partial int SyncAll(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    private static partial int SyncData(SafeFileHandle file);
+
+    private sealed class LocalFile(string path, SafeFileHandle handle) : IDiskFile
+    {
+        public void Write(ReadOnlySpan<byte> bytes, long offset) => RandomAccess.Write(handle, bytes, offset);
+
+        public void SetLength(long length) => RandomAccess.SetLength(handle, length);
+
+        public void Sync()
+        {
+            if (OperatingSystem.IsLinux())
+                Check("fdatasync", SyncData, handle, path);
+            else
+#pragma warning disable RS0030 // Banned because it hides errors on Linux.
+                RandomAccess.FlushToDisk(handle);
+#pragma warning restore RS0030
+        }
+
+        public void Dispose() => handle.Dispose();
+    }
+}

@@ -1,0 +1,165 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using Failover.Core.Replication;
+
+namespace Failover.Storage;
+
+/// <summary>The growing end of a partition's log: records are collected and become durable one group at a time.</summary>
+/// <remarks>
+/// One thread uses it, but <see cref="DropBefore"/> may run on another one meanwhile. After an exception the end of the
+/// log on disk is unknown: nothing may be committed any more.
+/// </remarks>
+internal sealed class SegmentedLog : IDisposable
+{
+    /// <summary>
+    /// How far zeros are written ahead of the frames. The file system marks space that is only reserved. The first write to
+    /// it changes that mark, and then fdatasync waits for the file system's journal as well.
+    /// </summary>
+    private const int ZeroedAheadBytes = 256 << 10;
+
+    private static readonly byte[] _zeros = new byte[ZeroedAheadBytes];
+
+    private readonly IDisk _disk;
+    private readonly string _directory;
+    private readonly DataId _data;
+    private readonly int _segmentBytes;
+    private readonly MemoryStream _group = new();
+    private readonly BinaryWriter _writer;
+    private readonly ConcurrentQueue<LogSegment> _segments;
+
+    private LogSegment _active;
+    private IDiskFile? _file;
+    private uint _segmentSum;
+    private long _offset;
+    private long _length;
+    private long _zeroedTo;
+    private long _nextFrame;
+    private long _bytes;
+    private long _groupLargest;
+
+    /// <summary>Goes on behind the recovered log: the first group begins a new segment.</summary>
+    public SegmentedLog(IDisk disk, string directory, DataId data, int segmentBytes, LogRecovery recovered)
+    {
+        _disk = disk;
+        _directory = directory;
+        _data = data;
+        _segmentBytes = segmentBytes;
+        _writer = new BinaryWriter(_group);
+        _bytes = recovered.Bytes;
+        _nextFrame = recovered.NextFrame;
+        _segments = new(recovered.Segments);
+        _active = recovered.Segments.LastOrDefault() ?? new LogSegment("none", 0);
+    }
+
+    /// <summary>Content bytes collected and not yet committed.</summary>
+    public int PendingBytes => Math.Max(0, (int)_group.Length - FrameHeader.Bytes);
+
+    /// <summary>The length of all frames read and written. Any thread may read it.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    public void Add(LogEntry entry)
+    {
+        BeginGroup();
+        _group.Write(entry.Record.Span);
+        _groupLargest = Math.Max(_groupLargest, entry.Sequence);
+    }
+
+    public void AddTruncation(long sequence)
+    {
+        BeginGroup();
+        new LogMark(IsTruncation: true, sequence).WriteTo(_writer);
+    }
+
+    public void AddCommitted(long sequence)
+    {
+        BeginGroup();
+        new LogMark(IsTruncation: false, sequence).WriteTo(_writer);
+    }
+
+    /// <summary>Writes what was collected as one frame; when this returns it survives a power failure.</summary>
+    public void Commit()
+    {
+        if (PendingBytes == 0)
+            return;
+        var frame = _group.GetBuffer().AsSpan(0, (int)_group.Length);
+        if (_file is null || _offset + frame.Length > _length)
+            Roll(frame.Length);
+        MemoryMarshal.Write(frame, FrameHeader.For(frame[FrameHeader.Bytes..], _nextFrame, _segmentSum));
+        ZeroAheadOf(_offset + frame.Length);
+        _file.Write(frame, _offset);
+        _file.Sync();
+
+        _offset += frame.Length;
+        _nextFrame++;
+        Volatile.Write(ref _bytes, _bytes + frame.Length);
+        _active.Contains(_groupLargest);
+        _group.SetLength(0);
+        _groupLargest = 0;
+    }
+
+    /// <summary>Begins a segment of its own for what follows, so that all before it can go.</summary>
+    /// <returns>Its first frame.</returns>
+    public long StartAfresh()
+    {
+        Invariant.Holds(PendingBytes == 0);
+        if (_file is null || _nextFrame != _active.FirstFrame)
+            Roll(0);
+        return _nextFrame;
+    }
+
+    /// <summary>Which frames are still needed when a snapshot covers all entries up to <paramref name="sequence"/>.</summary>
+    /// <returns>The first frame of the first segment that must stay.</returns>
+    public long FirstNeededFrame(long sequence) =>
+        _segments.SkipWhile(s => s != _active && s.LargestSequence <= sequence).First().FirstFrame;
+
+    /// <summary>Deletes the segments before <paramref name="firstFrame"/>: the snapshot on disk replaces them.</summary>
+    public void DropBefore(long firstFrame)
+    {
+        // Not synced: a segment that comes back after a power failure is older than the snapshot says and goes again.
+        while (_segments.TryPeek(out var oldest) && oldest.FirstFrame < firstFrame && _segments.TryDequeue(out _))
+            _disk.Delete(oldest.Path);
+    }
+
+    public void Dispose() => _file?.Dispose();
+
+    private void BeginGroup()
+    {
+        if (_group.Length > 0)
+            return;
+        _group.SetLength(FrameHeader.Bytes);
+        _group.Position = FrameHeader.Bytes;
+    }
+
+    private void ZeroAheadOf(long end)
+    {
+        if (end <= _zeroedTo)
+            return;
+        _zeroedTo = Math.Min(_length, end + ZeroedAheadBytes);
+        _file!.Write(_zeros.AsSpan(0, (int)(_zeroedTo - end)), end);
+    }
+
+    /// <summary>Goes on in a new segment, which replaces the last one if that has no frame.</summary>
+    [MemberNotNull(nameof(_file))]
+    private void Roll(int frameBytes)
+    {
+        _file?.Dispose();
+        _length = Math.Max(_segmentBytes, SegmentHeader.Bytes + frameBytes);
+        var path = PartitionFiles.Segment(_directory, _nextFrame);
+        var header = SegmentHeader.For(_data, _nextFrame);
+        // It gets its name only when it is whole: a segment with a bad header is damage, never a creation cut short.
+        using (var file = _disk.Open(path + PartitionFiles.Unfinished, FileMode.Create, _length))
+        {
+            file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<SegmentHeader>(in header)), 0);
+            file.Sync();
+        }
+        _disk.Rename(path + PartitionFiles.Unfinished, path);
+        _disk.SyncDirectory(_directory);
+
+        _file = _disk.Open(path, FileMode.Open);
+        _segmentSum = header.Sum;
+        _zeroedTo = _offset = SegmentHeader.Bytes;
+        if (_active.FirstFrame != _nextFrame)
+            _segments.Enqueue(_active = new LogSegment(path, _nextFrame));
+    }
+}

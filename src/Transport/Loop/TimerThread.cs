@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.Event;
+
+namespace Failover.Transport.Loop;
+
+/// <summary>
+/// The actor system's timers, on a thread that sleeps until the next one is due. The engine's own scheduler looks every 10 ms
+/// whether there is something to do, which wakes a thousand threads a second on an idle node and makes each timer late.
+/// </summary>
+internal class TimerThread : SchedulerBase, IDisposable
+{
+    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly Lock _gate = new();
+    private readonly AutoResetEvent _sooner = new(false);
+    private readonly PriorityQueue<Timer, (TimeSpan At, long Order)> _timers = new();
+    private long _order;
+    private volatile bool _hasEnded;
+
+    /// <summary>Called by the engine, which finds the type in <c>akka.scheduler.implementation</c>.</summary>
+    public TimerThread(Config scheduler, ILoggingAdapter log)
+        : base(scheduler, log) => new Thread(Run) { IsBackground = true, Name = "failover-timers" }.Start();
+
+    public override TimeSpan MonotonicClock => HighResMonotonicClock;
+
+    public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(_start);
+
+    protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
+
+    /// <summary>Timers that are not due yet never run.</summary>
+    public void Dispose()
+    {
+        _hasEnded = true;
+        _sooner.Set();
+    }
+
+    protected override void InternalScheduleTellOnce(
+        TimeSpan delay,
+        ICanTell receiver,
+        object message,
+        IActorRef sender,
+        ICancelable cancelable
+    ) => Add(delay, null, () => receiver.Tell(message, sender), cancelable);
+
+    protected override void InternalScheduleTellRepeatedly(
+        TimeSpan initialDelay,
+        TimeSpan interval,
+        ICanTell receiver,
+        object message,
+        IActorRef sender,
+        ICancelable cancelable
+    ) => Add(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+
+    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
+        Add(delay, null, action, cancelable);
+
+    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
+        Add(delay, null, action.Run, cancelable);
+
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay,
+        TimeSpan interval,
+        Action action,
+        ICancelable cancelable
+    ) => Add(initialDelay, interval, action, cancelable);
+
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay,
+        TimeSpan interval,
+        IRunnable action,
+        ICancelable cancelable
+    ) => Add(initialDelay, interval, action.Run, cancelable);
+
+    private void Add(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
+    {
+        var timer = new Timer(action, interval, cancelable);
+        bool isFirst;
+        lock (_gate)
+        {
+            _timers.Enqueue(timer, (HighResMonotonicClock + delay, _order++));
+            isFirst = ReferenceEquals(_timers.Peek(), timer);
+        }
+
+        if (isFirst)
+            _sooner.Set();
+    }
+
+    private void Run()
+    {
+        while (TakeNext() is { } timer)
+        {
+            if (timer.Cancelable?.IsCancellationRequested == true)
+                continue;
+            try
+            {
+                timer.Action();
+            }
+            catch (Exception failed)
+            {
+                Log.Error(failed, "A timer's action failed");
+                continue;
+            }
+
+            if (timer.Interval is { } interval)
+                Add(interval, interval, timer.Action, timer.Cancelable);
+        }
+    }
+
+    /// <summary>Waits for the next timer to be due.</summary>
+    /// <returns>Null at the end.</returns>
+    private Timer? TakeNext()
+    {
+        while (!_hasEnded)
+        {
+            var left = Timeout.InfiniteTimeSpan;
+            lock (_gate)
+            {
+                if (_timers.TryPeek(out _, out var next))
+                    left = next.At - HighResMonotonicClock;
+                if (_timers.Count > 0 && left <= TimeSpan.Zero)
+                    return _timers.Dequeue();
+            }
+
+            // Whole milliseconds, rounded up: a thread that wakes too early has to sleep again.
+            _sooner.WaitOne((int)Math.Min(Math.Ceiling(left.TotalMilliseconds), int.MaxValue));
+        }
+
+        return null;
+    }
+
+    private sealed record Timer(Action Action, TimeSpan? Interval, ICancelable? Cancelable);
+}
