@@ -2,8 +2,10 @@ using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>Says something of the entries before it in a log on disk.</summary>
-/// <param name="IsTruncation">Those behind <paramref name="Sequence"/> are gone. Otherwise, those up to it are committed for good.</param>
+/// <summary>A log record that truncates or commits earlier entries.</summary>
+/// <param name="IsTruncation">
+/// True: entries after <paramref name="Sequence"/> are discarded. False: entries up to it are committed.
+/// </param>
 internal readonly record struct LogMark(bool IsTruncation, long Sequence)
 {
     public void WriteTo(BinaryWriter writer)
@@ -12,7 +14,7 @@ internal readonly record struct LogMark(bool IsTruncation, long Sequence)
         writer.Write7BitEncodedInt64(Sequence);
     }
 
-    /// <returns>Null: there is an entry, and the reader stands before it as it did.</returns>
+    /// <returns>Null if the next record is an entry; the reader is then not advanced.</returns>
     public static LogMark? Read(BinaryReader reader)
     {
         var kind = reader.ReadByte();

@@ -35,7 +35,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
 {
     private readonly Replay _replay = new(snapshot, ReplicaOptions.UsualSessionCapacity);
 
-    /// <summary>The snapshot, and all that is known to be committed since.</summary>
+    /// <summary>The snapshot with all committed entries applied.</summary>
     public Snapshot Committed => _replay.Committed;
 
     /// <summary>See <see cref="Replay.Entries"/>.</summary>
@@ -51,7 +51,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
     /// <summary>Where a torn last frame was cut off; null when the log ended cleanly.</summary>
     public StorageProblem? TailCut { get; private set; }
 
-    /// <summary>Reads the next segment. They come in order.</summary>
+    /// <summary>Reads the next segment; call it in segment order.</summary>
     /// <exception cref="CorruptFileException">Entries that were acknowledged are missing or damaged.</exception>
     /// <exception cref="UnknownFormatException">A later release wrote them.</exception>
     public void Read(string path, bool isLast)
@@ -83,7 +83,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
         Bytes += at - SegmentHeader.Bytes;
         if (bytes.AsSpan(at).ContainsAnyExcept((byte)0))
         {
-            JudgeEnd(path, bytes, at, header.Sum, isLast);
+            CheckTornTail(path, bytes, at, header.Sum, isLast);
             using var torn = disk.Open(path + ".torn", FileMode.Create);
             torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
             torn.Sync();
@@ -100,14 +100,14 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
             var at = reader.BaseStream.Position;
             if (LogMark.Read(reader) is { } mark)
             {
-                Obey(mark, segment.Path, at);
+                Apply(mark, segment.Path, at);
                 continue;
             }
 
             var entry = ReadEntry(segment, upToHere[(int)at..]);
             reader.BaseStream.Position = at + entry.Record.Length;
             segment.Contains(entry.Sequence);
-            // What has an older epoch was taken back before the snapshot was taken. The log says so further on.
+            // An entry of an older epoch was truncated before the snapshot was taken; the mark follows later.
             if (entry.Sequence <= snapshot.At.Sequence || entry.Position.Epoch < snapshot.At.Epoch)
                 continue;
             var expected = _replay.Last.Sequence + 1;
@@ -121,7 +121,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
         }
     }
 
-    /// <summary>The frame is as it was written: what cannot be understood in it is no damage.</summary>
+    /// <summary>The frame's checksum is valid, so an undecodable record means a newer format, not corruption.</summary>
     private static LogEntry ReadEntry(LogSegment segment, ReadOnlyMemory<byte> rest)
     {
         try
@@ -134,7 +134,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
         }
     }
 
-    private void Obey(LogMark mark, string path, long at)
+    private void Apply(LogMark mark, string path, long at)
     {
         if (!mark.IsTruncation && mark.Sequence <= _replay.Last.Sequence)
             _replay.CommitThrough(mark.Sequence);
@@ -142,7 +142,7 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
             throw new CorruptFileException(path, at, $"{mark} does not fit to the entries before it");
     }
 
-    private void JudgeEnd(string path, byte[] bytes, int at, uint sum, bool isLast)
+    private void CheckTornTail(string path, byte[] bytes, int at, uint sum, bool isLast)
     {
         TailCut = new StorageProblem(path, at, $"frame {NextFrame} was cut short while it was written");
         if (!isLast)
@@ -159,8 +159,8 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
     }
 
     /// <summary>
-    /// The last bytes of a killed process may be in the kernel's memory only. From now on it counts as persisted, so it must
-    /// be. The rest of a torn frame must not be found again.
+    /// Cuts off a torn frame and syncs the rest: a killed process may have left its last writes in the page cache, and
+    /// they count as durable from now on.
     /// </summary>
     private void Seal(string path, long end)
     {

@@ -4,17 +4,15 @@ namespace Failover.Storage;
 internal sealed class DataDirectoryException(string path, string reason, Exception? innerException = null)
     : Exception($"failover.data-dir = {path}: {reason}", innerException);
 
-/// <summary>
-/// A node's place on disk. Held by one process at a time; each opening is a new incarnation of the node.
-/// </summary>
-/// <remarks>The instance is immutable but for <see cref="Dispose"/>; any thread may read it.</remarks>
+/// <summary>A node's data directory, locked by one process at a time. Each opening starts a new incarnation.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class NodeDirectory : IDisposable
 {
     private readonly IDisk _disk;
     private readonly FileStream _lock;
     private readonly NodeId _node;
     private readonly DurableFile _identity;
-    private volatile int _format = FileFormat.Former;
+    private volatile int _format = FileFormat.Legacy;
 
     /// <summary>The largest incarnation that is on disk.</summary>
     private long _last;
@@ -29,21 +27,21 @@ internal sealed class NodeDirectory : IDisposable
 
     public string Root { get; }
 
-    /// <summary>Larger than that of any earlier opening: on disk before this instance exists.</summary>
+    /// <summary>Larger than any earlier incarnation, and already durable.</summary>
     public Incarnation Incarnation { get; }
 
-    /// <summary>The process that had the directory before ended because it was asked to.</summary>
+    /// <summary>The previous process shut down gracefully.</summary>
     public bool WasStopped { get; private set; }
 
-    /// <summary>In which format the node's small files are written. Any thread may read it.</summary>
+    /// <summary>The format of the node's small files.</summary>
     public int Format => _format;
 
-    /// <summary>Creates the directory when it is missing, locks it, and counts one start more.</summary>
+    /// <summary>Creates the directory if necessary, locks it and advances the incarnation.</summary>
     /// <param name="path"><c>failover.data-dir</c>.</param>
-    /// <param name="node">Whose directory it is: another name's is refused.</param>
-    /// <param name="time">Tells a directory that was emptied from a new one: incarnations grow even across that.</param>
-    /// <param name="disk">The disk; the machine's own by default.</param>
-    /// <exception cref="DataDirectoryException">It cannot be used as it is.</exception>
+    /// <param name="node">The owner. Another node's directory is refused.</param>
+    /// <param name="time">Keeps incarnations growing even if the directory was wiped.</param>
+    /// <param name="disk">Defaults to the real file system.</param>
+    /// <exception cref="DataDirectoryException">The directory is inaccessible, locked or another node's.</exception>
     /// <exception cref="StorageException">The disk failed, or the identity in it is damaged.</exception>
     public static NodeDirectory Open(string path, NodeId node, TimeProvider time, IDisk? disk = null)
     {
@@ -54,7 +52,7 @@ internal sealed class NodeDirectory : IDisposable
             disk.CreateDirectory(path);
             disk.SyncDirectory(Path.GetDirectoryName(path) ?? path);
         }
-        catch (Exception e) when (StorageException.IsMissingFor(e))
+        catch (Exception e) when (StorageException.ShouldWrap(e))
         {
             throw new DataDirectoryException(path, e.Message, e);
         }
@@ -73,21 +71,20 @@ internal sealed class NodeDirectory : IDisposable
 
     private string Stopped => Path.Combine(Root, "stopped");
 
-    /// <summary>Where the replica of a partition keeps its data. Not created yet.</summary>
+    /// <summary>The path of a partition's directory, which may not exist yet.</summary>
     public string Partition(PartitionId partition) => Path.Combine(Root, $"partition-{partition}");
 
     /// <summary>A small file of the node's own, such as its acceptor's promise.</summary>
     public DurableFile File(string name) => new(Path.Combine(Root, name), _disk);
 
-    /// <summary>The others know this incarnation of the node: the next opening is a newer one.</summary>
-    /// <exception cref="StorageException">It is not on disk.</exception>
+    /// <summary>Makes the next incarnation larger than one that peers have already seen.</summary>
+    /// <exception cref="StorageException">The write failed.</exception>
     public void Outgrow(Incarnation known) => Save(known.Value);
 
     /// <summary>
-    /// Every node of the formation reads this format: from now on small files are written in it, and the former release
-    /// can no longer start here. Any thread may call it.
+    /// Switches the small files to a format that all members read. Older releases then refuse this directory.
     /// </summary>
-    /// <exception cref="StorageException">It is not on disk.</exception>
+    /// <exception cref="StorageException">The write failed.</exception>
     public void Upgrade(int format)
     {
         if (_format >= format)
@@ -96,7 +93,7 @@ internal sealed class NodeDirectory : IDisposable
         Save(Incarnation.Value);
     }
 
-    /// <summary>This process ends because it was asked to: the next one says so (<see cref="WasStopped"/>).</summary>
+    /// <summary>Records a graceful shutdown for the next process's <see cref="WasStopped"/>.</summary>
     public void NoteStop()
     {
         try
@@ -105,14 +102,14 @@ internal sealed class NodeDirectory : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Then the next start passes for that of a node that had failed. Nothing but the history's words depends on it.
+            // The next start then looks like a crash recovery, which affects only the wording of the history.
         }
     }
 
-    /// <summary>Lets another process have the directory.</summary>
+    /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>The kernel gives the lock back when the process ends, however it ends.</summary>
+    /// <summary>The kernel releases the lock when the process exits, even after a crash.</summary>
     private static FileStream Lock(string path)
     {
         var holder = Path.Combine(path, "pid");
@@ -150,11 +147,11 @@ internal sealed class NodeDirectory : IDisposable
                 throw new DataDirectoryException(Root, reason);
             }
 
-            // It names the run that ended: one that was killed later has not written it anew.
+            // The file names an incarnation, so a stale one does not hide a later crash.
             WasStopped = System.IO.File.Exists(Stopped) && System.IO.File.ReadAllText(Stopped) == $"{_last}\n";
         }
 
-        // The clock is a guess that spares an emptied directory a second start. When it is behind, the others say so (Outgrow).
+        // The clock saves a wiped node one restart. If it is behind, peers report a larger incarnation (Outgrow).
         var next = Math.Max(_last + 1, time.GetUtcNow().ToUnixTimeMilliseconds());
         Save(next);
         return new Incarnation(next);

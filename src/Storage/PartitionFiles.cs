@@ -4,19 +4,19 @@ using Failover.Core.Replication;
 namespace Failover.Storage;
 
 /// <summary>
-/// One replica's directory: one snapshot, and the log since. Synchronous; <see cref="ReplicaStore"/> gives it its thread.
+/// One replica's snapshot and the log after it. Synchronous; <see cref="ReplicaStore"/> provides the thread.
 /// </summary>
 /// <remarks>
-/// One thread calls. What <see cref="Checkpoint"/> returns may run on another one meanwhile, but not during
-/// <see cref="Install"/>. After an exception from anything else the instance is done for.
+/// Not thread-safe, except that the action returned by <see cref="Checkpoint"/> may run concurrently with anything but
+/// <see cref="Install"/>. An exception from any other member leaves the instance unusable.
 /// </remarks>
 internal sealed class PartitionFiles : IDisposable
 {
-    /// <summary>The ending of a file that is being written. A file that has it at a start was never finished and is deleted.</summary>
+    /// <summary>The extension of a file that is being written. Such files are deleted at start-up.</summary>
     public const string Unfinished = ".tmp";
 
-    private const string SegmentEnding = ".segment";
-    private const string SnapshotEnding = ".snapshot";
+    private const string SegmentExtension = ".segment";
+    private const string SnapshotExtension = ".snapshot";
 
     private readonly IDisk _disk;
     private readonly string _directory;
@@ -44,14 +44,14 @@ internal sealed class PartitionFiles : IDisposable
     /// <summary>Content bytes added and not yet committed.</summary>
     public int PendingBytes => _log.PendingBytes;
 
-    /// <summary>How far the log has grown since the state that the newest snapshot holds. Any thread may read it.</summary>
+    /// <summary>Log bytes written since the latest snapshot. Thread-safe.</summary>
     public long BytesSinceSnapshot => _log.Bytes - Volatile.Read(ref _coveredBytes);
 
     public static string Segment(string directory, long firstFrame) =>
-        Path.Combine(directory, $"{firstFrame:D20}{SegmentEnding}");
+        Path.Combine(directory, $"{firstFrame:D20}{SegmentExtension}");
 
     public static string Snapshot(string directory, long number) =>
-        Path.Combine(directory, $"{number:D20}{SnapshotEnding}");
+        Path.Combine(directory, $"{number:D20}{SnapshotExtension}");
 
     /// <summary>Reads the directory, or creates it.</summary>
     public static (PartitionFiles Files, Recovered Recovered) Open(IDisk disk, string directory, StorageOptions options)
@@ -63,7 +63,7 @@ internal sealed class PartitionFiles : IDisposable
         }
         catch (CorruptFileException damage)
         {
-            // All of it in one step: a part that stays behind could pass for a shorter log.
+            // One atomic rename: files left behind could be mistaken for a shorter log.
             var number = 1;
             while (disk.List(Path.GetDirectoryName(directory)!).Contains($"{directory}.damaged-{number}"))
                 number++;
@@ -81,14 +81,14 @@ internal sealed class PartitionFiles : IDisposable
     {
         disk.CreateDirectory(directory);
         disk.SyncDirectory(Path.GetDirectoryName(directory)!);
-        // A killed process may have left names that are not on disk yet. They count from now on.
+        // A killed process may have renamed files without syncing the directory.
         disk.SyncDirectory(directory);
         foreach (var path in disk.List(directory).Where(p => p.EndsWith(Unfinished, StringComparison.Ordinal)))
             disk.Delete(path);
         Convert(disk, directory, options);
         var files = disk.List(directory);
-        var segments = files.Where(p => p.EndsWith(SegmentEnding, StringComparison.Ordinal)).ToArray();
-        var snapshots = files.Where(p => p.EndsWith(SnapshotEnding, StringComparison.Ordinal)).ToArray();
+        var segments = files.Where(p => p.EndsWith(SegmentExtension, StringComparison.Ordinal)).ToArray();
+        var snapshots = files.Where(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)).ToArray();
         if (snapshots is not [.., var newest])
             return Create(disk, directory, options, problems, segments);
 
@@ -110,23 +110,23 @@ internal sealed class PartitionFiles : IDisposable
     }
 
     /// <summary>
-    /// Writes anew what is in the first format. The change happens when the snapshot gets its name: until then the old files
-    /// are whole, and what is there of the new ones is written again.
+    /// Migrates format 1. Renaming the new snapshot is the commit point: until then the old files are intact, and an
+    /// interrupted migration starts over.
     /// </summary>
     private static void Convert(IDisk disk, string directory, StorageOptions options)
     {
         var files = disk.List(directory);
-        var former = files.Where(FirstFormat.Has).ToArray();
+        var former = files.Where(Format1Reader.Has).ToArray();
         if (former is [])
             return;
-        if (!files.Any(p => p.EndsWith(SnapshotEnding, StringComparison.Ordinal)))
+        if (!files.Any(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)))
         {
-            foreach (var path in files.Where(p => p.EndsWith(SegmentEnding, StringComparison.Ordinal)))
+            foreach (var path in files.Where(p => p.EndsWith(SegmentExtension, StringComparison.Ordinal)))
                 disk.Delete(path);
-            var (data, snapshot, entries) = new FirstFormat(disk, directory).Read();
+            var (data, snapshot, entries) = new Format1Reader(disk, directory).Read();
             var empty = new LogRecovery(disk, data, 1, Core.Replication.Snapshot.Empty);
             using var converted = new PartitionFiles(disk, directory, data, 0, empty, options);
-            var file = new SnapshotFile(data, converted._log.StartAfresh(), snapshot);
+            var file = new SnapshotFile(data, converted._log.StartSegment(), snapshot);
             foreach (var entry in entries)
             {
                 converted.Add(entry);
@@ -142,7 +142,9 @@ internal sealed class PartitionFiles : IDisposable
             disk.Delete(path);
     }
 
-    /// <summary>The first snapshot is written last: without one, a creation was cut short, or what it replaced is lost.</summary>
+    /// <summary>
+    /// The first snapshot is written last. If there is none, either creation was interrupted or data was lost.
+    /// </summary>
     private static (PartitionFiles, Recovered) Create(
         IDisk disk,
         string directory,
@@ -175,7 +177,7 @@ internal sealed class PartitionFiles : IDisposable
 
     public void AddTruncation(long sequence) => _log.AddTruncation(sequence);
 
-    /// <summary>Lets the next start take all entries up to <paramref name="sequence"/> for committed.</summary>
+    /// <summary>Marks the entries up to <paramref name="sequence"/> as committed, for recovery.</summary>
     public void AddCommitted(long sequence) => _log.AddCommitted(sequence);
 
     /// <summary>Makes everything added durable.</summary>
@@ -183,17 +185,19 @@ internal sealed class PartitionFiles : IDisposable
 
     /// <summary>Replaces snapshot and log. Everything added must have been committed.</summary>
     /// <remarks>
-    /// The change happens when the snapshot gets its name. It says which frame continues it: a power failure leaves either
-    /// the old snapshot with the old log, or the new one with none.
+    /// Renaming the snapshot is the commit point. It names the frame that follows it, so a power failure leaves either
+    /// the old snapshot and log, or the new snapshot and an empty log.
     /// </remarks>
     public void Install(Snapshot snapshot) =>
-        Put(new SnapshotFile(_data, _log.StartAfresh(), snapshot), _log.Bytes, CancellationToken.None);
+        Put(new SnapshotFile(_data, _log.StartSegment(), snapshot), _log.Bytes, CancellationToken.None);
 
     /// <summary>
     /// Prepares a snapshot that replaces the log up to its position. Everything added must have been committed: were the
     /// snapshot on disk before a truncation that led to it, the truncated entries would come back.
     /// </summary>
-    /// <returns>Writes it, then deletes the segments it covers. If that fails, the log and the last snapshot still hold.</returns>
+    /// <returns>
+    /// An action that writes it and deletes the segments it covers. A failure leaves the existing files valid.
+    /// </returns>
     public Action<CancellationToken> Checkpoint(Snapshot snapshot)
     {
         var file = new SnapshotFile(_data, _log.FirstNeededFrame(snapshot.At.Sequence), snapshot);
@@ -212,7 +216,7 @@ internal sealed class PartitionFiles : IDisposable
         }
         catch
         {
-            // On a full disk the half-written file would keep the log from going on.
+            // On a full disk the partial file would block log writes.
             _disk.Delete(path + Unfinished);
             throw;
         }

@@ -3,15 +3,13 @@ using Failover.Core.Replication;
 namespace Failover.Storage;
 
 /// <summary>The content of a replica's directory when it was opened.</summary>
-/// <param name="Data">Which life of the data this is; new when the directory was empty or damaged.</param>
-/// <param name="Snapshot">All that is known to be committed.</param>
-/// <param name="Entries">The newest entries without gaps: some that the snapshot contains, and all behind it.</param>
+/// <param name="Data">Identifies this copy of the data; new if the directory was empty or corrupt.</param>
+/// <param name="Snapshot">The committed state.</param>
+/// <param name="Entries">The latest entries, contiguous: some that the snapshot covers, and all after it.</param>
 /// <param name="Problems">
-/// Damage that cost the data: the files were moved aside and the replica starts empty, as another one.
+/// Corruption that caused the files to be set aside. The replica starts empty, with a new identity.
 /// </param>
-/// <param name="TailCut">
-/// Where the last write before a crash was cut short. Nothing of it was ever acknowledged: no reason for alarm.
-/// </param>
+/// <param name="TailCut">The location of a torn last write, which is normal after a crash.</param>
 internal sealed record Recovered(
     DataId Data,
     Snapshot Snapshot,

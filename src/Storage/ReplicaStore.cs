@@ -4,16 +4,15 @@ using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>A store's news for its owner. All are called on the store's own thread and must return quickly.</summary>
+/// <summary>Called on the store's writer thread; they must return quickly.</summary>
 internal sealed record StorageCallbacks
 {
     /// <summary>
-    /// The log on disk now ends at this position: everything up to it survives a power failure, and what a truncation
-    /// took back is gone for good. Called once for each group.
+    /// Appends and truncations are durable, and the log ends at this position. Called once per group commit.
     /// </summary>
     public required Action<Position> Persisted { get; init; }
 
-    /// <summary>The disk refused. Called at most once; nothing is persisted or reported after it.</summary>
+    /// <summary>An I/O error occurred. Called at most once; nothing is persisted or reported afterwards.</summary>
     public required Action<StorageException> Failed { get; init; }
 
     /// <summary>How long a group's write and sync took.</summary>
@@ -21,13 +20,12 @@ internal sealed record StorageCallbacks
 }
 
 /// <summary>
-/// Keeps one replica's log and snapshot on disk. Calls return at once; a thread of its own writes what has gathered
-/// while the last group was synced as the next group, with one <c>fdatasync</c>.
+/// Persists one replica's log and snapshot with group commit: calls return immediately, and a writer thread syncs
+/// everything that was queued during the previous <c>fdatasync</c> with the next one.
 /// </summary>
 /// <remarks>
-/// One owner calls, one call at a time; the effects come in the order of the calls. Any thread may read
-/// <see cref="LogBytesSinceSnapshot"/> and <see cref="SyncingFor"/>. After a failure calls are ignored: what they asked
-/// for is never acknowledged.
+/// Operations come from one thread at a time and take effect in order. <see cref="LogBytesSinceSnapshot"/> and
+/// <see cref="SyncingFor"/> are thread-safe. After a failure, operations are ignored and never acknowledged.
 /// </remarks>
 internal sealed class ReplicaStore : IDisposable
 {
@@ -38,16 +36,16 @@ internal sealed class ReplicaStore : IDisposable
     private readonly int _groupBytes;
     private readonly StoreTail _tail;
     private readonly Thread _writer;
-    private CancellationTokenSource _overtaken = new();
+    private CancellationTokenSource _superseded = new();
     private Task _checkpoint = Task.CompletedTask;
 
-    /// <summary>Where the log ends with what was written last, committed or not.</summary>
+    /// <summary>The end of the log, including records that are not synced yet.</summary>
     private Position _pendingTail;
     private long _pendingCommitted;
 
     private bool _closing;
 
-    /// <summary>Since when a group has been written and synced; 0 while none is.</summary>
+    /// <summary>When the group commit in flight started; 0 if there is none.</summary>
     private long _syncingSince;
 
     private ReplicaStore(
@@ -64,18 +62,19 @@ internal sealed class ReplicaStore : IDisposable
         _writer.Start();
     }
 
-    /// <summary>Where the log ends once everything asked for is done.</summary>
+    /// <summary>The end of the log after all queued operations.</summary>
     public Position Tail => _tail.Position;
 
-    /// <summary>How far the log has outgrown its snapshot.</summary>
     public long LogBytesSinceSnapshot => _files.BytesSinceSnapshot;
 
-    /// <summary>For how long the disk has owed the answer to one group. A disk that hangs gives no error.</summary>
+    /// <summary>The age of the group commit in flight. It reveals a hung disk, which reports no error.</summary>
     public TimeSpan SyncingFor =>
         Volatile.Read(ref _syncingSince) is var since and not 0 ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
 
-    /// <summary>Reads a replica's directory, or creates it, and gets ready to write.</summary>
-    /// <exception cref="StorageException">The disk refused. Damage is no exception: see <see cref="Recovered.Problems"/>.</exception>
+    /// <summary>Recovers or creates a replica's directory and starts the writer thread.</summary>
+    /// <exception cref="StorageException">
+    /// An I/O error. Corruption is reported in <see cref="Recovered.Problems"/> instead.
+    /// </exception>
     public static (ReplicaStore Store, Recovered Recovered) Open(
         string directory,
         StorageOptions options,
@@ -89,13 +88,13 @@ internal sealed class ReplicaStore : IDisposable
             var name = Path.GetFileName(directory);
             return (new ReplicaStore(files, recovered, name, options.GroupBytes, callbacks), recovered);
         }
-        catch (Exception e) when (StorageException.IsMissingFor(e))
+        catch (Exception e) when (StorageException.ShouldWrap(e))
         {
             throw new StorageException("open", directory, e.Message, e);
         }
     }
 
-    /// <exception cref="ArgumentException">The entries do not follow the log's tail and each other.</exception>
+    /// <exception cref="ArgumentException">The entries are not contiguous with the log.</exception>
     /// <param name="committed">See <see cref="ReplicaEffect.Append.Committed"/>.</param>
     public void Append(ImmutableArray<LogEntry> entries, long committed = 0)
     {
@@ -103,36 +102,35 @@ internal sealed class ReplicaStore : IDisposable
         Enqueue(ImmutableCollectionsMarshal.AsArray(entries)!, committed);
     }
 
-    /// <summary>Takes back all entries behind <paramref name="sequence"/>; none is ever read again once this is persisted.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The newest snapshot already contains what is to be taken back.</exception>
+    /// <summary>Discards the entries after <paramref name="sequence"/>.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The latest snapshot covers some of them.</exception>
     public void TruncateAfter(long sequence)
     {
         if (_tail.TruncateAfter(sequence))
             Enqueue(sequence);
     }
 
-    /// <summary>Replaces everything held by <paramref name="snapshot"/>: its position is the new tail.</summary>
+    /// <summary>Replaces all data with <paramref name="snapshot"/>, whose position becomes the tail.</summary>
     public void Install(Snapshot snapshot)
     {
         _tail.Install(snapshot.At);
         Enqueue(snapshot);
     }
 
-    /// <summary>Writes the state at a position already appended, beside the appends, then drops the log it covers.</summary>
+    /// <summary>Writes a snapshot in the background, then deletes the log segments that it covers.</summary>
     /// <returns>
-    /// Whether it took effect: not when an installed snapshot overtook it. When it fails the log goes on, and a later
-    /// checkpoint may succeed.
+    /// False if <see cref="Install"/> superseded it. A failure does not affect the log, and the caller may retry.
     /// </returns>
     /// <exception cref="ArgumentOutOfRangeException">The snapshot is ahead of the log or older than the last one.</exception>
     public Task<bool> Checkpoint(Snapshot snapshot)
     {
         _tail.Checkpoint(snapshot.At);
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Enqueue(new CheckpointOrder(snapshot, done));
+        Enqueue(new CheckpointRequest(snapshot, done));
         return done.Task;
     }
 
-    /// <summary>Finishes what was asked for, but for a checkpoint, and closes the files.</summary>
+    /// <summary>Drains the queue, cancels a running checkpoint and closes the files.</summary>
     public void Dispose()
     {
         lock (_queue)
@@ -146,12 +144,12 @@ internal sealed class ReplicaStore : IDisposable
         _files.Dispose();
     }
 
-    /// <param name="Tail">Where the log ends once it is done.</param>
+    /// <param name="Tail">The end of the log after this operation.</param>
     /// <param name="What">Entries to append, a sequence to truncate after, a snapshot to install, or a checkpoint.</param>
-    /// <param name="Committed">Entries up to here are committed once it is done; 0: nothing new is known.</param>
+    /// <param name="Committed">The commit position after this operation; 0 if unchanged.</param>
     private readonly record struct Operation(Position Tail, object What, long Committed);
 
-    private sealed record CheckpointOrder(Snapshot Snapshot, TaskCompletionSource<bool> Done);
+    private sealed record CheckpointRequest(Snapshot Snapshot, TaskCompletionSource<bool> Done);
 
     private void Enqueue(object what, long committed = 0)
     {
@@ -162,8 +160,8 @@ internal sealed class ReplicaStore : IDisposable
         }
     }
 
-    /// <summary>Waits for the next operation. It sleeps at once: a blocking collection would look again many times first.</summary>
-    /// <param name="more">Whether another one waits behind it.</param>
+    /// <summary>Waits for the next operation without spinning, which a BlockingCollection would do.</summary>
+    /// <param name="more">Whether another operation is queued.</param>
     /// <returns>False once the store is closed and everything is done.</returns>
     private bool TryTake(out Operation operation, out bool more)
     {
@@ -190,14 +188,13 @@ internal sealed class ReplicaStore : IDisposable
                     Commit();
             }
         }
-        // Whatever it is, the owner must learn that nothing will be acknowledged any more. An escaped exception would end
-        // the process and with it the partitions that are well.
+        // The owner must learn of any failure. An unhandled exception would take down the healthy partitions too.
         catch (Exception e)
         {
             _callbacks.Failed(e as StorageException ?? new StorageException("write", "the log", e.Message, e));
-            (current.What as CheckpointOrder)?.Done.TrySetException(e);
+            (current.What as CheckpointRequest)?.Done.TrySetException(e);
             while (TryTake(out var ignored, out _))
-                (ignored.What as CheckpointOrder)?.Done.SetException(e);
+                (ignored.What as CheckpointRequest)?.Done.SetException(e);
         }
     }
 
@@ -226,7 +223,7 @@ internal sealed class ReplicaStore : IDisposable
                 _pendingCommitted = 0;
                 _callbacks.Persisted(operation.Tail);
                 break;
-            case CheckpointOrder order:
+            case CheckpointRequest order:
                 Commit();
                 StartCheckpoint(order);
                 break;
@@ -250,16 +247,16 @@ internal sealed class ReplicaStore : IDisposable
         _callbacks.Persisted(_pendingTail);
     }
 
-    private void StartCheckpoint(CheckpointOrder order)
+    private void StartCheckpoint(CheckpointRequest order)
     {
         var write = _files.Checkpoint(order.Snapshot);
-        var overtaken = _overtaken.Token;
+        var superseded = _superseded.Token;
         _checkpoint = _checkpoint.ContinueWith(
             _ =>
             {
                 try
                 {
-                    write(overtaken);
+                    write(superseded);
                     order.Done.SetResult(true);
                 }
                 catch (OperationCanceledException)
@@ -277,11 +274,11 @@ internal sealed class ReplicaStore : IDisposable
         );
     }
 
-    /// <summary>It is of no use any more, and must not compete for the disk.</summary>
+    /// <summary>Cancels an obsolete checkpoint and waits for it.</summary>
     private void StopCheckpoint()
     {
-        _overtaken.Cancel();
+        _superseded.Cancel();
         _checkpoint.Wait();
-        _overtaken = new CancellationTokenSource();
+        _superseded = new CancellationTokenSource();
     }
 }

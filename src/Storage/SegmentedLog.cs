@@ -5,16 +5,16 @@ using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>The growing end of a partition's log: records are collected and become durable one group at a time.</summary>
+/// <summary>Appends to a partition's log. Records are buffered and become durable one frame at a time.</summary>
 /// <remarks>
-/// One thread uses it, but <see cref="DropBefore"/> may run on another one meanwhile. After an exception the end of the
-/// log on disk is unknown: nothing may be committed any more.
+/// Not thread-safe, except for <see cref="DropBefore"/>. After an exception the end of the log on disk is unknown, and
+/// nothing more may be committed.
 /// </remarks>
 internal sealed class SegmentedLog : IDisposable
 {
     /// <summary>
-    /// How far zeros are written ahead of the frames. The file system marks space that is only reserved. The first write to
-    /// it changes that mark, and then fdatasync waits for the file system's journal as well.
+    /// How far zeros are written ahead of the frames. The first write to a preallocated extent changes file system
+    /// metadata, which makes fdatasync wait for the journal too.
     /// </summary>
     private const int ZeroedAheadBytes = 256 << 10;
 
@@ -38,7 +38,7 @@ internal sealed class SegmentedLog : IDisposable
     private long _bytes;
     private long _groupLargest;
 
-    /// <summary>Goes on behind the recovered log: the first group begins a new segment.</summary>
+    /// <summary>Continues a recovered log. The first commit starts a new segment.</summary>
     public SegmentedLog(IDisk disk, string directory, DataId data, int segmentBytes, LogRecovery recovered)
     {
         _disk = disk;
@@ -77,7 +77,7 @@ internal sealed class SegmentedLog : IDisposable
         new LogMark(IsTruncation: false, sequence).WriteTo(_writer);
     }
 
-    /// <summary>Writes what was collected as one frame; when this returns it survives a power failure.</summary>
+    /// <summary>Writes the buffered records as one frame and syncs it.</summary>
     public void Commit()
     {
         if (PendingBytes == 0)
@@ -98,9 +98,9 @@ internal sealed class SegmentedLog : IDisposable
         _groupLargest = 0;
     }
 
-    /// <summary>Begins a segment of its own for what follows, so that all before it can go.</summary>
+    /// <summary>Starts a new segment, so that all earlier ones can be deleted.</summary>
     /// <returns>Its first frame.</returns>
-    public long StartAfresh()
+    public long StartSegment()
     {
         Invariant.Holds(PendingBytes == 0);
         if (_file is null || _nextFrame != _active.FirstFrame)
@@ -116,7 +116,7 @@ internal sealed class SegmentedLog : IDisposable
     /// <summary>Deletes the segments before <paramref name="firstFrame"/>: the snapshot on disk replaces them.</summary>
     public void DropBefore(long firstFrame)
     {
-        // Not synced: a segment that comes back after a power failure is older than the snapshot says and goes again.
+        // Not synced: recovery deletes an obsolete segment that reappears after a power failure.
         while (_segments.TryPeek(out var oldest) && oldest.FirstFrame < firstFrame && _segments.TryDequeue(out _))
             _disk.Delete(oldest.Path);
     }
@@ -139,7 +139,7 @@ internal sealed class SegmentedLog : IDisposable
         _file!.Write(_zeros.AsSpan(0, (int)(_zeroedTo - end)), end);
     }
 
-    /// <summary>Goes on in a new segment, which replaces the last one if that has no frame.</summary>
+    /// <summary>Starts a new segment, replacing the current one if it is empty.</summary>
     [MemberNotNull(nameof(_file))]
     private void Roll(int frameBytes)
     {
@@ -147,7 +147,7 @@ internal sealed class SegmentedLog : IDisposable
         _length = Math.Max(_segmentBytes, SegmentHeader.Bytes + frameBytes);
         var path = PartitionFiles.Segment(_directory, _nextFrame);
         var header = SegmentHeader.For(_data, _nextFrame);
-        // It gets its name only when it is whole: a segment with a bad header is damage, never a creation cut short.
+        // Renamed only when complete, so a bad header always means corruption.
         using (var file = _disk.Open(path + PartitionFiles.Unfinished, FileMode.Create, _length))
         {
             file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<SegmentHeader>(in header)), 0);

@@ -3,8 +3,8 @@ using Failover.Core.Replication;
 namespace Failover.Storage;
 
 /// <summary>
-/// The owner's side of a store: where the log will end, and which epoch its entries have. It refuses what would leave a
-/// gap, because a gap on disk is found only at the next start.
+/// Tracks the end of the log on the caller's thread and rejects operations that would leave a gap, which would
+/// otherwise be detected only at the next start.
 /// </summary>
 internal sealed class StoreTail
 {
@@ -19,7 +19,7 @@ internal sealed class StoreTail
 
     public Position Position { get; private set; }
 
-    /// <summary>Takes all or, when they do not follow each other, none.</summary>
+    /// <summary>Accepts all entries, or none if they are not contiguous.</summary>
     public void Append(ImmutableArray<LogEntry> entries)
     {
         var before = Position;
@@ -37,7 +37,7 @@ internal sealed class StoreTail
         Position = before;
     }
 
-    /// <returns>Whether there is anything behind <paramref name="sequence"/>.</returns>
+    /// <returns>Whether any entry follows <paramref name="sequence"/>.</returns>
     public bool TruncateAfter(long sequence)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(sequence, _floor.Sequence);

@@ -2,7 +2,7 @@ using Failover.Core.Store;
 
 namespace Failover.Storage.Disk;
 
-/// <summary>Parts of records that snapshots and logs share.</summary>
+/// <summary>Field encodings shared by snapshots and logs.</summary>
 internal static class BinaryParts
 {
     public static void Write(this BinaryWriter writer, Bytes text)
@@ -30,7 +30,7 @@ internal static class BinaryParts
             yield return read(reader);
     }
 
-    /// <exception cref="InvalidDataException">There is less.</exception>
+    /// <exception cref="InvalidDataException">The input is too short.</exception>
     public static byte[] ReadExactly(this BinaryReader reader, long count)
     {
         var bytes = reader.ReadBytes(checked((int)count));

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Failover.Storage.Disk;
 
-/// <summary>CRC-32C, by the processor's own instruction where it has one.</summary>
+/// <summary>CRC-32C, hardware-accelerated where available.</summary>
 internal static class Checksum
 {
     public static uint Of(ReadOnlySpan<byte> bytes, uint seed = 0)

@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace Failover.Storage.Disk;
 
 /// <summary>
-/// A small file that always holds one whole <see cref="Save"/>: it is written aside, synced, and renamed over the old
-/// one. For what must be on disk before an answer leaves and changes seldom, such as an acceptor's promise.
+/// A small file that is replaced atomically: written under a temporary name, synced and renamed. For rarely changed
+/// state that must be durable before a reply is sent, such as an acceptor's promise.
 /// </summary>
 /// <remarks>
-/// One thread at a time. When <see cref="Save"/> throws, the next start may find either content: the owner must not
-/// answer anything that depends on the new one.
+/// Not thread-safe. If <see cref="Save"/> throws, the next start may find either content, so the caller must not send a
+/// reply that depends on the new one.
 /// </remarks>
 internal sealed class DurableFile(string path, IDisk? disk = null)
 {
@@ -16,28 +16,30 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
     private const uint FirstMagic = 0x31465644; // "DVF1"
     private const int ChecksumBytes = 4;
 
-    /// <summary>Since format 4, the magic number, the release that reads it, and the checksum of both and the content.</summary>
+    /// <summary>
+    /// Since format 4 the header is the magic number, the release, and a checksum of the rest of the file.
+    /// </summary>
     private const int ChecksumAt = FileFormat.MagicBytes + FileFormat.ReleaseBytes;
 
     private readonly IDisk _disk = disk ?? LocalDisk.Instance;
 
     public string Path { get; } = System.IO.Path.GetFullPath(path);
 
-    /// <summary>The format in which the content was found; 0 before <see cref="Load"/>, and when there was none.</summary>
+    /// <summary>The format that <see cref="Load"/> found; 0 if the file is missing or not loaded yet.</summary>
     public int Found { get; private set; }
 
-    /// <summary>In which format to write. A file never goes back to an older one than it was found in.</summary>
-    public int Format { get; set; } = FileFormat.Former;
+    /// <summary>The format to write. A file is never downgraded.</summary>
+    public int Format { get; set; } = FileFormat.Legacy;
 
-    /// <returns>The content that was saved last; null when nothing ever was.</returns>
+    /// <returns>Null if the file does not exist.</returns>
     /// <exception cref="UnknownFormatException">A later release wrote it.</exception>
-    /// <exception cref="StorageException">The disk cannot be read, or the content is not what was saved.</exception>
+    /// <exception cref="StorageException">The file is unreadable or corrupt.</exception>
     public byte[]? Load()
     {
         try
         {
             var bytes = _disk.ReadAll(Path);
-            // A killed process may have left it without its name on disk. It counts from now on.
+            // A killed process may have renamed the file without syncing the directory.
             _disk.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
             (Found, var content) = Parse(bytes);
             return bytes[content..];
@@ -46,17 +48,17 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
         {
             return null;
         }
-        catch (Exception e) when (StorageException.IsMissingFor(e))
+        catch (Exception e) when (StorageException.ShouldWrap(e))
         {
             throw new StorageException("read", Path, e.Message, e);
         }
     }
 
-    /// <exception cref="StorageException">The disk refused.</exception>
+    /// <exception cref="StorageException">The write failed.</exception>
     public void Save(ReadOnlySpan<byte> content)
     {
         var format = Math.Max(Format, Found);
-        var isNumbered = format > FileFormat.Former;
+        var isNumbered = format > FileFormat.Legacy;
         var header = isNumbered ? ChecksumAt + ChecksumBytes : ChecksumBytes;
         var bytes = new byte[header + content.Length];
         content.CopyTo(bytes.AsSpan(header));
@@ -75,18 +77,18 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
             _disk.Rename(aside, Path);
             _disk.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
         }
-        catch (Exception e) when (StorageException.IsMissingFor(e))
+        catch (Exception e) when (StorageException.ShouldWrap(e))
         {
             throw new StorageException("write", Path, e.Message, e);
         }
     }
 
-    /// <returns>The format, and where the content begins.</returns>
+    /// <returns>The format and the offset of the content.</returns>
     private (int Format, int Content) Parse(byte[] bytes)
     {
-        if (IsWhole(bytes, ChecksumBytes))
-            return (FileFormat.Former, ChecksumBytes);
-        if (IsWhole(bytes, ChecksumAt + ChecksumBytes))
+        if (HasValidChecksum(bytes, ChecksumBytes))
+            return (FileFormat.Legacy, ChecksumBytes);
+        if (HasValidChecksum(bytes, ChecksumAt + ChecksumBytes))
         {
             if (bytes.AsSpan().StartsWith("FOVRNOD4"u8))
                 return (4, ChecksumAt + ChecksumBytes);
@@ -95,7 +97,7 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
                 return (FileFormat.Newest, ChecksumAt + ChecksumBytes);
         }
 
-        // In the first format the length stands between the magic number and the checksum.
+        // Format 1 has the length between the magic number and the checksum.
         const int first = 12;
         if (
             bytes.Length >= first
@@ -107,8 +109,8 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
         throw new CorruptFileException(Path, 0, "checksum mismatch");
     }
 
-    /// <param name="header">How long the header is. It ends with the checksum of all else.</param>
-    private static bool IsWhole(byte[] bytes, int header) =>
+    /// <param name="header">The length of the header, which ends with the checksum.</param>
+    private static bool HasValidChecksum(byte[] bytes, int header) =>
         bytes.Length >= header
         && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(header - ChecksumBytes)) == Sum(bytes, header);
 

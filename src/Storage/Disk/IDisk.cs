@@ -1,17 +1,14 @@
 namespace Failover.Storage.Disk;
 
-/// <summary>
-/// The file system, as the storage uses it. An interface because durability can only be tested on a disk that fails, tears
-/// and forgets on command.
-/// </summary>
+/// <summary>The file system. Tests substitute one that injects errors, torn writes and power failures.</summary>
 /// <remarks>
-/// Every member does what it says or throws. Only <see cref="IDiskFile.Sync"/> and <see cref="SyncDirectory"/> make
-/// something survive a power failure. Any thread may call, but a file is used by one thread at a time.
+/// Only <see cref="IDiskFile.Sync"/> and <see cref="SyncDirectory"/> make changes durable. Thread-safe, but each open
+/// file is used by one thread at a time.
 /// </remarks>
 internal interface IDisk
 {
-    /// <summary>Opens a file to write it.</summary>
-    /// <param name="reserve">How long a new file is at first: zeros, for which the disk has room.</param>
+    /// <summary>Opens a file for writing.</summary>
+    /// <param name="reserve">Bytes to preallocate in a new file; they read as zeros.</param>
     IDiskFile Open(string path, FileMode mode, long reserve = 0);
 
     /// <exception cref="FileNotFoundException">There is no such file.</exception>
@@ -23,7 +20,7 @@ internal interface IDisk
     /// <summary>Creates the directory and its parents if they are missing.</summary>
     void CreateDirectory(string path);
 
-    /// <summary>Moves a directory, or a file, which replaces one that has the new name. Atomic.</summary>
+    /// <summary>Atomically renames a directory or a file, replacing an existing file.</summary>
     void Rename(string from, string to);
 
     /// <summary>Deletes a file if it exists.</summary>

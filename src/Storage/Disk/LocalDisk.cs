@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Failover.Storage.Disk;
 
 /// <summary>
-/// The disk of this machine. .NET's own calls report every error but those of a sync, so on Linux the kernel is asked
-/// directly. On Windows and macOS .NET syncs files, and directories are not synced: enough to develop on.
+/// The real file system. .NET swallows fsync errors, so on Linux this calls libc directly. On Windows and macOS, which
+/// are supported for development only, directories are not synced.
 /// </summary>
 internal sealed partial class LocalDisk : IDisk
 {

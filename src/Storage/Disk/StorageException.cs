@@ -2,19 +2,19 @@ using System.Runtime.InteropServices;
 
 namespace Failover.Storage.Disk;
 
-/// <summary>The disk refused something, or holds what cannot be used.</summary>
+/// <summary>An I/O error or an unusable file.</summary>
 internal class StorageException(string operation, string path, string reason, Exception? innerException = null)
     : IOException($"{operation} of {path} failed: {reason}", innerException)
 {
     public static StorageException FromErrno(string operation, string path, int errno) =>
         new(operation, path, Marshal.GetPInvokeErrorMessage(errno));
 
-    /// <summary>Whether .NET reports a refusal of the disk in its own way.</summary>
-    public static bool IsMissingFor(Exception e) =>
+    /// <summary>Whether this is an I/O error from .NET that has not been wrapped yet.</summary>
+    public static bool ShouldWrap(Exception e) =>
         e is IOException and not StorageException or UnauthorizedAccessException;
 }
 
-/// <summary>A file's content is not what was written: its checksum or its structure says so.</summary>
+/// <summary>A file has an invalid checksum or structure.</summary>
 internal sealed class CorruptFileException(StorageProblem problem)
     : StorageException("read", problem.Path, $"corrupt at offset {problem.Offset}: {problem.What}")
 {
@@ -24,7 +24,7 @@ internal sealed class CorruptFileException(StorageProblem problem)
     public StorageProblem Problem => problem;
 }
 
-/// <summary>Something on disk that is not as it should be, and where.</summary>
+/// <summary>The location and description of corruption.</summary>
 /// <param name="Path">The file.</param>
 /// <param name="Offset">The first byte concerned.</param>
 /// <param name="What">The damage there.</param>

@@ -6,13 +6,12 @@ using System.Net.Sockets;
 namespace Failover.Transport.Loop;
 
 /// <summary>
-/// One thread that waits with one system call for all that its actors wait for: sockets that can be read, work from
-/// other threads, the next deadline. Messages are handled in the turn that has read them, by the actors whose dispatcher this is.
+/// An event loop: one thread that waits for sockets, posted work and a timer in a single system call. Actors on this
+/// loop handle a message in the turn that reads it.
 /// </summary>
 /// <remarks>
-/// Work and posts may come from any thread; sockets are watched, and the alarm is set, on the loop's own. A turn is: the
-/// alarm if it is due, work up to a bound, then one look at the sockets, each of which is read once: none of the three
-/// starves the others. The thread is woken once for all that is posted while it sleeps.
+/// Any thread may post work; sockets and the timer are used only on the loop. A turn runs the timer if it is due, a
+/// bounded amount of work, and one callback per ready socket, so none of the three starves the others.
 /// </remarks>
 internal sealed class ActorLoop : IDisposable
 {
@@ -21,20 +20,20 @@ internal sealed class ActorLoop : IDisposable
 
     private readonly Action<Exception> _onFailure;
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _work = new();
-    private readonly SocketWait _sockets = SocketWait.Create();
+    private readonly SocketPoller _sockets = SocketPoller.Create();
     private readonly Socket _waker = CreateWaker();
     private readonly Thread _thread;
     private Action? _alarm;
     private long _alarmAt = long.MaxValue;
     private int _asleep;
-    private volatile bool _ending;
-    private volatile bool _ended;
+    private volatile bool _stopping;
+    private volatile bool _stopped;
 
-    /// <param name="onFailure">Told of what is thrown by work, or at a socket, which must not end the loop.</param>
+    /// <param name="onFailure">Receives exceptions from work items and socket callbacks; the loop continues.</param>
     public ActorLoop(string name, Action<Exception> onFailure)
     {
         _onFailure = onFailure;
-        _sockets.Watch(_waker, ForgetWakes);
+        _sockets.Watch(_waker, DrainWaker);
         _thread = new Thread(Run)
         {
             IsBackground = true,
@@ -51,11 +50,11 @@ internal sealed class ActorLoop : IDisposable
     public void Execute(IThreadPoolWorkItem work)
     {
         _work.Enqueue(work);
-        // The exchange is a fence as well: either this sees that the loop sleeps or has ended, or the loop sees the work.
+        // The exchange is also a fence: either this thread sees the loop asleep or stopped, or the loop sees the work.
         if (Interlocked.Exchange(ref _asleep, 0) != 0)
             Wake();
-        if (_ended)
-            PassOn();
+        if (_stopped)
+            MoveWorkToThreadPool();
     }
 
     /// <inheritdoc cref="Execute"/>
@@ -85,7 +84,7 @@ internal sealed class ActorLoop : IDisposable
         done.Wait();
     }
 
-    /// <summary>Runs <paramref name="due"/> once, then and no sooner. It replaces what was set before; null sets nothing. On the loop's thread.</summary>
+    /// <summary>Sets the one-shot timer, replacing the previous one; null cancels it. Call it on the loop.</summary>
     public void Alarm(TimeSpan? within, Action? due = null)
     {
         _alarm = due;
@@ -94,18 +93,18 @@ internal sealed class ActorLoop : IDisposable
             : long.MaxValue;
     }
 
-    /// <inheritdoc cref="SocketWait.Watch"/>
+    /// <inheritdoc cref="SocketPoller.Watch"/>
     public void Watch(Socket socket, Action onReadable) => _sockets.Watch(socket, onReadable);
 
-    /// <inheritdoc cref="SocketWait.WatchRoom"/>
-    public void WatchRoom(Socket socket, Action onRoom) => _sockets.WatchRoom(socket, onRoom);
+    /// <inheritdoc cref="SocketPoller.WatchRoom"/>
+    public void WatchRoom(Socket socket, Action onWritable) => _sockets.WatchRoom(socket, onWritable);
 
     public void Unwatch(Socket socket) => _sockets.Unwatch(socket);
 
-    /// <summary>Ends the loop when its work is done. Does not wait for that.</summary>
+    /// <summary>Stops the loop once its queue is empty, without waiting.</summary>
     public void Dispose()
     {
-        _ending = true;
+        _stopping = true;
         if (Interlocked.Exchange(ref _asleep, 0) != 0)
             Wake();
     }
@@ -116,13 +115,13 @@ internal sealed class ActorLoop : IDisposable
         {
             RunAlarm();
             RunWork();
-            if (_ending && _work.IsEmpty)
+            if (_stopping && _work.IsEmpty)
                 break;
             Wait();
         }
 
-        _ended = true;
-        PassOn();
+        _stopped = true;
+        MoveWorkToThreadPool();
         _sockets.Dispose();
         _waker.Dispose();
     }
@@ -150,9 +149,9 @@ internal sealed class ActorLoop : IDisposable
         _alarm?.Invoke();
     }
 
-    private TimeSpan Patience()
+    private TimeSpan MaxWait()
     {
-        if (!_work.IsEmpty || _ending)
+        if (!_work.IsEmpty || _stopping)
             return TimeSpan.Zero;
         if (_alarmAt == long.MaxValue)
             return LongestSleep;
@@ -164,11 +163,11 @@ internal sealed class ActorLoop : IDisposable
 
     private void Wait()
     {
-        // Before the last look at the work: any that is added later wakes this thread.
+        // Set before the last check of the queue, so that later work wakes this thread.
         Interlocked.Exchange(ref _asleep, 1);
-        var patience = Patience();
-        // The kernel counts milliseconds: an alarm is rather late than looked for in vain.
-        _sockets.Wait((int)Math.Ceiling(patience.TotalMilliseconds));
+        var timeout = MaxWait();
+        // Rounded up to the kernel's milliseconds, to avoid waking too early.
+        _sockets.Wait((int)Math.Ceiling(timeout.TotalMilliseconds));
         Interlocked.Exchange(ref _asleep, 0);
         try
         {
@@ -188,27 +187,27 @@ internal sealed class ActorLoop : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The loop has ended, and with it the need.
+            // The loop has stopped.
         }
     }
 
-    private void ForgetWakes()
+    private void DrainWaker()
     {
-        // One at most was sent for each sleep.
+        // At most one byte is sent per sleep.
         Span<byte> wake = stackalloc byte[1];
         _waker.Receive(wake, SocketFlags.None, out _);
     }
 
-    private void PassOn()
+    private void MoveWorkToThreadPool()
     {
         while (_work.TryDequeue(out var work))
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
-    /// <summary>A socket that is connected with itself: nobody else's packets arrive there.</summary>
+    /// <summary>A datagram socket connected to itself, so that it accepts no other packets.</summary>
     private static Socket CreateWaker()
     {
-        // On Linux one without an address on any network, so that no firewall is in its way.
+        // On Linux a Unix socket, which no firewall can block.
         var isLinux = OperatingSystem.IsLinux();
         var socket = isLinux
             ? new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified)

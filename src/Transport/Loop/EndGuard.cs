@@ -4,22 +4,22 @@ using System.Runtime.InteropServices;
 namespace Failover.Transport.Loop;
 
 /// <summary>
-/// Ends the process when its own end takes too long, or when no work is done any more and a request to end would not be heard.
-/// It needs no other thread, no lock, no file and no memory: a node that has run out of something, or whose log nobody reads, ends all the same.
+/// A watchdog that kills the process if shutdown takes too long or the thread pool stalls. It needs no other thread,
+/// lock, file or allocation, so it works when resources are exhausted or the log pipe is full.
 /// </summary>
-/// <remarks>Only the project's own programs start it; in any other it does nothing. Any thread may use it.</remarks>
+/// <remarks>Inactive when the node is embedded in another program. Thread-safe.</remarks>
 internal static partial class EndGuard
 {
-    /// <summary>For handing over every role, and for the last requests.</summary>
+    /// <summary>The time allowed for switchovers and requests in flight.</summary>
     public static readonly TimeSpan Orderly = TimeSpan.FromSeconds(75);
 
-    /// <summary>For what is left when no role and no client is.</summary>
+    /// <summary>The time allowed for the rest of the shutdown.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromSeconds(8);
 
-    /// <summary>So many times in a row the thread pool has not done a moment's work within a second.</summary>
-    private const int StandsStillAfter = 60;
+    /// <summary>Consecutive checks without a response from the thread pool.</summary>
+    private const int MaxMissedChecks = 60;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private static long _endsAt = long.MaxValue;
     private static int _unanswered;
@@ -27,7 +27,7 @@ internal static partial class EndGuard
 
     public static void Start()
     {
-        // Looked up now: later there may be no file to be had.
+        // Bound now, because file descriptors may be exhausted later.
         Marshal.PrelinkAll(typeof(EndGuard));
         _isStarted = true;
         new Thread(Watch)
@@ -38,55 +38,55 @@ internal static partial class EndGuard
         }.Start();
     }
 
-    /// <summary>From now on the process has so long.</summary>
+    /// <summary>Sets the deadline for the process to exit.</summary>
     public static void EndWithin(TimeSpan limit) =>
         Volatile.Write(ref _endsAt, Environment.TickCount64 + (long)limit.TotalMilliseconds);
 
-    /// <summary>The node goes on.</summary>
+    /// <summary>Cancels the deadline.</summary>
     public static void CallOff() => Volatile.Write(ref _endsAt, long.MaxValue);
 
     private static void Watch()
     {
-        while (Environment.TickCount64 < Volatile.Read(ref _endsAt) && _unanswered < StandsStillAfter)
+        while (Environment.TickCount64 < Volatile.Read(ref _endsAt) && _unanswered < MaxMissedChecks)
         {
             if (Interlocked.Increment(ref _unanswered) == 1)
                 ThreadPool.UnsafeQueueUserWorkItem(static _ => Volatile.Write(ref _unanswered, 0), null);
-            Thread.Sleep(LookEvery);
+            Thread.Sleep(CheckInterval);
         }
 
         End(
-            _unanswered < StandsStillAfter
+            _unanswered < MaxMissedChecks
                 ? "error: the node did not come to its end in time: the process is ended\n"u8
                 : "error: no work is done here any more: the process is ended\n"u8
         );
     }
 
-    /// <summary>At once, for a node that could only do a part of its work: another one takes over sooner than this one could hand over.</summary>
-    public static void End(ReadOnlySpan<byte> lastWords)
+    /// <summary>Exits immediately: a failover is faster than a switchover from a degraded node.</summary>
+    public static void End(ReadOnlySpan<byte> message)
     {
         if (!_isStarted)
             return;
         if (OperatingSystem.IsWindows())
             Process.GetCurrentProcess().Kill();
-        // Only if somebody reads it.
-        var error = new Waited(Descriptor: 2, ForRoom, 0);
-        if (Poll(ref error, 1, 0) == 1 && error.Found == ForRoom)
-            Write(error.Descriptor, lastWords, lastWords.Length);
+        // Writing to a full pipe would block.
+        var error = new PollDescriptor(Descriptor: 2, Writable, 0);
+        if (Poll(ref error, 1, 0) == 1 && error.Found == Writable)
+            Write(error.Descriptor, message, message.Length);
         Exit(1);
     }
 
     [StructLayout(LayoutKind.Sequential)]
-    private record struct Waited(int Descriptor, short For, short Found);
+    private record struct PollDescriptor(int Descriptor, short For, short Found);
 
-    private const short ForRoom = 4;
+    private const short Writable = 4;
 
     [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(ref Waited descriptor, nuint count, int milliseconds);
+    private static partial int Poll(ref PollDescriptor descriptor, nuint count, int milliseconds);
 
     [LibraryImport("libc", EntryPoint = "write")]
     private static partial nint Write(int descriptor, ReadOnlySpan<byte> bytes, nint length);
 
-    /// <summary>At once: nothing is flushed, and nobody is asked.</summary>
+    /// <summary>Skips exit handlers and buffer flushes.</summary>
     [LibraryImport("libc", EntryPoint = "_exit")]
     private static partial void Exit(int code);
 }

@@ -5,8 +5,7 @@ using Akka.Dispatch;
 namespace Failover.Transport.Loop;
 
 /// <summary>
-/// Runs its actors on one thread of its own: what one tells the other costs no switch of threads. Sockets can be waited for on
-/// the same thread, so that what comes in needs no second wake-up.
+/// Runs actors on an <see cref="ActorLoop"/>, so that neither messages between them nor socket reads switch threads.
 /// </summary>
 internal sealed class LoopDispatcher : MessageDispatcher
 {
@@ -42,11 +41,11 @@ internal sealed class LoopDispatcher : MessageDispatcher
 
     protected override void ExecuteTask(IRunnable run) => Loop.Execute(run);
 
-    // Said whenever no actor is left for a while; the loop serves connections as well, and ends with the system.
+    // Akka.NET calls this when the dispatcher is idle. The loop also serves sockets, so it stops with the system.
     protected override void Shutdown() { }
 }
 
-/// <summary>Named in the configuration; the engine makes one for each dispatcher of an actor system.</summary>
+/// <summary>Named in HOCON; Akka.NET creates one per dispatcher.</summary>
 internal class LoopDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly LoopDispatcher _dispatcher;

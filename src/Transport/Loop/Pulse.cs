@@ -2,12 +2,12 @@ using Akka.Actor;
 
 namespace Failover.Transport.Loop;
 
-/// <summary>Whether a node's own threads still do what they are given.</summary>
+/// <summary>Checks that the event loops respond.</summary>
 internal static class Pulse
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
-    /// <returns>What does not work any more; null if all is well.</returns>
+    /// <returns>A description of the failure; null if both respond.</returns>
     public static async Task<string?> Missing(ActorSystem system)
     {
         if (system.WhenTerminated.IsCompleted)
@@ -16,8 +16,8 @@ internal static class Pulse
         {
             var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             LoopDispatcher.LoopOf(system, thread).Post(turn.SetResult);
-            if (await Task.WhenAny(turn.Task, Task.Delay(Patience)) != turn.Task)
-                return $"its thread for {thread} has done nothing for {Patience.TotalSeconds} s";
+            if (await Task.WhenAny(turn.Task, Task.Delay(MaxWait)) != turn.Task)
+                return $"its thread for {thread} has done nothing for {MaxWait.TotalSeconds} s";
         }
 
         return null;

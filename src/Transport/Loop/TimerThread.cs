@@ -7,8 +7,8 @@ using Akka.Event;
 namespace Failover.Transport.Loop;
 
 /// <summary>
-/// The actor system's timers, on a thread that sleeps until the next one is due. The engine's own scheduler looks every 10 ms
-/// whether there is something to do, which wakes a thousand threads a second on an idle node and makes each timer late.
+/// A scheduler that sleeps until the next timer is due. Akka.NET's default ticks every 10 ms, which delays timers and
+/// causes a thousand wake-ups per second on an idle node.
 /// </summary>
 internal class TimerThread : SchedulerBase, IDisposable
 {
@@ -19,7 +19,7 @@ internal class TimerThread : SchedulerBase, IDisposable
     private long _order;
     private volatile bool _hasEnded;
 
-    /// <summary>Called by the engine, which finds the type in <c>akka.scheduler.implementation</c>.</summary>
+    /// <summary>Called by Akka.NET, through <c>akka.scheduler.implementation</c>.</summary>
     public TimerThread(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log) => new Thread(Run) { IsBackground = true, Name = "failover-timers" }.Start();
 
@@ -109,7 +109,7 @@ internal class TimerThread : SchedulerBase, IDisposable
     }
 
     /// <summary>Waits for the next timer to be due.</summary>
-    /// <returns>Null at the end.</returns>
+    /// <returns>Null after disposal.</returns>
     private Timer? TakeNext()
     {
         while (!_hasEnded)

@@ -9,52 +9,56 @@ using Google.Protobuf;
 namespace Failover.Transport.Peers;
 
 /// <summary>
-/// One of <see cref="LoopTransport"/>'s connections. Each message follows its length, four bytes with the lowest first. Where the highest
-/// bit is set, it is none of the engine's, but of <see cref="PeerLines"/>.
+/// A connection of <see cref="LoopTransport"/>. Each message has a 4-byte little-endian length prefix, whose top bit
+/// marks messages for <see cref="PeerLines"/> instead of Akka.Remote.
 /// </summary>
-/// <remarks>
-/// Messages may be written from any thread; all else happens on the loop's. With TLS one of .NET's threads waits for what
-/// comes in and decrypts it.
-/// </remarks>
+/// <remarks>Any thread may write. Everything else runs on the loop, except that TLS reads run on the thread pool.</remarks>
 internal sealed class LoopConnection : AssociationHandle
 {
     private const int Prefix = sizeof(int);
-    private const int Room = 64 * 1024;
-    private const int PastEngine = int.MinValue;
+    private const int BufferBytes = 64 * 1024;
+    private const int DirectFlag = int.MinValue;
 
     private readonly Socket _socket;
     private readonly Stream? _secured;
     private readonly ActorLoop _loop;
-    private readonly int _longest;
+    private readonly int _maxMessageBytes;
     private readonly PeerLines _lines;
     private readonly Action<LoopConnection, string?> _onClose;
-    private IHandleEventListener? _engine;
-    private byte[] _received = new byte[Room];
+    private IHandleEventListener? _listener;
+    private byte[] _received = new byte[BufferBytes];
     private int _filled;
-    private ArrayBufferWriter<byte> _toSend = new(Room);
-    private ArrayBufferWriter<byte> _underWay = new(Room);
+    private ArrayBufferWriter<byte> _toSend = new(BufferBytes);
+    private ArrayBufferWriter<byte> _inFlight = new(BufferBytes);
     private int _sent;
     private bool _willSend;
     private volatile bool _isClosed;
 
-    /// <param name="secured">The socket's stream, if the two speak TLS.</param>
-    /// <param name="longest">A longer message is not accepted: it closes the connection.</param>
-    /// <param name="onClose">Told why, if the other side said so in TLS.</param>
+    /// <param name="secured">The TLS stream; null for plain TCP.</param>
+    /// <param name="maxMessageBytes">The maximum message size. A larger message closes the connection.</param>
+    /// <param name="onClose">Receives the TLS error, if there was one.</param>
     public LoopConnection(
         Address local,
         Address remote,
         Socket socket,
         Stream? secured,
         ActorLoop loop,
-        int longest,
+        int maxMessageBytes,
         PeerLines lines,
         Action<LoopConnection, string?> onClose
     )
         : base(local, remote)
     {
-        (_socket, _secured, _loop, _longest, _lines, _onClose) = (socket, secured, loop, longest, lines, onClose);
+        (_socket, _secured, _loop, _maxMessageBytes, _lines, _onClose) = (
+            socket,
+            secured,
+            loop,
+            maxMessageBytes,
+            lines,
+            onClose
+        );
         (_socket.Blocking, _socket.NoDelay) = (secured is not null, true);
-        // Nothing is read before the engine says who takes it.
+        // Reading starts once Akka.Remote has registered its listener.
         ReadHandlerSource.Task.ContinueWith(
             ready => _loop.Post(() => Start(ready.Result)),
             CancellationToken.None,
@@ -63,13 +67,13 @@ internal sealed class LoopConnection : AssociationHandle
         );
     }
 
-    /// <summary>Whether anything was understood that came in.</summary>
-    public bool HasHeard { get; private set; }
+    /// <summary>Whether a complete message has arrived.</summary>
+    public bool HasReceived { get; private set; }
 
     public override bool Write(ByteString payload) => Write(payload.Memory, 0);
 
-    /// <summary>Sends what is none of the engine's messages.</summary>
-    public bool Write(byte[] message) => Write(message, PastEngine);
+    /// <summary>Sends a message that bypasses Akka.Remote.</summary>
+    public bool Write(byte[] message) => Write(message, DirectFlag);
 
     private bool Write(ReadOnlyMemory<byte> message, int mark)
     {
@@ -80,7 +84,7 @@ internal sealed class LoopConnection : AssociationHandle
         return !_isClosed;
     }
 
-#pragma warning disable CS0672 // The engine marks it so, to have its callers say why; it must be overridden all the same.
+#pragma warning disable CS0672 // Obsolete in Akka.NET, but abstract.
     public override void Disassociate() => _loop.Post(() => Close());
 #pragma warning restore CS0672
 
@@ -93,14 +97,14 @@ internal sealed class LoopConnection : AssociationHandle
         _loop.Unwatch(_socket);
         _socket.Dispose();
         _onClose(this, reason);
-        _engine?.Notify(new Disassociated(DisassociateInfo.Unknown));
+        _listener?.Notify(new Disassociated(DisassociateInfo.Unknown));
     }
 
-    private void Start(IHandleEventListener engine)
+    private void Start(IHandleEventListener listener)
     {
-        _engine = engine;
+        _listener = listener;
         if (_isClosed)
-            _engine.Notify(new Disassociated(DisassociateInfo.Unknown));
+            _listener.Notify(new Disassociated(DisassociateInfo.Unknown));
         else if (_secured is not null)
             _ = Receive(_secured);
         else
@@ -116,7 +120,7 @@ internal sealed class LoopConnection : AssociationHandle
         _toSend.Write(message);
         if (_willSend)
             return;
-        // What the actors write in the same turn goes out in one piece.
+        // Messages written in the same turn share one send.
         _willSend = true;
         _loop.Post(Send);
     }
@@ -140,7 +144,7 @@ internal sealed class LoopConnection : AssociationHandle
                 return;
             }
 
-            // The loop finds the end of the connection when it reads.
+            // The next read detects the closed connection.
             if (error != SocketError.Success)
                 break;
         }
@@ -149,22 +153,22 @@ internal sealed class LoopConnection : AssociationHandle
         _toSend.ResetWrittenCount();
     }
 
-    /// <summary>One batch at a time: what is written meanwhile is the next one.</summary>
+    /// <summary>One write is in flight at a time; later messages form the next batch.</summary>
     private async Task Send(Stream secured)
     {
-        if (_underWay.WrittenCount > 0)
+        if (_inFlight.WrittenCount > 0)
             return;
         _willSend = false;
         if (_toSend.WrittenCount == 0)
             return;
-        (_toSend, _underWay) = (_underWay, _toSend);
+        (_toSend, _inFlight) = (_inFlight, _toSend);
         try
         {
-            await secured.WriteAsync(_underWay.WrittenMemory).ConfigureAwait(false);
+            await secured.WriteAsync(_inFlight.WrittenMemory).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is IOException or ObjectDisposedException)
         {
-            // What reads finds the end of the connection.
+            // The reader detects the closed connection.
         }
 
         if (_loop.IsCurrent)
@@ -175,7 +179,7 @@ internal sealed class LoopConnection : AssociationHandle
 
     private void Sent()
     {
-        _underWay.ResetWrittenCount();
+        _inFlight.ResetWrittenCount();
         if (_toSend.WrittenCount > 0 && !_isClosed)
             Send();
     }
@@ -197,8 +201,8 @@ internal sealed class LoopConnection : AssociationHandle
             reason = (lost.InnerException as AuthenticationException)?.Message;
         }
 
-        // With TLS 1.3 a node learns so that the other one has not accepted its certificate.
-        if (!HasHeard && !_isClosed)
+        // With TLS 1.3 this is the only sign that the peer rejected our certificate.
+        if (!HasReceived && !_isClosed)
             reason ??= "it has not said why. It may not accept this node's certificate: its log tells";
         await secured.DisposeAsync().ConfigureAwait(false);
         _loop.Post(() => Close(reason));
@@ -212,7 +216,7 @@ internal sealed class LoopConnection : AssociationHandle
         }
         catch (OutOfMemoryException)
         {
-            // Small messages would still get through, and each large one cost the connection: a node that serves half.
+            // Otherwise the node would look healthy while every large message drops the connection.
             EndGuard.End("error: no memory is left for what another node sends: the process is ended\n"u8);
             throw;
         }
@@ -228,28 +232,28 @@ internal sealed class LoopConnection : AssociationHandle
             Close();
     }
 
-    /// <returns>False if what comes cannot be a message.</returns>
+    /// <returns>False on a malformed message.</returns>
     private bool TakeMessages()
     {
         var at = 0;
-        var needed = Room;
+        var needed = BufferBytes;
         while (_filled - at >= Prefix)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(_received.AsSpan(at));
-            var isPastEngine = length < 0;
-            length &= ~PastEngine;
-            if (length > _longest)
+            var isDirect = length < 0;
+            length &= ~DirectFlag;
+            if (length > _maxMessageBytes)
                 return false;
             if (_filled - at - Prefix < length)
             {
-                needed = Math.Max(Room, Prefix + length);
+                needed = Math.Max(BufferBytes, Prefix + length);
                 break;
             }
 
             at += Prefix;
-            HasHeard = true;
-            if (!isPastEngine)
-                _engine!.Notify(new InboundPayload(ByteString.CopyFrom(_received, at, length)));
+            HasReceived = true;
+            if (!isDirect)
+                _listener!.Notify(new InboundPayload(ByteString.CopyFrom(_received, at, length)));
             else if (!_lines.TryTake(_received.AsSpan(at, length).ToArray()))
                 return false;
             at += length;

@@ -11,14 +11,14 @@ using static System.Net.Dns;
 namespace Failover.Transport.Peers;
 
 /// <summary>
-/// Akka.NET's connections between nodes, on the thread of the actors that use them: a message wakes one thread on each side. It
-/// says the same on the wire, and reads the same settings, as the engine's own transport, which passes each message through
-/// three threads, and ends the whole node when another one fails to agree on TLS.
+/// An Akka.Remote transport on the data loop, so that a message wakes one thread on each side. It has the wire format
+/// and settings of the DotNetty transport, which passes each message through three threads and terminates the actor
+/// system when a TLS handshake fails.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design",
     "CA1001",
-    Justification = "The engine ends a transport by Shutdown."
+    Justification = "Akka.NET calls Shutdown instead."
 )]
 internal partial class LoopTransport : Akka.Remote.Transport.Transport
 {
@@ -26,13 +26,13 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
     private readonly PeerLines _lines;
     private readonly ILogger _log;
     private readonly PeerTls? _tls;
-    private readonly ConcurrentDictionary<string, string> _said = new();
+    private readonly ConcurrentDictionary<string, string> _loggedProblems = new();
     private readonly HashSet<LoopConnection> _connections = [];
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _connectTimeout;
     private Socket? _listener;
     private Address? _local;
 
-    /// <summary>Called by the engine, which finds the type in <c>akka.remote.dot-netty.tcp.transport-class</c>.</summary>
+    /// <summary>Called by Akka.NET, through <c>akka.remote.dot-netty.tcp.transport-class</c>.</summary>
     /// <exception cref="SettingsException">The certificate cannot be used.</exception>
     public LoopTransport(ActorSystem system, Config config)
     {
@@ -42,7 +42,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
             _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, _log);
         (System, Config, SchemeIdentifier) = (system, config, _tls is null ? "tcp" : "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
-        _patience = config.GetTimeSpan("connection-timeout");
+        _connectTimeout = config.GetTimeSpan("connection-timeout");
         _loop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _lines = PeerLines.Of(system);
     }
@@ -89,7 +89,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
 
     private async Task Accept(Task<IAssociationEventListener> ready)
     {
-        var engine = await ready;
+        var listener = await ready;
         _loop.Post(() =>
             _loop.Watch(
                 _listener!,
@@ -98,44 +98,44 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                     try
                     {
                         var socket = _listener!.Accept();
-                        _ = Admit(socket, (IPEndPoint)socket.RemoteEndPoint!, engine);
+                        _ = Admit(socket, (IPEndPoint)socket.RemoteEndPoint!, listener);
                     }
                     catch (SocketException)
                     {
-                        // There is no room for more connections now, or whoever dialled has given up.
+                        // Out of file descriptors, or the peer has disconnected.
                     }
                 }
             )
         );
     }
 
-    private async Task Admit(Socket socket, IPEndPoint from, IAssociationEventListener engine)
+    private async Task Admit(Socket socket, IPEndPoint from, IAssociationEventListener listener)
     {
         try
         {
             Stream? secured = null;
             if (_tls is not null)
             {
-                using var patience = new CancellationTokenSource(_patience);
-                // Agreeing takes milliseconds of work, and as long as the other side likes: not on the loop.
-                secured = await Task.Run(() => _tls.Admit(socket, patience.Token), CancellationToken.None);
+                using var timeout = new CancellationTokenSource(_connectTimeout);
+                // The handshake takes milliseconds of CPU time, so it runs off the loop.
+                secured = await Task.Run(() => _tls.Admit(socket, timeout.Token), CancellationToken.None);
             }
 
             var remote = new Address(SchemeIdentifier, System.Name, from.Address.ToString(), from.Port);
-            engine.Notify(new InboundAssociation(Connect(socket, secured, remote, $"{from.Address}")));
+            listener.Notify(new InboundAssociation(Connect(socket, secured, remote, $"{from.Address}")));
         }
         catch (IOException refused)
         {
-            Tell($"{from.Address}", $"a connection from there is refused: {refused.Message}");
+            LogOnce($"{from.Address}", $"a connection from there is refused: {refused.Message}");
         }
         catch (SocketException)
         {
-            // The peer that dialled has given up meanwhile.
+            // The peer has disconnected.
             socket.Dispose();
         }
     }
 
-    /// <summary>Blocks its thread: a socket that .NET waits for in its own way once would wake a thread of .NET's for each message.</summary>
+    /// <summary>Connects synchronously: after one async call, .NET's socket listener would wake for every message.</summary>
     private async Task<AssociationHandle> Dial(Address remote)
     {
         var peer = $"{remote.Host}:{remote.Port}";
@@ -151,7 +151,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
             catch (SocketException under)
                 when (under.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
             {
-                if (!socket.Poll(_patience, SelectMode.SelectWrite))
+                if (!socket.Poll(_connectTimeout, SelectMode.SelectWrite))
                     throw new SocketException((int)SocketError.TimedOut);
                 if (
                     (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!
@@ -164,12 +164,12 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
             Stream? secured = null;
             if (_tls is not null)
             {
-                using var patience = new CancellationTokenSource(_patience);
-                secured = await _tls.Dial(socket, remote.Host, patience.Token);
+                using var timeout = new CancellationTokenSource(_connectTimeout);
+                secured = await _tls.Dial(socket, remote.Host, timeout.Token);
             }
 
             var connection = Connect(socket, secured, remote, peer);
-            // The engine may have given up meanwhile. Then nobody reads from this connection, and its end would not be noticed.
+            // If Akka.Remote has timed out, the connection has no reader to detect its closing, and must not be used.
             _ = connection.ReadHandlerSource.Task.ContinueWith(
                 _ => _lines.Add(remote, connection),
                 CancellationToken.None,
@@ -181,8 +181,8 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         catch (Exception failed)
         {
             socket?.Dispose();
-            Tell(peer, $"it cannot be reached: {failed.Message}");
-            // The only exception that the engine takes for a problem of the other node.
+            LogOnce(peer, $"it cannot be reached: {failed.Message}");
+            // The only exception that Akka.Remote attributes to the peer.
             throw new InvalidAssociationException($"{remote} cannot be reached: {failed.Message}", failed);
         }
     }
@@ -201,23 +201,23 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
             {
                 _connections.Remove(closed);
                 _lines.Remove(remote, closed);
-                if (closed.HasHeard)
-                    _said.TryRemove(peer, out _);
+                if (closed.HasReceived)
+                    _loggedProblems.TryRemove(peer, out _);
                 if (reason is not null)
-                    Tell(peer, $"it has closed the connection: {reason}");
+                    LogOnce(peer, $"it has closed the connection: {reason}");
             }
         );
         _loop.Post(() => _connections.Add(connection));
         return connection;
     }
 
-    /// <summary>A problem with another node is said once, however often it is tried again, until the two have talked.</summary>
-    private void Tell(string peer, string problem)
+    /// <summary>Logs a problem with a peer once, until a connection to it has worked.</summary>
+    private void LogOnce(string peer, string problem)
     {
-        if (_said.Count > 1000)
-            _said.Clear();
-        var known = _said.GetValueOrDefault(peer);
-        _said[peer] = problem;
+        if (_loggedProblems.Count > 1000)
+            _loggedProblems.Clear();
+        var known = _loggedProblems.GetValueOrDefault(peer);
+        _loggedProblems[peer] = problem;
         if (known != problem)
             LogProblem(peer, problem);
     }

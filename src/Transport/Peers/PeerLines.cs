@@ -6,10 +6,10 @@ using Failover.Core.Membership;
 namespace Failover.Transport.Peers;
 
 /// <summary>
-/// The short way between the replicas of two nodes: on the engine's connections, past its envelopes, acknowledgements and queues.
-/// For a batch of small writes these take longer than all else.
+/// Sends replication messages over Akka.Remote's connections, bypassing its envelopes, acknowledgements and queues,
+/// which would dominate the cost of small writes.
 /// </summary>
-/// <remarks>Any thread may use it. A message that finds no connection goes the engine's way, which makes one.</remarks>
+/// <remarks>Thread-safe. Without a connection, the caller sends through Akka.Remote, which opens one.</remarks>
 internal sealed class PeerLines(ExtendedActorSystem system) : IExtension
 {
     private readonly ConcurrentDictionary<(string?, int?), LoopConnection> _open = new();
@@ -21,24 +21,23 @@ internal sealed class PeerLines(ExtendedActorSystem system) : IExtension
         public override PeerLines CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
-    /// <summary>Takes what comes in.</summary>
     public Action<ReplicaEnvelope> Received { get; set; } = _ => { };
 
     public static PeerLines Of(ActorSystem system) => system.WithExtension<PeerLines, Provider>();
 
-    /// <returns>False if it must go the engine's way.</returns>
+    /// <returns>False if the message must go through Akka.Remote.</returns>
     public bool TrySend(Address to, ReplicaEnvelope message) =>
-        // Former releases close a connection that brings something else than the engine's messages.
+        // Older releases close the connection when they receive such a message.
         _passport.Level >= Level.Named
         && _open.TryGetValue((to.Host, to.Port), out var connection)
         && connection.Write(_wire.ToBinary(message));
 
-    /// <returns>False if it is no message: a node does not send such things.</returns>
+    /// <returns>False on a malformed message.</returns>
     public bool TryTake(byte[] message)
     {
         try
         {
-            // A message from a process that this node does not listen to is dropped.
+            // Messages from peers that are not admitted are dropped.
             if (_wire.FromBinary(message, WireSerializer.ReplicaManifest) is ReplicaEnvelope known)
                 Received(known);
             return true;

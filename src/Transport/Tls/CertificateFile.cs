@@ -5,19 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Failover.Transport.Tls;
 
 /// <summary>
-/// A certificate with its key and those that link it to its authority, as the file has them now: a renewed one counts for the
-/// next connection. While a new file cannot be used, the former certificate stays.
+/// A certificate with its private key and chain, reloaded when the file changes. If the new file is unusable, the
+/// previous certificate stays in use.
 /// </summary>
-/// <remarks>Any thread may use it.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed partial class CertificateFile
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     private readonly CertificateSettings _settings;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly Lock _looking = new();
-    private long _lookedAt;
+    private readonly Lock _reloading = new();
+    private long _checkedAt;
     private byte[] _content;
     private volatile Loaded _current;
 
@@ -25,7 +25,7 @@ internal sealed partial class CertificateFile
     public CertificateFile(CertificateSettings settings, TimeProvider time, ILogger log)
     {
         (_settings, _time, _log) = (settings, time, log);
-        _lookedAt = time.GetTimestamp();
+        _checkedAt = time.GetTimestamp();
         try
         {
             _content = Read();
@@ -40,31 +40,31 @@ internal sealed partial class CertificateFile
             LogExpired(settings.Key, until);
     }
 
-    /// <summary>The certificates that are shown to the other side.</summary>
-    public SslStreamCertificateContext Shown => Look().Shown;
+    /// <summary>The chain presented to peers.</summary>
+    public SslStreamCertificateContext Shown => Current().Shown;
 
-    /// <summary>The certificates in the file that nobody else has issued.</summary>
-    public X509Certificate2Collection Authorities => Look().Authorities;
+    /// <summary>The self-signed certificates in the file.</summary>
+    public X509Certificate2Collection Authorities => Current().Authorities;
 
-    private Loaded Look()
+    private Loaded Current()
     {
-        // One looks; the others do not wait for it.
-        if (_time.GetElapsedTime(Volatile.Read(ref _lookedAt)) >= LookEvery && _looking.TryEnter())
+        // One thread reloads; the others do not wait.
+        if (_time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= CheckInterval && _reloading.TryEnter())
         {
             try
             {
-                LookAgain();
+                Reload();
             }
             finally
             {
-                _looking.Exit();
+                _reloading.Exit();
             }
         }
 
         return _current;
     }
 
-    private void LookAgain()
+    private void Reload()
     {
         try
         {
@@ -77,7 +77,7 @@ internal sealed partial class CertificateFile
         }
         catch (Exception unusable) when (IsUnusable(unusable))
         {
-            // A file that is gone is said once as well.
+            // A missing file is logged only once.
             if (unusable is not IOException || _content.Length > 0)
                 LogKept(_settings.Key, _settings.Path, unusable.Message);
             if (unusable is IOException)
@@ -85,7 +85,7 @@ internal sealed partial class CertificateFile
         }
         finally
         {
-            Volatile.Write(ref _lookedAt, _time.GetTimestamp());
+            Volatile.Write(ref _checkedAt, _time.GetTimestamp());
         }
     }
 
@@ -94,14 +94,14 @@ internal sealed partial class CertificateFile
         : _settings.KeyPath.Length > 0 ? [_settings.Path, _settings.KeyPath]
         : [_settings.Path];
 
-    /// <summary>Compared as a whole: a program that renews a certificate may keep the file's time, or move a link.</summary>
+    /// <summary>Contents are compared, because a renewal may keep the timestamp or swap a symlink.</summary>
     private byte[] Read() => [.. Files.SelectMany(File.ReadAllBytes)];
 
     private Loaded Load()
     {
         if (!Directory.Exists(_settings.Path))
             return Load(_settings.Path);
-        // As Akka.NET does: a renewed certificate lies beside the former one.
+        // Like Akka.NET, use the newest certificate in the directory.
         return Files.Select(Load).MaxBy(c => c.Shown.TargetCertificate.NotBefore)
             ?? throw new CryptographicException("the folder is empty");
     }

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace Failover.Transport.Tls;
 
-/// <summary>TLS between the nodes: each shows the other a certificate (<c>akka.remote.dot-netty.tcp.ssl</c>).</summary>
+/// <summary>Mutual TLS between nodes (<c>akka.remote.dot-netty.tcp.ssl</c>).</summary>
 /// <remarks>
 /// Any thread may use it. Any failure of the other side is an <see cref="IOException"/> with the reason.
 /// Sessions are never resumed: a ticket holds the client's certificate without its intermediates, so the server cannot validate it.
@@ -36,8 +36,8 @@ internal sealed class PeerTls
         _acceptsAll = ssl.GetBoolean("suppress-validation");
     }
 
-    /// <summary>Secures a connection that this node has made.</summary>
-    public Task<Stream> Dial(Socket socket, string host, CancellationToken patience) =>
+    /// <summary>Performs the client handshake.</summary>
+    public Task<Stream> Dial(Socket socket, string host, CancellationToken timeout) =>
         Secure(
             socket,
             _checksHost ? host : null,
@@ -51,12 +51,12 @@ internal sealed class PeerTls
                         CertificateChainPolicy = CertificateCheck.Policy(),
                         RemoteCertificateValidationCallback = check,
                     },
-                    patience
+                    timeout
                 )
         );
 
-    /// <summary>Secures a connection that another node has made.</summary>
-    public Task<Stream> Admit(Socket socket, CancellationToken patience) =>
+    /// <summary>Performs the server handshake.</summary>
+    public Task<Stream> Admit(Socket socket, CancellationToken timeout) =>
         Secure(
             socket,
             host: null,
@@ -70,7 +70,7 @@ internal sealed class PeerTls
                         CertificateChainPolicy = CertificateCheck.Policy(),
                         RemoteCertificateValidationCallback = _isMutual ? check : null,
                     },
-                    patience
+                    timeout
                 )
         );
 
@@ -81,7 +81,7 @@ internal sealed class PeerTls
     )
     {
         string? refusal = null;
-        socket.Blocking = true; // .NET's streams demand it, and wait for nothing all the same.
+        socket.Blocking = true; // NetworkStream requires it, even for async I/O.
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {

@@ -108,7 +108,7 @@ public sealed class ReleaseTests : IDisposable
                 files.Dispose();
                 Assert.Empty(recovered.Problems);
                 IsMapOf("b218f3a", recovered);
-                Assert.DoesNotContain(found.Files, FirstFormat.Has);
+                Assert.DoesNotContain(found.Files, Format1Reader.Has);
             }
         }
     }

@@ -6,52 +6,52 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Failover.Transport.Loop;
 
-/// <summary>Linux' own way to wait: it takes as long as there is something to do, however many sockets are silent.</summary>
-internal sealed partial class EpollWait : SocketWait
+/// <summary>Polls with epoll, whose cost does not depend on the number of idle sockets.</summary>
+internal sealed partial class EpollPoller : SocketPoller
 {
     private const int CloseOnExec = 0x80000;
     private const int Add = 1;
     private const int Remove = 2;
     private const int Change = 3;
     private const uint Readable = 0x1;
-    private const uint HasRoom = 0x4;
+    private const uint Writable = 0x4;
     private const int Interrupted = 4;
-    private const int MostAtOnce = 128;
+    private const int MaxEvents = 128;
 
-    /// <summary>An event is a number of 32 bits and one of 64, which only x86 does not align.</summary>
+    /// <summary><c>epoll_event</c> is a 32-bit mask and 64 bits of data, packed only on x86.</summary>
     private static readonly bool IsPacked = RuntimeInformation.ProcessArchitecture == Architecture.X64;
     private static readonly int DataAt = IsPacked ? 4 : 8;
     private static readonly int EventBytes = DataAt + 8;
 
     private readonly SafeFileHandle _epoll = Create(CloseOnExec);
     private readonly Dictionary<int, Watched> _watched = [];
-    private readonly byte[] _events = new byte[MostAtOnce * EventBytes];
+    private readonly byte[] _events = new byte[MaxEvents * EventBytes];
     private int _due;
 
     private sealed class Watched
     {
         public Action? OnReadable { get; set; }
-        public Action? OnRoom { get; set; }
+        public Action? OnWritable { get; set; }
 
-        public uint Events => (OnReadable is null ? 0 : Readable) | (OnRoom is null ? 0 : HasRoom);
+        public uint Events => (OnReadable is null ? 0 : Readable) | (OnWritable is null ? 0 : Writable);
     }
 
     public override void Watch(Socket socket, Action onReadable) =>
         Set((int)socket.Handle, watched => watched.OnReadable = onReadable);
 
-    public override void WatchRoom(Socket socket, Action onRoom) =>
-        Set((int)socket.Handle, watched => watched.OnRoom = onRoom);
+    public override void WatchRoom(Socket socket, Action onWritable) =>
+        Set((int)socket.Handle, watched => watched.OnWritable = onWritable);
 
     public override void Unwatch(Socket socket)
     {
-        // A socket that was disposed has left by itself.
+        // The kernel has already removed a closed socket.
         if (!socket.SafeHandle.IsClosed && _watched.Remove((int)socket.Handle))
-            Tell(Remove, (int)socket.Handle, 0);
+            Control(Remove, (int)socket.Handle, 0);
     }
 
     public override void Wait(int milliseconds)
     {
-        while ((_due = Wait(_epoll, _events, MostAtOnce, milliseconds)) < 0)
+        while ((_due = Wait(_epoll, _events, MaxEvents, milliseconds)) < 0)
         {
             if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
                 throw new Win32Exception(error);
@@ -65,14 +65,17 @@ internal sealed partial class EpollWait : SocketWait
             var happened = _events.AsSpan(i * EventBytes, EventBytes);
             var events = BinaryPrimitives.ReadUInt32LittleEndian(happened);
             var socket = BinaryPrimitives.ReadInt32LittleEndian(happened[DataAt..]);
-            // Reading finds the end of a connection, too.
-            if (events != HasRoom && _watched.GetValueOrDefault(socket)?.OnReadable is { } onReadable)
+            // Errors and hang-ups surface in the read callback.
+            if (events != Writable && _watched.GetValueOrDefault(socket)?.OnReadable is { } onReadable)
                 onReadable();
-            if ((events & ~Readable) == 0 || _watched.GetValueOrDefault(socket) is not { OnRoom: { } onRoom } watched)
+            if (
+                (events & ~Readable) == 0
+                || _watched.GetValueOrDefault(socket) is not { OnWritable: { } onWritable } watched
+            )
                 continue;
-            watched.OnRoom = null;
-            Tell(Change, socket, watched.Events);
-            onRoom();
+            watched.OnWritable = null;
+            Control(Change, socket, watched.Events);
+            onWritable();
         }
     }
 
@@ -84,18 +87,18 @@ internal sealed partial class EpollWait : SocketWait
         if (isNew)
             _watched[socket] = watched = new Watched();
         set(watched!);
-        Tell(isNew ? Add : Change, socket, watched!.Events);
+        Control(isNew ? Add : Change, socket, watched!.Events);
     }
 
-    private void Tell(int what, int socket, uint events)
+    private void Control(int operation, int socket, uint events)
     {
-        // Nobody waits any more: what is left of the loop's work runs elsewhere.
+        // The loop has stopped, and its remaining work runs on the thread pool.
         if (_epoll.IsClosed)
             return;
         Span<byte> wanted = stackalloc byte[16];
         BinaryPrimitives.WriteUInt32LittleEndian(wanted, events);
         BinaryPrimitives.WriteInt32LittleEndian(wanted[DataAt..], socket);
-        if (Control(_epoll, what, socket, wanted) != 0)
+        if (Control(_epoll, operation, socket, wanted) != 0)
             throw new Win32Exception(Marshal.GetLastPInvokeError());
     }
 
@@ -103,7 +106,7 @@ internal sealed partial class EpollWait : SocketWait
     private static partial SafeFileHandle Create(int flags);
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
-    private static partial int Control(SafeFileHandle epoll, int what, int socket, Span<byte> wanted);
+    private static partial int Control(SafeFileHandle epoll, int operation, int socket, Span<byte> wanted);
 
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
     private static partial int Wait(SafeFileHandle epoll, byte[] events, int most, int milliseconds);

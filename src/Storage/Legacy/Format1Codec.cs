@@ -5,8 +5,8 @@ using Failover.Core.Store;
 
 namespace Failover.Storage.Legacy;
 
-/// <summary>Records of the first format. One leading byte says the kind and which optional parts follow.</summary>
-internal static class FirstCodec
+/// <summary>Decodes format 1 records. The first byte holds the kind and flags for the optional fields.</summary>
+internal static class Format1Codec
 {
     private const int HasSession = 0x08;
     private const int HasVersion = 0x10;
@@ -68,19 +68,19 @@ internal static class FirstCodec
         var completedBelow = reader.Read7BitEncodedInt64();
         var lastUsed = hasEpochs ? reader.ReadPosition() : new Position(Epoch.None, reader.Read7BitEncodedInt64());
         var floor = hasEpochs ? reader.ReadPosition() : Position.Zero;
-        // Nobody wrote down which command an answer belongs to: its fingerprint is 0.
+        // Format 1 has no request fingerprints.
         var answers = reader.ReadMany(r => new SessionAnswer(r.Read7BitEncodedInt64(), 0, r.ReadFirstResult()));
         return new SessionRecord(client, completedBelow, lastUsed, [.. answers], floor);
     }
 
-    /// <summary>UTF-8, or UTF-16 for what is no valid Unicode.</summary>
+    /// <summary>UTF-8, or UTF-16 for a string with unpaired surrogates.</summary>
     public static string ReadFirstString(this BinaryReader reader)
     {
         var header = reader.Read7BitEncodedInt64();
         if ((header & 1) == 0)
             return Encoding.UTF8.GetString(reader.ReadExactly(header >> 1));
         var units = MemoryMarshal.Cast<byte, char>(reader.ReadExactly((header >> 2) * 2)).ToArray();
-        // No other format can hold the broken part.
+        // Later formats cannot represent unpaired surrogates.
         return Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(units));
     }
 

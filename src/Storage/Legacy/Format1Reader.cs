@@ -8,19 +8,16 @@ namespace Failover.Storage.Legacy;
 /// Reads a replica's directory in the first format: <c>identity</c>, one <c>snapshot-N.snap</c>, and the log since in
 /// <c>log-N.seg</c>, where N is the number of the first frame.
 /// </summary>
-/// <remarks>
-/// The log ends as <see cref="LogRecovery"/> says, and has no marks of what is committed. Checksums are right wherever the
-/// content is read: what cannot be understood then was written by no release.
-/// </remarks>
-internal sealed class FirstFormat(IDisk disk, string directory)
+/// <remarks>The end of the log is detected as in <see cref="LogRecovery"/>. Format 1 has no commit marks.</remarks>
+internal sealed class Format1Reader(IDisk disk, string directory)
 {
     private const ulong SnapshotMagic = 0x31504E5352564F46; // "FOVRSNP1"
     private const ulong LogMagic = 0x31474F4C52564F46; // "FOVRLOG1"
     private const int LogHeaderBytes = 64;
     private const int FrameHeaderBytes = 24;
     private const int FrameAlignment = 8;
-    private const string SnapshotEnding = ".snap";
-    private const string LogEnding = ".seg";
+    private const string SnapshotExtension = ".snap";
+    private const string LogExtension = ".seg";
     private const string Identity = "identity";
 
     private readonly List<LogEntry> _entries = [];
@@ -30,26 +27,26 @@ internal sealed class FirstFormat(IDisk disk, string directory)
     /// <summary>Whether a file is in this format, by its name.</summary>
     public static bool Has(string path) =>
         Path.GetFileName(path) == Identity
-        || path.EndsWith(SnapshotEnding, StringComparison.Ordinal)
-        || path.EndsWith(LogEnding, StringComparison.Ordinal);
+        || path.EndsWith(SnapshotExtension, StringComparison.Ordinal)
+        || path.EndsWith(LogExtension, StringComparison.Ordinal);
 
     /// <exception cref="CorruptFileException">Entries that were acknowledged are missing or damaged.</exception>
     public (DataId Data, Snapshot Snapshot, IReadOnlyList<LogEntry> Entries) Read()
     {
-        // It was the last file to be created, and the first to go when the others were found damaged.
+        // Format 1 creates this file last, and deletes it first when it finds corruption.
         var identity = new DurableFile(Path.Combine(directory, Identity), disk);
         if (identity.Load() is not { Length: 16 } data)
             throw new CorruptFileException(identity.Path, 0, "is missing");
         _data = new DataId(new Guid(data));
 
-        // The numbers in names have leading zeros, so that their order is that of the numbers.
+        // File numbers are zero-padded, so names sort numerically.
         var files = disk.List(directory);
-        if (files.LastOrDefault(p => p.EndsWith(SnapshotEnding, StringComparison.Ordinal)) is not { } newest)
+        if (files.LastOrDefault(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)) is not { } newest)
             throw new CorruptFileException(directory, 0, "the snapshot is missing");
         var snapshot = ReadSnapshot(newest);
-        var first = Path.Combine(directory, $"log-{_nextFrame:D20}{LogEnding}");
+        var first = Path.Combine(directory, $"log-{_nextFrame:D20}{LogExtension}");
         var log = files
-            .Where(p => p.EndsWith(LogEnding, StringComparison.Ordinal) && string.CompareOrdinal(p, first) >= 0)
+            .Where(p => p.EndsWith(LogExtension, StringComparison.Ordinal) && string.CompareOrdinal(p, first) >= 0)
             .ToArray();
         if (log is [])
             throw new CorruptFileException(first, 0, "is missing");
@@ -58,7 +55,7 @@ internal sealed class FirstFormat(IDisk disk, string directory)
         return (_data, snapshot, _entries);
     }
 
-    /// <summary>Blocks of a length, a checksum that begins with the block's number, and the content, of one kind each.</summary>
+    /// <summary>A sequence of blocks: length, checksum seeded with the block number, and records of one kind.</summary>
     private Snapshot ReadSnapshot(string path)
     {
         using var file = disk.OpenRead(path);

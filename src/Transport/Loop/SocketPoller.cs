@@ -4,29 +4,29 @@ namespace Failover.Transport.Loop;
 
 /// <summary>Waits for many sockets with one system call. One thread uses it.</summary>
 /// <remarks>Sockets are non-blocking, and are not disposed before <see cref="Unwatch"/>.</remarks>
-internal abstract class SocketWait : IDisposable
+internal abstract class SocketPoller : IDisposable
 {
-    public static SocketWait Create() => OperatingSystem.IsLinux() ? new EpollWait() : new SelectWait();
+    public static SocketPoller Create() => OperatingSystem.IsLinux() ? new EpollPoller() : new SelectPoller();
 
-    /// <summary>From now on <paramref name="onReadable"/> runs whenever the socket has something to read, or its end.</summary>
+    /// <summary>Calls <paramref name="onReadable"/> whenever the socket has data or is closed by the peer.</summary>
     public abstract void Watch(Socket socket, Action onReadable);
 
-    /// <summary>Runs <paramref name="onRoom"/> once, when more can be written to the socket.</summary>
-    public abstract void WatchRoom(Socket socket, Action onRoom);
+    /// <summary>Runs <paramref name="onWritable"/> once, when more can be written to the socket.</summary>
+    public abstract void WatchRoom(Socket socket, Action onWritable);
 
     public abstract void Unwatch(Socket socket);
 
-    /// <summary>Until something is due.</summary>
+    /// <summary>Blocks until a socket is ready or the timeout expires.</summary>
     public abstract void Wait(int milliseconds);
 
-    /// <summary>Runs what was due then, each once; not what was left alone since, by something that ran before it.</summary>
+    /// <summary>Runs the callbacks of the ready sockets, skipping those that an earlier callback unregistered.</summary>
     public abstract void Run();
 
     public abstract void Dispose();
 }
 
-/// <summary>For developers on other systems than Linux. It looks at each socket every time.</summary>
-internal sealed class SelectWait : SocketWait
+/// <summary>The portable fallback for development. Its cost grows with the number of sockets.</summary>
+internal sealed class SelectPoller : SocketPoller
 {
     private readonly Dictionary<Socket, Action> _watched = [];
     private readonly Dictionary<Socket, Action> _full = [];
@@ -35,7 +35,7 @@ internal sealed class SelectWait : SocketWait
 
     public override void Watch(Socket socket, Action onReadable) => _watched[socket] = onReadable;
 
-    public override void WatchRoom(Socket socket, Action onRoom) => _full[socket] = onRoom;
+    public override void WatchRoom(Socket socket, Action onWritable) => _full[socket] = onWritable;
 
     public override void Unwatch(Socket socket)
     {
@@ -60,8 +60,8 @@ internal sealed class SelectWait : SocketWait
 
         foreach (var socket in _writable)
         {
-            if (_full.Remove(socket, out var onRoom))
-                onRoom();
+            if (_full.Remove(socket, out var onWritable))
+                onWritable();
         }
 
         _readable.Clear();
