@@ -59,8 +59,20 @@ internal static class CommandCodec
                 Add = new() { Key = Wrap(add.Key), Amount = add.Amount },
             },
             Command.Barrier => new() { Barrier = new() },
-            _ => throw new ArgumentException($"Unhandled command: {command}", nameof(command)),
+            _ => new() { Packed = Pack(command) },
         };
+
+    private static ByteString Pack(Command command)
+    {
+        var (bytes, length) = EntryWriter.Draft(command, session: null);
+        return UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length));
+    }
+
+    private static Command Unpack(ByteString bytes)
+    {
+        var reader = new PackedReader(bytes.Memory);
+        return EntryCodec.ReadCommand(ref reader);
+    }
 
     private static PutPb ToWire(Command.Put put)
     {
@@ -118,6 +130,7 @@ internal static class CommandCodec
                 ]
             ),
             CommandPb.KindOneofCase.Add => new Command.Add(Unwrap(command.Add.Key), command.Add.Amount),
+            CommandPb.KindOneofCase.Packed => Unpack(command.Packed),
             CommandPb.KindOneofCase.Barrier => Command.Barrier.Instance,
             _ => throw new ArgumentException("a command of an unknown kind", nameof(command)),
         };
@@ -125,6 +138,7 @@ internal static class CommandCodec
     public static ResultPb ToWire(CommandResult result) =>
         result switch
         {
+            CommandResult.Reply reply => new() { Kind = ResultKindPb.ResultReply, Reply = Wrap(reply.Bytes) },
             CommandResult.None => new() { Kind = ResultKindPb.ResultNone },
             CommandResult.Stored stored => new()
             {
@@ -155,6 +169,7 @@ internal static class CommandCodec
     public static CommandResult FromWire(ResultPb result) =>
         result.Kind switch
         {
+            ResultKindPb.ResultReply => new CommandResult.Reply(Unwrap(result.Reply)),
             ResultKindPb.ResultNone => CommandResult.None.Instance,
             ResultKindPb.ResultStored => new CommandResult.Stored(result.Version, result.Created),
             ResultKindPb.ResultUpdated => new CommandResult.Updated(result.Version, result.Count),

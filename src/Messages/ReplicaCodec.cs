@@ -23,6 +23,7 @@ internal static class ReplicaCodec
                     Previous = CommandCodec.ToWire(m.Previous),
                     Commit = m.Commit,
                     Confirm = m.Confirm,
+                    Clock = m.Clock,
                 };
                 if (m.For is { } run)
                     wire.Replicate.ForRun = run.Value;
@@ -58,6 +59,7 @@ internal static class ReplicaCodec
                     At = CommandCodec.ToWire(m.At),
                     Index = m.Index,
                     Final = m.Final,
+                    Chunk = CommandCodec.Wrap(m.Chunk),
                     Entries = { m.Entries.Select(CommandCodec.ToWire) },
                     Epochs = { CommandCodec.ToWire(m.Epochs) },
                     Sessions = { m.Sessions.Select(CommandCodec.ToWire) },
@@ -95,6 +97,7 @@ internal static class ReplicaCodec
                     At = CommandCodec.ToWire(m.At),
                     Parcel = m.Parcel,
                     Rest = CommandCodec.Wrap(m.Rest),
+                    Delta = m.IsDelta,
                     Commit = m.Commit,
                 };
                 break;
@@ -120,6 +123,7 @@ internal static class ReplicaCodec
                 wire.Replicate.Confirm
             )
             {
+                Clock = wire.Replicate.Clock,
                 For = wire.Replicate.HasForRun ? new Incarnation(wire.Replicate.ForRun) : null,
             },
             ReplicaEnvelopePb.MessageOneofCase.Ack => new ReplicaMessage.Ack(
@@ -171,7 +175,10 @@ internal static class ReplicaCodec
                 wire.Placed.Parcel,
                 CommandCodec.Unwrap(wire.Placed.Rest),
                 wire.Placed.Commit
-            ),
+            )
+            {
+                IsDelta = wire.Placed.Delta,
+            },
             _ => throw new ArgumentException("a replica message of an unknown kind", nameof(wire)),
         };
         return new ReplicaEnvelope(new(wire.Partition), new(wire.From), message);
@@ -199,5 +206,8 @@ internal static class ReplicaCodec
             [.. part.Entries.Select(CommandCodec.FromWire)],
             CommandCodec.FromWire(part.Epochs),
             [.. part.Sessions.Select(CommandCodec.FromWire)]
-        );
+        )
+        {
+            Chunk = CommandCodec.Unwrap(part.Chunk),
+        };
 }

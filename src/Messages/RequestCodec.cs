@@ -148,6 +148,7 @@ internal static class RequestCodec
             Id = part.Id,
             Entries = { part.Entries.Select(CommandCodec.ToWire) },
             Final = part.Final,
+            Chunk = CommandCodec.Wrap(part.Chunk),
         };
 
     public static RequestPartPb ToWire(RequestPart part) =>
@@ -161,5 +162,8 @@ internal static class RequestCodec
     public static RequestPart FromWire(RequestPartPb wire) => new(wire.Id, wire.Length, wire.Content.Memory);
 
     public static MapPart FromWire(MapPartPb wire) =>
-        new(wire.Id, [.. wire.Entries.Select(CommandCodec.FromWire)], wire.Final);
+        new(wire.Id, [.. wire.Entries.Select(CommandCodec.FromWire)], wire.Final)
+        {
+            Chunk = CommandCodec.Unwrap(wire.Chunk),
+        };
 }

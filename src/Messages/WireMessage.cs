@@ -97,7 +97,11 @@ public sealed record Answer(long Id, RequestOutcome Outcome) : IWireMessage;
 
 /// <summary>Part of a map; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
 public sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool Final)
-    : IWireMessage;
+    : IWireMessage
+{
+    /// <summary>Between nodes, replaces the entries once the replicated clock has started.</summary>
+    internal Bytes Chunk { get; init; }
+}
 
 /// <summary>Part of a large request; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
 /// <param name="Length">Of the whole.</param>

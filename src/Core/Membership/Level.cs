@@ -15,6 +15,9 @@ public readonly record struct Level(int Value) : IComparable<Level>
     /// <summary>The register records each node's time limits, and the promotions that may have lost entries.</summary>
     public static readonly Level Measured = new(2);
 
+    /// <summary>Primaries execute commands, and log their effects with the replicated clock.</summary>
+    public static readonly Level Executed = new(3);
+
     public static readonly Level Newest = Measured;
 
     public int CompareTo(Level other) => Value.CompareTo(other.Value);

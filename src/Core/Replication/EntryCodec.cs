@@ -4,8 +4,8 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The bytes of an entry: the kind of command, its parameters, the position, and the session if there is one. This is the
-/// third format of <c>docs/formats.md</c>; another one needs a number there.
+/// The bytes of an entry: the kind of command, its parameters, the position, and the session if there is one.
+/// A new kind of entry needs a new format: see <c>docs/formats.md</c>.
 /// </summary>
 public static class EntryCodec
 {
@@ -15,6 +15,13 @@ public static class EntryCodec
     private const byte Update = 3;
     private const byte Transaction = 5;
     private const byte Add = 6;
+
+    /// <summary>Since format 6.</summary>
+    private const byte Effects = 8;
+
+    /// <summary>Requests, which travel between nodes but are never logged.</summary>
+    private const byte Execute = 128;
+    private const byte ListKeys = 129;
 
     /// <summary>Kinds that mark something in the log on a disk, and are no entries.</summary>
     public const byte Truncation = 4;
@@ -47,6 +54,9 @@ public static class EntryCodec
             entries.Add(Take(ref records));
         return entries.DrainToImmutable();
     }
+
+    /// <summary>Whether it needs format 6.</summary>
+    internal static bool IsExecuted(in LogEntry entry) => entry.Record.Span[0] == Effects;
 
     internal static (Command, SessionStamp?) Decode(ReadOnlyMemory<byte> record)
     {
@@ -81,6 +91,25 @@ public static class EntryCodec
     {
         switch (command)
         {
+            case Command.Effects executed:
+                writer.Write(Effects);
+                writer.Write(executed.Time);
+                writer.Write(executed.Changes);
+                ResultCodec.Write(ref writer, executed.Result);
+                writer.Write((long)executed.RequestFingerprint);
+                Write(ref writer, executed.Continues);
+                break;
+            case Command.Execute execute:
+                writer.Write(Execute);
+                writer.Write(execute.Payload);
+                writer.Write(execute.IsReadOnly);
+                break;
+            case Command.ListKeys list:
+                writer.Write(ListKeys);
+                writer.Write((long)list.Database);
+                writer.Write((long)list.Cursor);
+                writer.Write((long)list.Count);
+                break;
             case Command.Barrier:
                 writer.Write(Barrier);
                 break;
@@ -153,10 +182,26 @@ public static class EntryCodec
             writer.Write(value);
     }
 
-    private static Command ReadCommand(ref PackedReader reader)
+    internal static Command ReadCommand(ref PackedReader reader)
     {
         switch (reader.ReadByte())
         {
+            case Effects:
+                return new Command.Effects(
+                    reader.ReadNumber(),
+                    reader.ReadText(),
+                    ResultCodec.Read(ref reader),
+                    (uint)reader.ReadNumber(),
+                    ReadOptional(ref reader)
+                );
+            case Execute:
+                return new Command.Execute(reader.ReadText(), reader.ReadFlag());
+            case ListKeys:
+                return new Command.ListKeys(
+                    (int)reader.ReadNumber(),
+                    (uint)reader.ReadNumber(),
+                    (int)reader.ReadNumber()
+                );
             case Barrier:
                 return Command.Barrier.Instance;
             case Put:
@@ -195,51 +240,22 @@ public static class EntryCodec
     /// <summary>Only finds the end: a replica need not know what an entry does before it applies it.</summary>
     private static void SkipCommand(ref PackedReader reader)
     {
-        switch (reader.ReadByte())
+        var start = reader;
+        var kind = reader.ReadByte();
+        if (kind > Effects)
+            throw new InvalidDataException($"an unknown kind of record ({kind})");
+        if (kind != Effects)
         {
-            case Barrier:
-                break;
-            case Put:
-                reader.ReadText();
-                reader.ReadText();
-                ReadOptional(ref reader);
-                reader.ReadNumber();
-                break;
-            case Delete:
-                reader.ReadText();
-                ReadOptional(ref reader);
-                break;
-            case Update:
-                for (var left = reader.ReadCount(); left > 0; left--)
-                {
-                    reader.ReadText();
-                    reader.ReadText();
-                }
-
-                break;
-            case Add:
-                reader.ReadText();
-                reader.ReadNumber();
-                break;
-            case Transaction:
-                for (var left = reader.ReadCount(); left > 0; left--)
-                {
-                    reader.ReadText();
-                    reader.ReadNumber();
-                }
-
-                for (var left = reader.ReadCount(); left > 0; left--)
-                {
-                    reader.ReadText();
-                    if (reader.ReadFlag())
-                        reader.ReadText();
-                    reader.ReadNumber();
-                }
-
-                break;
-            case var kind:
-                throw new InvalidDataException($"an unknown kind of record ({kind})");
+            reader = start;
+            ReadCommand(ref reader);
+            return;
         }
+
+        reader.ReadNumber();
+        reader.ReadText();
+        ResultCodec.Read(ref reader);
+        reader.ReadNumber();
+        ReadOptional(ref reader);
     }
 
     private static void SkipSession(ref PackedReader reader)

@@ -168,6 +168,8 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
 internal sealed class OutgoingSnapshot(Epoch epoch, Snapshot snapshot, int partBytes)
 {
     private readonly IEnumerator<KeyValuePair<Bytes, StoredValue>> _rest = snapshot.Entries.GetEnumerator();
+    private readonly IEnumerator<ReadOnlyMemory<byte>>? _chunks =
+        snapshot.Entries.Time > 0 ? MapCodec.Encode(snapshot.Entries, partBytes).GetEnumerator() : null;
     private bool _more = true;
     private int _index = -1;
 
@@ -182,8 +184,10 @@ internal sealed class OutgoingSnapshot(Epoch epoch, Snapshot snapshot, int partB
     {
         _index++;
         var entries = ImmutableArray.CreateBuilder<KeyValuePair<Bytes, StoredValue>>();
-        var bytes = 0;
-        while (bytes < partBytes && (_more = _rest.MoveNext()))
+        var chunk =
+            _chunks is not null && (_more = _chunks.MoveNext()) ? new Bytes(_chunks.Current.ToArray()) : default;
+        var bytes = chunk.Length;
+        while (_chunks is null && bytes < partBytes && (_more = _rest.MoveNext()))
         {
             entries.Add(_rest.Current);
             bytes += _rest.Current.Key.Length + _rest.Current.Value.Json.Length + 16;
@@ -198,6 +202,9 @@ internal sealed class OutgoingSnapshot(Epoch epoch, Snapshot snapshot, int partB
             entries.ToImmutable(),
             _more ? [] : snapshot.Epochs,
             _more ? [] : snapshot.Sessions
-        );
+        )
+        {
+            Chunk = chunk,
+        };
     }
 }

@@ -25,6 +25,12 @@ internal sealed class Parcel(long id, ReplicaInput.Write write)
     /// <summary>The part that the followers lack then.</summary>
     public ReadOnlyMemory<byte> Rest { get; private set; }
 
+    /// <summary>It has arrived, and is queued for execution. <see cref="Rest"/> will be a <see cref="Delta"/>.</summary>
+    public bool IsQueued { get; set; }
+
+    public void PlaceAs(LogEntry executed) =>
+        (At, Rest) = (executed.Position, Delta.Encode(Content.Span, executed.Record));
+
     public LogEntry PlaceAt(Position position)
     {
         var rest = EntryWriter.Place(_draft.Record.AsMemory(_draft.Length), position, write.Session);
@@ -78,10 +84,12 @@ internal sealed class IncomingParcel(long id, int length)
     }
 
     /// <returns>Null while a part is missing.</returns>
-    public LogEntry? Complete(ReadOnlyMemory<byte> rest)
+    public LogEntry? Complete(ReadOnlyMemory<byte> rest, bool isDelta)
     {
         if (!IsWhole)
             return null;
+        if (isDelta)
+            return EntryCodec.TakeAll(Delta.Decode(_record, rest))[0];
         var record = _record;
         if (rest.Length > record.Length - length)
             Array.Resize(ref record, length + rest.Length);

@@ -38,6 +38,8 @@ public sealed partial class Replica
         _incoming = null;
         _arriving = null;
         _adopting = null;
+        if (_view!.Follows)
+            _clock.Reset();
         IsUnconfirmed &= !Mutant.ConfirmEarly;
         Become(_view!.Contains(_options.Self) ? ReplicaRole.Standby : ReplicaRole.Joining, effects);
         Attach(now, effects);
@@ -80,11 +82,13 @@ public sealed partial class Replica
         _incoming = null;
         if (!TakeOver(replicate.Entries, now, effects))
             return;
+        if (replicate.Clock > 0)
+            _clock.Observe(Epoch, replicate.Clock, isCurrent: true, now);
         _verified = Math.Max(_verified, replicate.Previous.Sequence + replicate.Entries.Length);
         if (IsUnconfirmed)
             Confirm(replicate);
         _toApply = Math.Min(replicate.Commit, _verified);
-        ApplySome(_toApply, applied: null, effects);
+        ApplySome(_toApply, releasesReplies: false, effects);
         RecordHandOver(now, effects);
         if (replicate.Confirm || replicate.Entries.Length > 0)
         {
@@ -186,6 +190,7 @@ public sealed partial class Replica
         if (part.Index == _incoming.NextIndex)
         {
             _incoming.Map.Load(part.Entries);
+            MapCodec.Load(_incoming.Map.Entries, part.Chunk.Memory);
             _incoming.NextIndex++;
         }
 
@@ -209,7 +214,9 @@ public sealed partial class Replica
     {
         _incoming = null;
         _log.Reset(snapshot.At, snapshot.Epochs);
-        _map = new ReplicatedMap(snapshot.Entries, _map.Now);
+        _map = new ReplicatedMap(snapshot.Entries, _map.Now) { Changes = Changes };
+        _clock.Reset();
+        Changes?.Reset(snapshot.At);
         _sessions = new SessionTable(_options.SessionCapacity, snapshot.Sessions);
         _commit = snapshot.At.Sequence;
         _verified = 0;

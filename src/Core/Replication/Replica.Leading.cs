@@ -92,7 +92,11 @@ public sealed partial class Replica
         effects.Add(
             new ReplicaEffect.Send(
                 follower.Id.Node,
-                new ReplicaMessage.Replicate(Epoch, previous, entries, _commit, confirm) { For = follower.Run }
+                new ReplicaMessage.Replicate(Epoch, previous, entries, _commit, confirm)
+                {
+                    For = follower.Run,
+                    Clock = ClockReading,
+                }
             )
         );
         follower.CommitTold = _commit;
@@ -225,19 +229,15 @@ public sealed partial class Replica
     /// <summary>Commits what every replica that counts holds. Older entries commit only behind this epoch's barrier (Raft §5.4.2).</summary>
     private void TryCommit(Instant now, ICollection<ReplicaEffect> effects)
     {
-        var held = _persisted.Sequence;
-        foreach (var follower in _followers.Values)
-        {
-            if (follower.Counts && !Mutant.AckBeforeStandby)
-                held = Math.Min(held, follower.Match);
-        }
+        var held = Held();
 
         // A copy begins to lead without a barrier: there may be nothing to commit.
         if (held < _barrier || (held <= _commit && !(Role == ReplicaRole.Promoting && _view!.Follows)))
             return;
-        ApplySome(held, (entry, result) => AnswerApplied(entry, result, now, effects), effects);
+        ApplySome(held, releasesReplies: true, effects);
         if (Role == ReplicaRole.Promoting && _commit >= _barrier)
             StartServing(now, effects);
+        ResumeReads(now, effects);
         AppendUnflushed(now, effects);
         foreach (var follower in _followers.Values)
         {
@@ -246,8 +246,22 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>The last sequence that this replica and every follower that counts have stored.</summary>
+    private long Held()
+    {
+        var held = _persisted.Sequence;
+        foreach (var follower in _followers.Values)
+        {
+            if (follower.Counts && !Mutant.AckBeforeStandby)
+                held = Math.Min(held, follower.Match);
+        }
+
+        return held;
+    }
+
     private void StartServing(Instant now, ICollection<ReplicaEffect> effects)
     {
+        StartClock(now);
         Become(ReplicaRole.Primary, effects);
         effects.Add(new ReplicaEffect.Serving(Epoch, now - _promotedAt));
         AdmitParked(now, effects);
@@ -297,7 +311,10 @@ public sealed partial class Replica
         // replica comes back and is proposed again; 3. the removal ends, done. Taking the replica out now would be wrong.
         if (IsLeading && ended.Outcome is ProposalOutcome.Done { State: { } state })
             OnViewCommitted(
-                new ReplicaInput.ViewCommitted(state.ViewOf(_options.Partition)!, state.Version, state.Site),
+                new ReplicaInput.ViewCommitted(state.ViewOf(_options.Partition)!, state.Version, state.Site)
+                {
+                    Executes = state.Executes,
+                },
                 now,
                 effects
             );

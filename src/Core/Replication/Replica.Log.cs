@@ -37,23 +37,27 @@ public sealed partial class Replica
     /// Applies committed entries, but not so many in one step that this replica would seem to hang: a restart may find
     /// millions. The rest follows behind whatever is queued by then.
     /// </summary>
-    private void ApplySome(long through, Action<LogEntry, CommandResult>? applied, ICollection<ReplicaEffect> effects)
+    private void ApplySome(long through, bool releasesReplies, ICollection<ReplicaEffect> effects)
     {
-        ApplyThrough(Math.Min(through, _commit + _options.ApplyAtOnce), applied);
+        ApplyThrough(Math.Min(through, _commit + _options.ApplyAtOnce), releasesReplies, effects);
         if (_commit < through)
             ScheduleFlush(effects);
     }
 
     /// <summary>Applies committed entries and lets go of those that nobody needs entry by entry any more.</summary>
-    private void ApplyThrough(long sequence, Action<LogEntry, CommandResult>? applied)
+    private void ApplyThrough(long sequence, bool releasesReplies, ICollection<ReplicaEffect> effects)
     {
         while (_commit < sequence)
         {
             var entry = _log[_commit + 1];
             var result = _sessions.Apply(entry, _map);
+            if (EntryCodec.IsExecuted(entry) && Role is not (ReplicaRole.Primary or ReplicaRole.Draining))
+                _clock.Observe(entry.Position.Epoch, _map.Entries.Time, isCurrent: false, Now);
+            Changes?.Applied(entry.Position);
             _commit = entry.Sequence;
             Applied(entry);
-            applied?.Invoke(entry, result);
+            if (releasesReplies)
+                ReleaseReplies(Now, effects, result);
         }
 
         DropWhatNobodyNeeds();

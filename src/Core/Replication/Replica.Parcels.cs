@@ -15,7 +15,7 @@ public sealed partial class Replica
     private IncomingParcel? _arriving;
 
     private IEnumerable<RequestToken> WaitingParcels =>
-        _large.Select(w => w.Token).Concat(_parcel is { At: null } parcel ? [parcel.Write.Token] : []);
+        _large.Select(w => w.Token).Concat(_parcel is { At: null, IsQueued: false } parcel ? [parcel.Write.Token] : []);
 
     private bool IsLarge(ReplicaInput.Write write) => write.Command.Size > 2 * _options.PartBytes;
 
@@ -74,7 +74,7 @@ public sealed partial class Replica
             return false;
         AppendUnflushed(now, effects);
         TryCommit(now, effects);
-        return parcel.At?.Sequence <= _commit;
+        return _parcel is null || parcel.At?.Sequence <= _commit;
     }
 
     private void SendPart(Parcel parcel, Follower follower, Instant now, ICollection<ReplicaEffect> effects)
@@ -144,7 +144,10 @@ public sealed partial class Replica
     {
         if (_parcel is not { At: { } at } parcel || at.Sequence != follower.Next || !Has(parcel, follower))
             return false;
-        var placed = new ReplicaMessage.Placed(Epoch, previous, at, parcel.Id, new(parcel.Rest), _commit);
+        var placed = new ReplicaMessage.Placed(Epoch, previous, at, parcel.Id, new(parcel.Rest), _commit)
+        {
+            IsDelta = parcel.IsQueued,
+        };
         effects.Add(new ReplicaEffect.Send(follower.Id.Node, placed));
         follower.CommitTold = _commit;
         follower.Owe(at.Sequence, parcel.Rest.Length, now);
@@ -161,7 +164,7 @@ public sealed partial class Replica
     /// <summary>A primary that hands over admits nothing new, and a parcel without a place is new.</summary>
     private void ParkParcels()
     {
-        if (_parcel is { At: null } parcel)
+        if (_parcel is { At: null, IsQueued: false } parcel)
         {
             _parked.Add(parcel.Write);
             _parcel = null;
@@ -196,7 +199,7 @@ public sealed partial class Replica
                 effects
             );
         }
-        else if (_arriving?.Id == placed.Parcel && _arriving.Complete(placed.Rest.Memory) is { } entry)
+        else if (_arriving?.Id == placed.Parcel && _arriving.Complete(placed.Rest.Memory, placed.IsDelta) is { } entry)
         {
             _arriving = null;
             OnReplicate(

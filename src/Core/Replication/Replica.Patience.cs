@@ -115,7 +115,11 @@ public sealed partial class Replica
             effects.Add(
                 new ReplicaEffect.Send(
                     follower.Id.Node,
-                    new ReplicaMessage.Replicate(Epoch, held, [], _commit, Confirm: true) { For = follower.Run }
+                    new ReplicaMessage.Replicate(Epoch, held, [], _commit, Confirm: true)
+                    {
+                        For = follower.Run,
+                        Clock = ClockReading,
+                    }
                 )
             );
             (follower.SentAt, follower.Asked, follower.CommitTold) = (now, true, _commit);

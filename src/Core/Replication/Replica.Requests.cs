@@ -8,16 +8,16 @@ namespace Failover.Core.Replication;
 /// <summary>Clients' requests, from their arrival to their answers.</summary>
 public sealed partial class Replica
 {
-    private readonly EntryWriter _writer = new();
-    private readonly List<ReplicaInput.Write> _unflushed = [];
-    private readonly Queue<(long Sequence, RequestToken Token)> _inLog = new();
+    private readonly Queue<ReplicaInput.Write> _unflushed = new();
+
+    /// <summary>Replies that wait for a commit. A logged command has none until it is applied.</summary>
+    private readonly Queue<(long Sequence, RequestToken Token, RequestOutcome? Outcome)> _inLog = new();
 
     /// <summary>Requests that wait until this primary serves: it is being promoted, or hands over.</summary>
     private readonly List<ReplicaInput> _parked = [];
 
-    /// <summary>Answers that wait for the lease, or for enough replicas in sync, and reads that wait for the lease.</summary>
+    /// <summary>Answers that wait for the lease, or for enough replicas in sync.</summary>
     private readonly Queue<(RequestToken Token, RequestOutcome Outcome)> _withheld = new();
-    private readonly List<ReplicaInput> _readsWithoutLease = [];
 
     private readonly LeaseSlot _leaseSlot;
     private Lease _lease = Lease.None;
@@ -46,7 +46,8 @@ public sealed partial class Replica
 
     private void OnWrite(ReplicaInput.Write write, ICollection<ReplicaEffect> effects)
     {
-        if (!IsLeading)
+        // The sender may learn of the protocol level first, and will retry.
+        if (!IsLeading || (write.Command is Command.Execute && !Executes))
         {
             effects.Add(new ReplicaEffect.Answer(write.Token, RequestOutcome.NotPrimary.Instance));
         }
@@ -76,7 +77,7 @@ public sealed partial class Replica
                 new ReplicaEffect.Answer(write.Token, new RequestOutcome.Refused(RefusalKind.NotEnoughReplicas, reason))
             );
         }
-        else if (write.Command.AddsData && _map.Size >= _options.MaxMapBytes)
+        else if (!Executes && write.Command.AddsData && _map.Size >= _options.MaxMapBytes)
         {
             var reason =
                 $"the data takes {_map.Size >> 20} MiB of memory, and may take {_options.MaxMapBytes >> 20} MiB";
@@ -87,34 +88,13 @@ public sealed partial class Replica
             if (IsLarge(write))
                 _large.Enqueue(write);
             else
-                _unflushed.Add(write);
+                _unflushed.Enqueue(write);
             ScheduleFlush(effects);
         }
     }
 
-    private void OnRead(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects)
-    {
-        if (!IsLeading)
-            effects.Add(new ReplicaEffect.Answer(TokenOf(input), RequestOutcome.NotPrimary.Instance));
-        else if (_site is { IsActive: false })
-            effects.Add(AtOtherSite(TokenOf(input)));
-        else if (Role == ReplicaRole.Primary && (HoldsLease(now) || Mutant.StaleRead))
-            effects.Add(new ReplicaEffect.Answer(TokenOf(input), Look(input)));
-        else if (WaitingRequests >= _options.MaxWaiting)
-            effects.Add(Overloaded(TokenOf(input)));
-        else if (Role == ReplicaRole.Primary)
-            _readsWithoutLease.Add(input);
-        else
-            _parked.Add(input);
-    }
-
     private ReplicaEffect.Answer Overloaded(RequestToken token) =>
         new(token, new RequestOutcome.Refused(RefusalKind.Overloaded, $"{WaitingRequests} requests wait already"));
-
-    private RequestOutcome Look(ReplicaInput input) =>
-        input is ReplicaInput.Read read
-            ? new RequestOutcome.ReadOne(_map.Find(read.Key))
-            : new RequestOutcome.ReadMany(_map.Snapshot());
 
     private static RequestToken TokenOf(ReplicaInput input) =>
         input switch
@@ -138,7 +118,7 @@ public sealed partial class Replica
     {
         _flushScheduled = false;
         if (IsFollowing)
-            ApplySome(_toApply, applied: null, effects);
+            ApplySome(_toApply, releasesReplies: false, effects);
         if (!IsLeading)
             return;
         AppendUnflushed(now, effects);
@@ -146,69 +126,18 @@ public sealed partial class Replica
         TryHandOver(now, effects);
     }
 
-    /// <summary>
-    /// Everything that has gathered goes into the log, and out, as one batch: one write to each disk, one message to each
-    /// replica. While a batch is under way the next one gathers.
-    /// </summary>
-    private void AppendUnflushed(Instant now, ICollection<ReplicaEffect> effects)
+    /// <param name="applied">The result of the entry that has just been applied.</param>
+    private void ReleaseReplies(Instant now, ICollection<ReplicaEffect> effects, CommandResult? applied = null)
     {
-        var expires = MustExpire(now);
-        var parcel = ArrivedParcel();
-        if (_commit < _log.Last.Sequence || (_unflushed.Count == 0 && parcel is null && !expires))
-            return;
-        var entries = System.Collections.Immutable.ImmutableArray.CreateBuilder<LogEntry>(_unflushed.Count);
-        foreach (var write in _unflushed)
+        while (_inLog.TryPeek(out var waiting) && waiting.Sequence <= _commit)
         {
-            entries.Add(Append(write.Command, write.Session));
-            _inLog.Enqueue((_log.Last.Sequence, write.Token));
+            _inLog.Dequeue();
+            var outcome = waiting.Outcome ?? new RequestOutcome.Written(applied ?? CommandResult.None.Instance, Epoch);
+            if (_view!.Follows || (HoldsLease(now) && EnoughHold))
+                effects.Add(new ReplicaEffect.Answer(waiting.Token, outcome));
+            else
+                _withheld.Enqueue((waiting.Token, outcome));
         }
-
-        _unflushed.Clear();
-        if (parcel is not null)
-        {
-            entries.Add(parcel.PlaceAt(new Position(Epoch, _log.Last.Sequence + 1)));
-            Append(entries[^1]);
-            _inLog.Enqueue((_log.Last.Sequence, parcel.Write.Token));
-        }
-
-        // Behind the writes: a key that one of them keeps alive stays.
-        if (expires)
-            entries.AddRange(_map.Expire().Take(_options.BatchEntries).Select(delete => Append(delete, null)));
-        Store(entries.DrainToImmutable(), effects);
-        SendToAll(now, effects);
-    }
-
-    private LogEntry Append(Command command, SessionStamp? session)
-    {
-        var entry = _writer.Write(new Position(Epoch, _log.Last.Sequence + 1), command, session);
-        Append(entry);
-        return entry;
-    }
-
-    /// <summary>When keys are to be deleted whose time is over: by a primary, at the active site, and as soon as nothing else is under way.</summary>
-    private Instant? NextExpiry =>
-        Role == ReplicaRole.Primary
-        && EnoughHold
-        && !_view!.Follows
-        && _site is not { IsActive: false }
-        && _commit == _log.Last.Sequence
-            ? _map.NextExpiry
-            : null;
-
-    private bool MustExpire(Instant now) => NextExpiry <= now;
-
-    private void AnswerApplied(LogEntry entry, CommandResult result, Instant now, ICollection<ReplicaEffect> effects)
-    {
-        if (!_inLog.TryPeek(out var waiting) || waiting.Sequence != entry.Sequence)
-            return;
-        _inLog.Dequeue();
-        RequestOutcome outcome = _view!.Follows
-            ? new RequestOutcome.Copied(entry.Position)
-            : new RequestOutcome.Written(result, Epoch);
-        if (_view!.Follows || (HoldsLease(now) && EnoughHold))
-            effects.Add(new ReplicaEffect.Answer(waiting.Token, outcome));
-        else
-            _withheld.Enqueue((waiting.Token, outcome));
     }
 
     /// <summary>A step must not rely on a lease that was lost since the last one.</summary>
@@ -225,7 +154,7 @@ public sealed partial class Replica
             return;
         AnswerWithheld(now, effects);
         foreach (var read in _readsWithoutLease)
-            effects.Add(new ReplicaEffect.Answer(TokenOf(read), Look(read)));
+            Serve(read, Time, effects);
         _readsWithoutLease.Clear();
     }
 
@@ -241,9 +170,11 @@ public sealed partial class Replica
     {
         ReplicaInput[] parked = [.. _parked];
         _parked.Clear();
+        if (_unflushed.Count > 0)
+            ScheduleFlush(effects);
         foreach (var request in parked)
         {
-            if (request is ReplicaInput.Write write)
+            if (request is ReplicaInput.Write { Command.IsRead: false } write)
                 OnWrite(write, effects);
             else
                 OnRead(request, now, effects);
@@ -261,6 +192,7 @@ public sealed partial class Replica
             .Concat(_unflushed.Select(w => w.Token))
             .Concat(WaitingParcels)
             .Concat(_readsWithoutLease.Select(TokenOf))
+            .Concat(_readsAwaitingStamp.Select(waiting => TokenOf(waiting.Read)))
             .Concat(_parked.Select(TokenOf));
         foreach (var token in waiting)
             effects.Add(new ReplicaEffect.Answer(token, RequestOutcome.NotPrimary.Instance));
@@ -269,6 +201,8 @@ public sealed partial class Replica
         _unflushed.Clear();
         _large.Clear();
         _parcel = null;
+        _detached = null;
+        _readsAwaitingStamp.Clear();
         _readsWithoutLease.Clear();
         _parked.Clear();
         _followers.Clear();

@@ -71,7 +71,7 @@ public sealed partial class Replica
     {
         foreach (var entry in copy.Entries)
             Append(entry);
-        _inLog.Enqueue((_log.Last.Sequence, copy.Token));
+        _inLog.Enqueue((_log.Last.Sequence, copy.Token, new RequestOutcome.Copied(_log.Last)));
         Store(copy.Entries, effects);
         SendToAll(now, effects);
         TryCommit(now, effects);

@@ -99,10 +99,10 @@ public sealed partial class Replica
     public long Size => _map.Size;
 
     /// <summary>One key as this replica has it. It may be behind the primary's.</summary>
-    public StoredValue? Find(Bytes key) => _map.Find(key);
+    public StoredValue? Find(Bytes key) => Find(key, Time);
 
     /// <summary>The committed map as this replica has it. It may be behind the primary's.</summary>
-    public StoredMap Committed => _map.Snapshot();
+    public StoredMap Committed => _map.Entries.At(Time);
 
     /// <summary>The sum of the entries committed here.</summary>
     public Snapshot TakeSnapshot()
@@ -130,10 +130,13 @@ public sealed partial class Replica
             case ReplicaInput.ViewCommitted committed:
                 OnViewCommitted(committed, now, effects);
                 break;
-            case ReplicaInput.Write write:
+            case ReplicaInput.Write { Command.IsRead: false } write:
                 OnWrite(write, effects);
                 break;
-            case ReplicaInput.Read or ReplicaInput.ReadAll:
+            case ReplicaInput.DetachedEnded ended:
+                OnDetachedEnded(ended.Request, now, effects);
+                break;
+            case ReplicaInput.Write or ReplicaInput.Read or ReplicaInput.ReadAll:
                 OnRead(input, now, effects);
                 break;
             case ReplicaInput.Flush:
@@ -174,6 +177,8 @@ public sealed partial class Replica
         if (Role == ReplicaRole.Primary && (_large.Count > 0 || _parcel is not null) && !_flushScheduled)
             DriveParcels(now, effects);
 
+        ResumeReads(now, effects);
+
         // Only a replica that waits for its lease is woken for a renewal. One that came during this step is taken here.
         while (WaitsForLease && !_leaseSlot.Await(_lease))
             TakeLease(now, effects);
@@ -210,6 +215,7 @@ public sealed partial class Replica
         _view = committed.View;
         _version = committed.Version;
         _site = committed.Site;
+        _mayExecute = committed.Executes;
         if (previous is null || previous.Epoch < _view.Epoch)
             EnterEpoch(now, effects);
         else if (IsLeading)

@@ -29,6 +29,9 @@ public abstract record ReplicaEffect
     /// <summary>Replace everything stored by the snapshot; answer with <see cref="ReplicaInput.Persisted"/>.</summary>
     public sealed record Install(Snapshot Snapshot) : ReplicaEffect;
 
+    /// <summary>Call <see cref="DetachedRequest.Run"/> on a worker thread.</summary>
+    internal sealed record RunDetached(DetachedRequest Request) : ReplicaEffect;
+
     public sealed record Send(NodeId To, ReplicaMessage Message) : ReplicaEffect;
 
     public sealed record Answer(RequestToken Token, RequestOutcome Outcome) : ReplicaEffect;

@@ -18,7 +18,13 @@ public abstract record ReplicaInput
 
     /// <summary>A committed state was heard of.</summary>
     /// <param name="Site">Null unless the formation is one of two sites.</param>
-    public sealed record ViewCommitted(View View, long Version, SiteState? Site = null) : ReplicaInput;
+    public sealed record ViewCommitted(View View, long Version, SiteState? Site = null) : ReplicaInput
+    {
+        /// <inheritdoc cref="FormationState.Executes"/>
+        internal bool Executes { get; init; }
+    }
+
+    internal sealed record DetachedEnded(DetachedRequest Request) : ReplicaInput;
 
     /// <param name="Term">The epoch whose primary's service writes: no later primary takes it. Null: anybody writes.</param>
     public sealed record Write(RequestToken Token, Command Command, SessionStamp? Session, Epoch? Term = null)

@@ -20,6 +20,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
         /// <summary>The follower's process as the primary knows it; null from a release that does not track it.</summary>
         internal Incarnation? For { get; init; }
 
+        /// <summary>The replicated clock when it was sent; 0 if the sender has no reading.</summary>
+        internal long Clock { get; init; }
+
         public bool Equals(Replicate? other) =>
             other is not null
             && Epoch == other.Epoch
@@ -76,7 +79,11 @@ public abstract record ReplicaMessage(Epoch Epoch)
         ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries,
         ImmutableArray<EpochStart> Epochs,
         ImmutableArray<SessionRecord> Sessions
-    ) : ReplicaMessage(Epoch);
+    ) : ReplicaMessage(Epoch)
+    {
+        /// <summary>Replaces <see cref="Entries"/> once the replicated clock has started: see <see cref="MapCodec"/>.</summary>
+        internal Bytes Chunk { get; init; }
+    }
 
     /// <summary>A part arrived; send the next one.</summary>
     public sealed record SnapshotAck(Epoch Epoch, ReplicaId From, Position At, int Index) : ReplicaMessage(Epoch);
@@ -93,5 +100,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
     /// <summary>As <see cref="Replicate"/> with one entry, of which the receiver has the parcel.</summary>
     /// <param name="Rest">The entry's bytes behind the command.</param>
     public sealed record Placed(Epoch Epoch, Position Previous, Position At, long Parcel, Bytes Rest, long Commit)
-        : ReplicaMessage(Epoch);
+        : ReplicaMessage(Epoch)
+    {
+        /// <summary><see cref="Rest"/> is the whole entry, as a <see cref="Delta"/> against the request.</summary>
+        internal bool IsDelta { get; init; }
+    }
 }

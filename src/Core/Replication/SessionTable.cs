@@ -13,11 +13,19 @@ namespace Failover.Core.Replication;
 /// </remarks>
 internal sealed class SessionTable
 {
+    /// <summary>Beyond this the oldest replies are dropped, and their retries learn only that they may have been executed.</summary>
+    private const int MaxReplyBytes = 8 << 20;
+
     private readonly int _capacity;
     private readonly Dictionary<Bytes, Session> _sessions = [];
 
     /// <summary>The clients, the least recently used one first.</summary>
     private readonly LinkedList<Bytes> _byLastUse = [];
+
+    private long _replyBytes;
+
+    /// <summary>Holds the newest reply, with room for the rest of its pipeline.</summary>
+    private byte[] _newestReply = [];
 
     public SessionTable(int capacity, ImmutableArray<SessionRecord> recovered)
     {
@@ -31,7 +39,7 @@ internal sealed class SessionTable
                 Floor = record.Floor,
             };
             foreach (var answer in record.Answers)
-                session.Answers.Add(answer.Request, answer);
+                Store(session, answer);
             _sessions.Add(record.Client, session);
         }
     }
@@ -53,6 +61,18 @@ internal sealed class SessionTable
     public CommandResult Apply(LogEntry entry, ReplicatedMap map)
     {
         var (command, session) = entry.Decode();
+        if (command is Command.Effects executed)
+        {
+            // The primary has deduplicated it already.
+            if (session is not null)
+                Record(session, executed.RequestFingerprint, Extend(default, executed.Result), entry.Position);
+            else if (executed.Continues is { } request)
+                Continue(request, executed.Result);
+            if (_replyBytes > MaxReplyBytes)
+                DropOldestReplies();
+            return map.Apply(command, entry.Position.Version);
+        }
+
         if (session is not { } stamp)
             return map.Apply(command, entry.Position.Version);
         var fingerprint = command.Fingerprint;
@@ -85,12 +105,15 @@ internal sealed class SessionTable
     public void Record(SessionStamp stamp, uint fingerprint, CommandResult result, Position position)
     {
         var session = Use(stamp.Client, position);
-        session.Answers[stamp.Request] = new SessionAnswer(stamp.Request, fingerprint, result);
+        Store(session, new SessionAnswer(stamp.Request, fingerprint, result));
         if (stamp.CompletedBelow <= session.CompletedBelow)
             return;
         session.CompletedBelow = stamp.CompletedBelow;
         while (session.Answers.Count > 0 && session.Answers.GetKeyAtIndex(0) < session.CompletedBelow)
+        {
+            _replyBytes -= SizeOf(session.Answers.GetValueAtIndex(0));
             session.Answers.RemoveAt(0);
+        }
     }
 
     public ImmutableArray<SessionRecord> Snapshot() =>
@@ -137,8 +160,68 @@ internal sealed class SessionTable
         return session;
     }
 
+    private static int SizeOf(SessionAnswer answer) => (answer.Result as CommandResult.Reply)?.Bytes.Length ?? 0;
+
+    private void Store(Session session, SessionAnswer answer)
+    {
+        session.Answers[answer.Request] = answer;
+        _replyBytes += SizeOf(answer);
+    }
+
+    private void Replace(Session session, int index, CommandResult result)
+    {
+        var before = session.Answers.GetValueAtIndex(index);
+        var after = before with { Result = result };
+        session.Answers.SetValueAtIndex(index, after);
+        _replyBytes += SizeOf(after) - SizeOf(before);
+    }
+
+    /// <summary>A request's entries are consecutive, so its session is the most recently used one.</summary>
+    private void Continue(long request, CommandResult more)
+    {
+        var session = _sessions[_byLastUse.Last!.Value];
+        if (
+            session.Answers.IndexOfKey(request) is >= 0 and var index
+            && session.Answers.GetValueAtIndex(index).Result is CommandResult.Reply reply
+        )
+            Replace(session, index, Extend(reply.Bytes, more));
+    }
+
+    /// <summary>Appends in amortized constant time, and copies the reply out of the log's memory.</summary>
+    private CommandResult Extend(Bytes start, CommandResult result)
+    {
+        if (result is not CommandResult.Reply more)
+            return result;
+        var length = start.Length + more.Bytes.Length;
+        if (length > _newestReply.Length || !start.Span.Overlaps(_newestReply))
+        {
+            _newestReply = new byte[length + start.Length];
+            start.Span.CopyTo(_newestReply);
+        }
+
+        more.Bytes.Span.CopyTo(_newestReply.AsSpan(start.Length));
+        return new CommandResult.Reply(new Bytes(_newestReply.AsMemory(0, length)));
+    }
+
+    private void DropOldestReplies()
+    {
+        // Large ones first, so that a few bulk requests do not cost all other clients their retries.
+        foreach (var least in (int[])[1024, 1])
+        {
+            foreach (var session in _byLastUse.Select(client => _sessions[client]))
+            {
+                for (var i = 0; i < session.Answers.Count && _replyBytes > MaxReplyBytes / 4 * 3; i++)
+                {
+                    if (SizeOf(session.Answers.GetValueAtIndex(i)) >= least)
+                        Replace(session, i, CommandResult.SessionExpired.Instance);
+                }
+            }
+        }
+    }
+
     private void DropLeastRecent()
     {
+        _replyBytes -= _sessions[_byLastUse.First!.Value].Answers.Values.Sum(SizeOf);
         _sessions.Remove(_byLastUse.First!.Value);
         _byLastUse.RemoveFirst();
     }

@@ -49,7 +49,7 @@ public abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan pa
     internal (NodeId Node, Instant At, Epoch Epoch)? Asked { get; set; }
 
     /// <summary>The parts of a map that have arrived.</summary>
-    internal List<ImmutableArray<KeyValuePair<Bytes, StoredValue>>> Parts { get; } = [];
+    internal List<RouterInput.PartCame> Parts => field ??= [];
 
     internal bool MayBeRepeated => Kind != ErrandKind.Switchover;
 
@@ -70,7 +70,18 @@ public abstract record RoutedAnswer
     public sealed record Outcome(RequestOutcome Value) : RoutedAnswer;
 
     /// <summary>A map as it came. Putting it together takes the longer the larger it is, and is the asker's work.</summary>
-    public sealed record Map(IReadOnlyList<ImmutableArray<KeyValuePair<Bytes, StoredValue>>> Parts) : RoutedAnswer;
+    public sealed record Map(IReadOnlyList<ImmutableArray<KeyValuePair<Bytes, StoredValue>>> Parts) : RoutedAnswer
+    {
+        internal IReadOnlyList<Bytes> Chunks { get; init; } = [];
+
+        internal StoredMap Join()
+        {
+            var map = StoredMap.Empty.With(Parts.SelectMany(part => part));
+            foreach (var chunk in Chunks)
+                MapCodec.Load(map, chunk.Memory);
+            return map;
+        }
+    }
 
     /// <summary>Nobody answered in time. A write may have been carried out or not.</summary>
     public sealed record TimedOut(string Why) : RoutedAnswer;

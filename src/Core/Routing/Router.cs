@@ -156,9 +156,16 @@ public sealed class Router(
         if (!_errands.TryGetValue(part.Id, out var errand) || errand.Asked is not { } asked)
             return;
         errand.Asked = asked with { At = now };
-        errand.Parts.Add(part.Entries);
+        errand.Parts.Add(part);
         if (part.IsLast)
-            End(errand, new RoutedAnswer.Map(errand.Parts), effects);
+            End(
+                errand,
+                new RoutedAnswer.Map([.. errand.Parts.Select(p => p.Entries)])
+                {
+                    Chunks = [.. errand.Parts.Select(p => p.Chunk)],
+                },
+                effects
+            );
     }
 
     private void OnAnswered(RouterInput.Answered answered, Instant now, ICollection<RouterEffect> effects)

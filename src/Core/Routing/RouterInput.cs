@@ -14,7 +14,11 @@ public abstract record RouterInput
     public sealed record Answered(long Id, RequestOutcome Outcome) : RouterInput;
 
     public sealed record PartCame(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool IsLast)
-        : RouterInput;
+        : RouterInput
+    {
+        /// <summary>Replaces the entries: see <see cref="MapCodec"/>.</summary>
+        internal Bytes Chunk { get; init; }
+    }
 
     public sealed record Learned(FormationState State) : RouterInput;
 

@@ -6,13 +6,16 @@ using System.Text.Unicode;
 
 namespace Failover.Core.Store;
 
-/// <summary>The work of a log entry on the replicated map. Applying it is deterministic: same map, same entry, same result.</summary>
+/// <summary>A request to a partition's primary, or the content of a log entry.</summary>
 public abstract record Command
 {
     private Command() { }
 
     /// <summary>It takes no more bytes in the log, without its position and session.</summary>
     public abstract int Size { get; }
+
+    /// <summary>It needs neither a session nor a log entry.</summary>
+    internal bool IsRead => this is Execute { IsReadOnly: true } or ListKeys;
 
     /// <summary>Whether it may make the map larger.</summary>
     public bool AddsData =>
@@ -35,6 +38,7 @@ public abstract record Command
     public uint Fingerprint =>
         this switch
         {
+            Execute execute => Bytes.HashOf(execute.Payload.Span),
             Put put => Mark(Mark(Mark(Mark(1, put.Key), put.Value), put.IfVersion), put.Ttl.Ticks),
             Delete delete => Mark(Mark(2, delete.Key), delete.IfVersion),
             Update update => update.Entries.Aggregate(3u, (mark, e) => Mark(Mark(mark, e.Key), e.Value)),
@@ -71,6 +75,36 @@ public abstract record Command
         public static readonly Barrier Instance = new();
 
         public override int Size => 1;
+    }
+
+    /// <summary>A pipeline for the primary's executor. The reply may cover only a prefix; the sender submits the rest again.</summary>
+    internal sealed record Execute(Bytes Payload, bool IsReadOnly) : Command
+    {
+        public override int Size => Payload.Length + 8;
+    }
+
+    /// <summary>Reads a <see cref="KeyPage"/>.</summary>
+    /// <param name="Count">0 returns only the totals.</param>
+    internal sealed record ListKeys(int Database, uint Cursor, int Count) : Command
+    {
+        public override int Size => 32;
+    }
+
+    /// <summary>The log entry of one executed command, transaction or script.</summary>
+    /// <param name="Time">The replicated clock.</param>
+    /// <param name="Changes">A sequence of <see cref="Effect"/>.</param>
+    /// <param name="Result">For retries.</param>
+    /// <param name="RequestFingerprint">Set in a request's first entry, which carries the session.</param>
+    /// <param name="Continues">Set in its further entries: the number of the request whose reply this one extends.</param>
+    internal sealed record Effects(
+        long Time,
+        Bytes Changes,
+        CommandResult Result,
+        uint RequestFingerprint = 0,
+        long? Continues = null
+    ) : Command
+    {
+        public override int Size => Changes.Length + ResultCodec.MaxSize(Result) + 32;
     }
 
     /// <summary>Sets one key.</summary>
@@ -154,6 +188,9 @@ public abstract record CommandResult
     public sealed record Updated(long Version, int Count) : CommandResult;
 
     public sealed record Added(long Sum) : CommandResult;
+
+    /// <summary>An encoded reply, which Core does not interpret.</summary>
+    internal sealed record Reply(Bytes Bytes) : CommandResult;
 
     /// <summary>There was something else than a whole number, or the sum has more than 64 bits: nothing was changed.</summary>
     public sealed record NotAdded : CommandResult

@@ -59,16 +59,16 @@ public static class KeyList
             || !int.TryParse(words[3], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
         )
             return null;
-        var items = new List<byte[]>();
+        var items = new List<Item>();
         var keys = map.Database(database);
         var next =
-            count == 0 ? (uint)map.MortalsIn(database) : keys?.Take(from, Math.Min(count, LargestPage), items) ?? 0;
+            count == 0 ? (uint)(keys?.Expiring ?? 0) : keys?.Scan(from, Math.Min(count, LargestPage), items) ?? 0;
         var json = new MemoryStream();
         json.Write(Encoding.ASCII.GetBytes($"[\"{keys?.Count ?? 0}\",\"{next}\""));
         foreach (var item in items)
         {
             json.WriteByte((byte)',');
-            json.Write(JsonBytes.ToJson(Item.KeyOf(item)).Span);
+            json.Write(JsonBytes.ToJson(item.Key.Span).Span);
         }
 
         json.WriteByte((byte)']');

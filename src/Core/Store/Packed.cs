@@ -7,6 +7,10 @@ internal ref struct PackedWriter(Span<byte> to)
 
     public int Length { get; private set; }
 
+    public static int SizeOf(long number) => (System.Numerics.BitOperations.Log2((ulong)number) / 7) + 1;
+
+    public static int SizeOf(Bytes text) => SizeOf(text.Length) + text.Length;
+
     public void Write(byte value) => _to[Length++] = value;
 
     public void Write(bool value) => Write((byte)(value ? 1 : 0));
@@ -41,6 +45,8 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
 
     /// <summary>How much was read.</summary>
     public int At { get; private set; }
+
+    public readonly bool IsAtEnd => At == _span.Length;
 
     public byte ReadByte() => At < _span.Length ? _span[At++] : throw Short;
 

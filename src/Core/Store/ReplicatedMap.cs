@@ -1,5 +1,4 @@
-using System.Diagnostics;
-using System.Globalization;
+using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
 
@@ -14,7 +13,8 @@ public readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl
 public sealed class ReplicatedMap
 {
     private readonly StoredMap _entries;
-    private readonly Expirations? _expirations;
+    private Expirations? _expirations;
+    private Keyspace? _keys;
 
     public ReplicatedMap()
         : this(StoredMap.Empty, Instant.Zero) { }
@@ -26,7 +26,7 @@ public sealed class ReplicatedMap
         if (now is not { } begins)
             return;
         Now = begins;
-        _expirations = new Expirations(entries, begins);
+        _expirations = entries.Time == 0 ? new Expirations(entries, begins) : null;
     }
 
     /// <summary>This replica's clock. It only says when keys are due; what a command does never depends on it.</summary>
@@ -40,6 +40,11 @@ public sealed class ReplicatedMap
 
     public int Count => _entries.Count;
 
+    /// <summary>The live state, for the owner's thread only.</summary>
+    internal StoredMap Entries => _entries;
+
+    internal IChangeSink? Changes { get; set; }
+
     /// <summary>How much memory the map takes, roughly.</summary>
     public long Size => _entries.Size;
 
@@ -50,7 +55,10 @@ public sealed class ReplicatedMap
     public void Load(ImmutableArray<KeyValuePair<Bytes, StoredValue>> entries)
     {
         foreach (var (key, value) in entries)
-            Set(key, value.Json, value.Ttl, value.Version);
+        {
+            _entries.Set(key, value);
+            _expirations?.Set(key, value.Ttl, Now);
+        }
     }
 
     /// <param name="key">Or the name of a page of <see cref="KeyList"/>.</param>
@@ -75,95 +83,38 @@ public sealed class ReplicatedMap
     /// <param name="sequence">The version of all that the entry writes.</param>
     public CommandResult Apply(Command command, long sequence)
     {
-        switch (command)
+        if (command is Command.Effects executed)
         {
-            case Command.Barrier:
-                return CommandResult.None.Instance;
-            case Command.Put put:
-                return Put(put, sequence);
-            case Command.Delete delete:
-                return Delete(delete);
-            case Command.Update update:
-                foreach (var (key, value) in update.Entries)
-                    Set(key, value, default, sequence);
-                return new CommandResult.Updated(sequence, update.Entries.Length);
-            case Command.Add add:
-                return Add(add, sequence);
-            case Command.Transaction transaction:
-                return Carry(transaction, sequence);
-            default:
-                throw new UnreachableException($"Unhandled command: {command}");
-        }
-    }
-
-    private CommandResult Put(Command.Put put, long sequence)
-    {
-        if (put.IfVersion is { } expected && VersionOf(put.Key) is var actual && actual != expected)
-            return new CommandResult.VersionMismatch(actual);
-        var count = Count;
-        Set(put.Key, put.Value, put.Ttl, sequence);
-        return new CommandResult.Stored(sequence, Created: Count > count);
-    }
-
-    private CommandResult Add(Command.Add add, long sequence)
-    {
-        var current = _entries.Find(add.Key);
-        // Clients of Redis write numbers as text.
-        var text = (current?.Json ?? "0").Span.Trim((byte)'"');
-        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
-            return CommandResult.NotAdded.Instance;
-        var sum = (Int128)number + add.Amount;
-        if (sum != (long)sum)
-            return CommandResult.NotAdded.Instance;
-        _entries.Set(
-            add.Key,
-            new StoredValue(sum.ToString(CultureInfo.InvariantCulture), sequence, current?.Ttl ?? default)
-        );
-        return new CommandResult.Added((long)sum);
-    }
-
-    private CommandResult Carry(Command.Transaction transaction, long sequence)
-    {
-        foreach (var (key, expected) in transaction.Expected)
-        {
-            if (VersionOf(key) is var actual && actual != expected)
-                return new CommandResult.VersionMismatch(actual);
+            Invariant.Holds(executed.Time >= _entries.Time);
+            (_entries.Time, _expirations) = (executed.Time, null);
+            Apply(executed.Changes, sequence);
+            return executed.Result;
         }
 
-        foreach (var (key, value, ttl) in transaction.Changes)
-        {
-            if (value is not { } set)
-                Delete(new Command.Delete(key));
-            else
-                Set(key, set, ttl, sequence);
-        }
-
-        return new CommandResult.Updated(sequence, transaction.Changes.Length);
+        // Before format 6 the log holds commands, which every replica executes.
+        _keys ??= new Keyspace();
+        _keys.Open(_entries, _entries.Time);
+        _keys.Version = sequence;
+        var result = MapCommands.Execute(command, _keys);
+        Apply(_keys.Effects, sequence);
+        return result;
     }
 
-    private CommandResult Delete(Command.Delete delete)
+    private void Apply(Bytes effects, long version)
     {
-        if (_entries.Find(delete.Key) is not { } current)
-            return CommandResult.NotFound.Instance;
-        if (delete.IfVersion is { } expected && expected != current.Version)
-            return new CommandResult.VersionMismatch(current.Version);
-        _entries.Remove(delete.Key);
-        _expirations?.Set(delete.Key, default, Now);
-        return CommandResult.Deleted.Instance;
-    }
-
-    private long VersionOf(Bytes key) => _entries.Find(key)?.Version ?? 0;
-
-    private void Set(Bytes key, Bytes json, TimeSpan ttl, long sequence)
-    {
-        if (TimeToLive.GoesOn(ttl) && _entries.Find(key) is { } current && current.Ttl > TimeSpan.Zero)
+        for (var reader = new PackedReader(effects.Memory); !reader.IsAtEnd; )
         {
-            _entries.Set(key, new StoredValue(json, sequence, current.Ttl));
-            return;
+            var effect = Effect.Read(ref reader);
+            var item = effect.ApplyTo(_entries, version);
+            if (effect.Kind is EffectKind.Set or EffectKind.Delete)
+                _expirations?.Set(effect.Key, new TimeSpan(effect.Number), Now);
+            if (effect.ChangesKey)
+                Changes?.Changed(
+                    item.Exists ? ChangeKind.Written
+                        : effect.Kind == EffectKind.Expire ? ChangeKind.Expired
+                        : ChangeKind.Deleted,
+                    item
+                );
         }
-
-        ttl = TimeToLive.Anew(ttl);
-        _entries.Set(key, new StoredValue(json, sequence, ttl));
-        _expirations?.Set(key, ttl, Now);
     }
 }

@@ -1,37 +1,63 @@
 using System.Collections;
-using System.Runtime.CompilerServices;
+using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
 
-/// <summary>Keys and their values, each of Redis' databases for itself.</summary>
+/// <summary>One partition's keys and values. The public members show values as JSON, and hide expired keys.</summary>
 /// <remarks>
-/// A copy costs nothing, and never changes when its origin does. Any thread may read it. Only a
-/// <see cref="ReplicatedMap"/> changes its own.
+/// A copy takes constant time and never changes, so any thread may read it. Only a <see cref="ReplicatedMap"/> changes its own.
 /// </remarks>
 public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 {
-    /// <summary>The memory that a small key and its value take beside their bytes: an array's head, and a place in the tree.</summary>
-    private const int Beside = 56;
+    /// <summary>The memory that <see cref="Expirations"/> needs for a key.</summary>
+    private const int LegacyExpiryBytes = 150;
 
-    /// <summary>The memory that <see cref="Expirations"/> takes for a key.</summary>
-    private const int BesideMortal = 150;
-
-    private readonly HashTree?[] _databases = new HashTree?[KeyList.Databases];
-    private InlineArray16<int> _mortals;
+    private KeyTable?[] _databases = new KeyTable?[1];
+    private long _scriptBytes;
 
     public static StoredMap Empty { get; } = new();
 
-    public int Count { get; private set; }
+    /// <summary>Includes expired keys whose deletion has not committed yet.</summary>
+    public int Count => (int)Sum(table => table.Count);
 
-    /// <summary>How much memory it takes, roughly.</summary>
-    public long Size { get; private set; }
+    /// <summary>Approximate memory use, in bytes.</summary>
+    public long Size => _scriptBytes + Sum(table => table.Size) + (Time == 0 ? (long)Mortals * LegacyExpiryBytes : 0);
 
-    /// <summary>How many keys have a time to live.</summary>
-    public int Mortals { get; private set; }
+    /// <summary>The number of expiring keys.</summary>
+    public int Mortals => (int)Sum(table => table.Expiring);
 
-    public IEnumerable<Bytes> Keys => this.Select(entry => entry.Key);
+    public IEnumerable<Bytes> Keys => LiveItems.Select(item => item.Key);
 
-    public IEnumerable<StoredValue> Values => this.Select(entry => entry.Value);
+    public IEnumerable<StoredValue> Values => LiveItems.Select(item => item.ViewAt(Time));
+
+    /// <summary>
+    /// The replicated clock, in ticks. It is 0 until the first executed entry, so the relative TTLs of older formats are
+    /// valid deadlines without conversion.
+    /// </summary>
+    internal long Time { get; set; }
+
+    /// <summary>Unix time in ticks, minus <see cref="Time"/>.</summary>
+    internal long WallOffset { get; set; }
+
+    /// <summary>Loaded scripts, by digest.</summary>
+    internal ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
+
+    /// <summary>Includes expired keys.</summary>
+    internal IEnumerable<Item> Items => _databases.SelectMany(table => table?.Items ?? []);
+
+    internal IEnumerable<Item> LiveItems => Items.Where(item => !item.IsExpiredAt(Time));
+
+    /// <inheritdoc cref="KeyTable.EarliestDeadline"/>
+    internal long EarliestDeadline
+    {
+        get
+        {
+            var earliest = long.MaxValue;
+            foreach (var table in _databases)
+                earliest = Math.Min(earliest, table?.EarliestDeadline ?? long.MaxValue);
+            return earliest;
+        }
+    }
 
     public StoredValue this[Bytes key] => Find(key) ?? throw new KeyNotFoundException($"There is no key {key}.");
 
@@ -44,10 +70,9 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         return found is not null;
     }
 
-    public StoredValue? Find(Bytes key) =>
-        _databases[KeyList.DatabaseOf(key.Span)]?.Find(key.Span) is { } item ? Item.Read(item).Value : null;
+    public StoredValue? Find(Bytes key) => Find(key, Time);
 
-    /// <summary>A map that has these as well.</summary>
+    /// <summary>A copy that also has these entries.</summary>
     public StoredMap With(params IEnumerable<KeyValuePair<Bytes, StoredValue>> entries)
     {
         var copy = Copy();
@@ -56,55 +81,77 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         return copy;
     }
 
-    public IEnumerator<KeyValuePair<Bytes, StoredValue>> GetEnumerator()
-    {
-        foreach (var database in _databases)
-        {
-            foreach (var item in database?.All() ?? [])
-                yield return Item.Read(item);
-        }
-    }
+    public IEnumerator<KeyValuePair<Bytes, StoredValue>> GetEnumerator() =>
+        LiveItems.Select(item => KeyValuePair.Create(item.Key, item.ViewAt(Time))).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    /// <returns>0 unless the TTL is positive.</returns>
+    internal static long DeadlineAfter(long now, TimeSpan ttl) =>
+        ttl <= TimeSpan.Zero ? 0 : now + Math.Min(ttl.Ticks, long.MaxValue - now);
+
     internal StoredMap Copy()
     {
-        var copy = new StoredMap
-        {
-            Count = Count,
-            Size = Size,
-            Mortals = Mortals,
-            _mortals = _mortals,
-        };
-        for (var i = 0; i < _databases.Length; i++)
-            copy._databases[i] = _databases[i]?.Copy();
+        var copy = (StoredMap)MemberwiseClone();
+        copy._databases = Array.ConvertAll(_databases, table => table?.Copy());
         return copy;
     }
 
-    internal HashTree? Database(int number) => _databases[number];
-
-    internal int MortalsIn(int database) => _mortals[database];
-
-    internal void Set(Bytes key, StoredValue value)
+    /// <summary>A copy for reading, whose clock has advanced.</summary>
+    internal StoredMap At(long time)
     {
-        var item = Item.Of(key, value);
-        var before = (_databases[KeyList.DatabaseOf(key.Span)] ??= new HashTree()).Set(item);
-        Note(item, 1);
-        Note(before, -1);
+        var copy = Copy();
+        copy.Time = time;
+        return copy;
     }
 
-    internal void Remove(Bytes key) => Note(_databases[KeyList.DatabaseOf(key.Span)]?.Remove(key.Span), -1);
+    internal KeyTable? Database(int number) => (uint)number < _databases.Length ? _databases[number] : null;
 
-    private void Note(byte[]? item, int sign)
+    internal StoredValue? Find(Bytes key, long time) =>
+        ItemOf(key) is { Exists: true } item && !item.IsExpiredAt(time) ? item.ViewAt(time) : null;
+
+    /// <summary>Also finds an expired key.</summary>
+    internal Item ItemOf(Bytes key) =>
+        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Find(key.Span) : default;
+
+    internal void Set(Bytes key, StoredValue value) =>
+        Set(new Item(key, JsonValues.Parse(value.Json), value.Version, DeadlineAfter(Time, value.Ttl)));
+
+    /// <inheritdoc cref="KeyTable.Set"/>
+    internal Item Set(in Item item)
     {
-        if (item is null)
-            return;
-        Count += sign;
-        Size += sign * (item.Length + Beside);
-        if (Item.Read(item).Value.Ttl <= TimeSpan.Zero)
-            return;
-        Mortals += sign;
-        _mortals[KeyList.DatabaseOf(Item.KeyOf(item))] += sign;
-        Size += sign * BesideMortal;
+        var database = KeyList.DatabaseOf(item.Key.Span);
+        if (database >= _databases.Length)
+            Array.Resize(ref _databases, database + 1);
+        return (_databases[database] ??= new KeyTable()).Set(item);
+    }
+
+    /// <inheritdoc cref="KeyTable.Remove"/>
+    internal Item Remove(Bytes key) =>
+        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Remove(key.Span) : default;
+
+    internal void AddScript(Bytes digest, Bytes source)
+    {
+        Scripts = Scripts.SetItem(new Bytes(digest.Span.ToArray()), new Bytes(source.Span.ToArray()));
+        _scriptBytes += source.Length + 200;
+    }
+
+    internal void ClearScripts() => (Scripts, _scriptBytes) = (Scripts.Clear(), 0);
+
+    /// <param name="budget">Bounds the keys and the index nodes visited.</param>
+    internal List<Bytes> FindExpired(long now, int budget)
+    {
+        var keys = new List<Bytes>();
+        foreach (var table in _databases)
+            table?.FindExpired(now, keys, ref budget);
+        return keys;
+    }
+
+    private long Sum(Func<KeyTable, long> measure)
+    {
+        var sum = 0L;
+        foreach (var table in _databases)
+            sum += table is null ? 0 : measure(table);
+        return sum;
     }
 }

@@ -42,6 +42,9 @@ public sealed record FormationState(
     /// <summary>Every member signs what it says with the secret that they share: nothing else is heard.</summary>
     public bool IsSigned { get; init; }
 
+    /// <summary>Primaries may log the effects of commands, because every replica can read them.</summary>
+    internal bool Executes => Level >= Level.Executed;
+
     /// <summary>Has no entry for a node that needs none, and none at all below <see cref="Level.Measured"/>.</summary>
     internal ImmutableSortedDictionary<NodeId, NodeLimits> Limits { get; init; } =
         ImmutableSortedDictionary<NodeId, NodeLimits>.Empty;

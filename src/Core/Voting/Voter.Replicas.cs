@@ -31,7 +31,9 @@ public sealed partial class Voter
 
     private void TellOfView(FormationState state) =>
         TellReplicas(partition =>
-            state.ViewOf(partition) is { } view ? new ReplicaInput.ViewCommitted(view, state.Version, state.Site) : null
+            state.ViewOf(partition) is { } view
+                ? new ReplicaInput.ViewCommitted(view, state.Version, state.Site) { Executes = state.Executes }
+                : null
         );
 
     private void TellThatGone(NodeId node)

@@ -44,12 +44,12 @@ internal static class KeyListEndpoint
         var next = partition < partitions ? ((ulong)partition << 32) + from : (ulong?)null;
         return new KeysDocument(keys, next?.ToString(CultureInfo.InvariantCulture));
 
-        async Task<KeyPage> Read(int count)
+        async Task<NamedKeyPage> Read(int count)
         {
-            var question = KeyPage.Question(0, partition, partitions, from, count);
+            var question = NamedKeyPage.Question(0, partition, partitions, from, count);
             var answer = (await node.Read(question, stale: false, timeout, context.RequestAborted)).OrProblem();
-            return KeyPage.Of(answer, 0)
-                ?? KeyPage.Of(
+            return NamedKeyPage.Of(answer, 0)
+                ?? NamedKeyPage.Of(
                     (await node.ReadAll("primary", timeout, context.RequestAborted)).OrProblem(),
                     0,
                     partition,

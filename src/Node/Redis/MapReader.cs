@@ -60,7 +60,7 @@ internal sealed class MapReader(INodeService node, HttpSettings limits)
         }
     }
 
-    public async Task<KeyPage> Page(
+    public async Task<NamedKeyPage> Page(
         int database,
         int partition,
         uint from,
@@ -70,12 +70,12 @@ internal sealed class MapReader(INodeService node, HttpSettings limits)
     )
     {
         var partitions = await Partitions(client);
-        var question = KeyPage.Question(database, partition, partitions, from, count);
-        if (KeyPage.Of(await Read(question, client, isStale), database) is { } page)
+        var question = NamedKeyPage.Question(database, partition, partitions, from, count);
+        if (NamedKeyPage.Of(await Read(question, client, isStale), database) is { } page)
             return page;
         var all = await node.ReadAll("primary", limits.RequestTimeout, client.Left);
         return all.Refusal is { } refusal
             ? throw new ErrorReplyException($"TRYAGAIN {refusal.Detail}")
-            : KeyPage.Of(all.Value!, database, partition, partitions);
+            : NamedKeyPage.Of(all.Value!, database, partition, partitions);
     }
 }

@@ -52,9 +52,9 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
-        Receive<Request.Peek>(m => Sender.Tell(new Answer(m.Id, new RequestOutcome.ReadOne(_replica.Find(m.Key)))));
+        Receive<Request.Peek>(m => Sender.Tell(new Answer(m.Id, new RequestOutcome.ReadOne(Current().Find(m.Key)))));
         Receive<Request.ReadMap>(m => Drive(new ReplicaInput.ReadAll(TokenFor(m))));
-        Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, _replica.Committed));
+        Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
         Receive<Request.Switchover>(m => Drive(Asked(m)));
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new RequestCollector())).Forward(m));
         Receive<CheckpointEnded>(OnCheckpointEnded);
@@ -87,6 +87,13 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
     public void WakeReplica(Instant at) => _wakeUp.At(at);
+
+    /// <summary>For a stale read, which must not see expired keys either.</summary>
+    private Replica Current()
+    {
+        _replica.Now = Now;
+        return _replica;
+    }
 
     private void OnMemoryShare(MemoryShare share)
     {

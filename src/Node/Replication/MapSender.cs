@@ -16,11 +16,14 @@ internal sealed class MapSender : ReceiveActor
     private readonly long _id;
     private readonly IEnumerator<KeyValuePair<Bytes, StoredValue>> _rest;
 
+    private readonly IEnumerator<ReadOnlyMemory<byte>>? _chunks;
+
     public MapSender(IActorRef receiver, long id, StoredMap map)
     {
         _receiver = receiver;
         _id = id;
         _rest = map.GetEnumerator();
+        _chunks = map.Time > 0 ? MapCodec.Encode(map, PartBytes).GetEnumerator() : null;
         SetReceiveTimeout(Patience);
         Receive<NextPart>(_ => SendPart());
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
@@ -33,13 +36,14 @@ internal sealed class MapSender : ReceiveActor
     {
         var entries = ImmutableArray.CreateBuilder<KeyValuePair<Bytes, StoredValue>>();
         var more = true;
-        for (var bytes = 0; bytes < PartBytes && (more = _rest.MoveNext()); )
+        var chunk = _chunks is not null && (more = _chunks.MoveNext()) ? new Bytes(_chunks.Current.ToArray()) : default;
+        for (var bytes = 0; _chunks is null && bytes < PartBytes && (more = _rest.MoveNext()); )
         {
             entries.Add(_rest.Current);
             bytes += EntryBytes + _rest.Current.Key.Length + _rest.Current.Value.Json.Length;
         }
 
-        _receiver.Tell(new MapPart(_id, entries.ToImmutable(), Final: !more));
+        _receiver.Tell(new MapPart(_id, entries.ToImmutable(), Final: !more) { Chunk = chunk });
         if (!more)
             Context.Stop(Self);
     }

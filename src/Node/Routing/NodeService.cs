@@ -79,7 +79,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
                 Site = parts.Knowledge.State?.Site?.Active,
             },
             RoutedAnswer.Outcome done => done.Value,
-            RoutedAnswer.Map map => new RequestOutcome.ReadMany(StoredMap.Empty.With(map.Parts.SelectMany(p => p))),
+            RoutedAnswer.Map map => new RequestOutcome.ReadMany(map.Join()),
             RoutedAnswer.TimedOut late => new Refusal(
                 RefusalReason.NoPrimary,
                 LostData.Of(parts, submission.Partition) ?? late.Why

@@ -59,7 +59,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         // Nobody waits for the rest of a map that was asked for anew.
         if (!part.Final && _router.Router.Awaits(part.Id))
             Sender.Tell(new NextPart(part.Id));
-        _router.Tell(new RouterInput.PartCame(part.Id, part.Entries, part.Final));
+        _router.Tell(new RouterInput.PartCame(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
     }
 
     public void Perform(RouterEffect effect)

@@ -4,7 +4,7 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Store;
 
-public sealed class HashTreeTests
+public sealed class KeyTableTests
 {
     private const int Steps = 30_000;
 
@@ -15,8 +15,8 @@ public sealed class HashTreeTests
     public void It_holds_what_a_dictionary_holds_and_a_copy_stays_as_it_was(int seed)
     {
         var random = new Random(seed);
-        var (tree, expected) = (new HashTree(), new Dictionary<Bytes, long>());
-        var copies = new List<(HashTree Tree, Dictionary<Bytes, long> Expected)>();
+        var (tree, expected) = (new KeyTable(), new Dictionary<Bytes, long>());
+        var copies = new List<(KeyTable Tree, Dictionary<Bytes, long> Expected)>();
         for (var step = 1; step <= Steps; step++)
         {
             // A third of the keys share one place in the order. First there are more and more of them, then fewer.
@@ -25,7 +25,8 @@ public sealed class HashTreeTests
             long? before = expected.TryGetValue(key, out var version) ? version : null;
             if (random.Next(Steps) > step)
             {
-                Assert.Equal(before, VersionOf(tree.Set(Item.Of(key, new StoredValue("1", step)))));
+                Assert.Equal(before, VersionOf(tree.Find(key.Span)));
+                tree.Set(new Item(key, new Value(DataType.Json, "1"), step, 0));
                 expected[key] = step;
             }
             else
@@ -45,12 +46,12 @@ public sealed class HashTreeTests
         }
 
         foreach (var key in expected.Keys)
-            Assert.NotNull(tree.Remove(key.Span));
+            Assert.True(tree.Remove(key.Span).Exists);
         copies.Add((tree, []));
         Assert.True(copies.Count > 5);
         foreach (var (held, wanted) in copies)
         {
-            Assert.Equal(wanted, held.All().ToDictionary(item => Item.Read(item).Key, item => VersionOf(item)!.Value));
+            Assert.Equal(wanted, held.Items.ToDictionary(item => item.Key, item => VersionOf(item)!.Value));
             Assert.All(wanted, entry => Assert.Equal(entry.Value, VersionOf(held.Find(entry.Key.Span))));
         }
     }
@@ -58,9 +59,9 @@ public sealed class HashTreeTests
     [Fact]
     public async Task A_copy_is_read_while_its_origin_goes_on()
     {
-        var tree = new HashTree();
+        var tree = new KeyTable();
         for (var i = 0; i < Steps; i++)
-            tree.Set(Item.Of($"key-{i}", new StoredValue("1", i + 1)));
+            tree.Set(new Item($"key-{i}", new Value(DataType.Json, "1"), i + 1, 0));
         var copy = tree.Copy();
         using var reads = new SemaphoreSlim(0);
         var sums = Task.Run(() =>
@@ -68,7 +69,7 @@ public sealed class HashTreeTests
             var seen = new HashSet<long>();
             for (var i = 0; i < 20; i++)
             {
-                seen.Add(copy.All().Sum(item => VersionOf(item)!.Value));
+                seen.Add(copy.Items.Sum(item => VersionOf(item)!.Value));
                 reads.Release();
             }
 
@@ -81,13 +82,13 @@ public sealed class HashTreeTests
             if (i % 3 == 0)
                 tree.Remove(new Bytes($"key-{i}").Span);
             else
-                tree.Set(Item.Of($"key-{i}", new StoredValue("2", Steps + i)));
+                tree.Set(new Item($"key-{i}", new Value(DataType.Json, "2"), Steps + i, 0));
         }
 
         Assert.Equal([(long)Steps * (Steps + 1) / 2], await sums);
     }
 
-    private static long? VersionOf(byte[]? item) => item is null ? null : Item.Read(item).Value.Version;
+    private static long? VersionOf(Item item) => item.Exists ? item.Version : null;
 
     /// <summary>Eight bytes, of which the last four undo what the first four do to the hash.</summary>
     private static Bytes Colliding(uint number)

@@ -1,6 +1,8 @@
-namespace Failover.Core.Store;
+using Failover.Core.Store;
 
-/// <summary>When keys with a time to live are due to be deleted, by this replica's own clock.</summary>
+namespace Failover.Core.Legacy;
+
+/// <summary>Local deadlines of relative TTLs, until the replicated clock starts.</summary>
 internal sealed class Expirations
 {
     private static readonly Comparer<(Instant At, Bytes Key)> First = Comparer<(Instant At, Bytes Key)>.Create(

@@ -1,0 +1,73 @@
+using Failover.Core.Store;
+
+namespace Failover.Core.Execution;
+
+/// <summary>A replica's reading of its partition's time, in ticks that are whole milliseconds.</summary>
+/// <remarks>
+/// The primary's monotonic clock drives it. A follower's reading lags by a message delay, so a failover cannot expire a key
+/// early. Only a replica that has no reading from a primary estimates the elapsed time from wall clocks.
+/// </remarks>
+internal sealed class ReplicatedClock
+{
+    public const long Resolution = TimeSpan.TicksPerMillisecond;
+
+    /// <summary>The wall offset is logged again when it is off by more, so <c>EXPIRETIME</c> is stable in between.</summary>
+    private const long Tolerance = 100 * TimeSpan.TicksPerMillisecond;
+
+    private Epoch _epoch;
+    private long _reading;
+    private Instant _readAt;
+
+    /// <summary>It continues a primary's clock, as opposed to an old stamp from the log.</summary>
+    public bool IsSynchronized { get; private set; }
+
+    public WallClock Wall { get; set; }
+
+    /// <returns>0 while the clock has not started.</returns>
+    public long Read(StoredMap map, Instant now)
+    {
+        var time = _reading == 0 ? 0 : _reading + (now - _readAt).Ticks;
+        if (!IsSynchronized && map.Time > 0)
+            time = Math.Max(time, now.SinceStart.Ticks + Wall.Low - map.WallOffset - Tolerance);
+        return Math.Max(map.Time, time / Resolution * Resolution);
+    }
+
+    /// <summary>Makes this replica the source of time.</summary>
+    public void Lead(Epoch epoch, StoredMap map, Instant now) =>
+        (_reading, _readAt, _epoch, IsSynchronized) = (map.Time == 0 ? Resolution : Read(map, now), now, epoch, true);
+
+    /// <param name="isCurrent">It is the primary's reading when it sent a message, not a stamp of unknown age.</param>
+    public void Observe(Epoch epoch, long time, bool isCurrent, Instant now)
+    {
+        if (epoch < _epoch)
+            return;
+        IsSynchronized = isCurrent || (IsSynchronized && epoch == _epoch);
+        // A delayed reading is ignored. Local time is discounted, so that a fast local clock cannot run ahead for good.
+        if (epoch > _epoch || time > _reading + ((now - _readAt).Ticks / 10 * 9))
+            (_reading, _readAt, _epoch) = (time, now, epoch);
+    }
+
+    public void Reset() => (_epoch, _reading, IsSynchronized) = (default, 0, false);
+
+    /// <summary>When a synchronized clock will have passed the deadline; at most a day after its last reading.</summary>
+    public Instant After(long deadline, Instant now) =>
+        _readAt
+        + new TimeSpan(
+            (Math.Min(deadline, _reading + (now - _readAt).Ticks + TimeSpan.TicksPerDay) / Resolution * Resolution)
+                + Resolution
+                - _reading
+        );
+
+    /// <summary>The <see cref="StoredMap.WallOffset"/> that the next entry must leave behind.</summary>
+    public long WallOffset(StoredMap map, long time, Instant now) =>
+        Steady(map, now.SinceStart.Ticks + Wall.High - time);
+
+    /// <summary>The offset that translates Unix times. Of two clocks that disagree, it uses this node's.</summary>
+    public long UnixOffset(StoredMap map, long time, Instant now) =>
+        Steady(map, now.SinceStart.Ticks + Math.Min(Math.Max(Wall.Own, Wall.Low), Wall.High) - time);
+
+    private static long Steady(StoredMap map, long offset) =>
+        map.Time > 0 && Math.Abs(offset - map.WallOffset) <= Tolerance
+            ? map.WallOffset
+            : offset / Resolution * Resolution;
+}

@@ -1,0 +1,127 @@
+using Failover.Core.Execution;
+using Failover.Core.Store;
+
+namespace Failover.Core.Replication;
+
+/// <summary>Executes requests on a <see cref="Keyspace"/>, and encodes their effects as log entries.</summary>
+internal sealed class Batch
+{
+    /// <summary>A pipeline is answered in part once its replies are this large, which bounds the bytes in flight per client.</summary>
+    private const int ReplyBytes = 64 * 1024;
+
+    /// <summary>A larger reply is not replicated: a retry learns only that the request may have been executed.</summary>
+    private const int MaxLoggedReplyBytes = 2 << 20;
+
+    private readonly EntryWriter _writer = new();
+    private readonly PackedBuffer _replies = new();
+    private Position _next;
+    private long _wallOffset;
+
+    public Keyspace Keys { get; } = new();
+    public List<LogEntry> Entries { get; } = [];
+    public long Bytes { get; private set; }
+
+    public void Open(StoredMap committed, long time, Position first, long wallOffset)
+    {
+        Keys.Open(committed, time);
+        Entries.Clear();
+        (_next, Keys.Version, _wallOffset, Bytes) = (first, first.Version, wallOffset, 0);
+    }
+
+    /// <returns>Null if the request must run on a worker thread.</returns>
+    public RequestOutcome? Run(Command command, SessionStamp? session, IExecutor? executor)
+    {
+        if (command is Command.Execute execute && executor is not null)
+            return Run(execute, session, executor);
+        if (command is Command.Execute or Command.Effects)
+            return new RequestOutcome.Refused(RefusalKind.Conflict, "this replica cannot execute the command");
+        var start = Keys.Save();
+        var result = MapCommands.Execute(command, Keys);
+        if (Keys.Overflows)
+        {
+            Keys.Rollback(start);
+            return new RequestOutcome.Refused(
+                RefusalKind.Full,
+                $"the data takes {Keys.Committed.Size >> 20} MiB of memory, which is all that it may take"
+            );
+        }
+
+        if (!command.IsRead)
+            Log(result, session, session is null ? 0 : command.Fingerprint);
+        return new RequestOutcome.Written(result, _next.Epoch);
+    }
+
+    /// <summary>Ends the current entry. Without effects it is just a time stamp.</summary>
+    public void Log(CommandResult result, SessionStamp? session = null, uint fingerprint = 0, long? continues = null)
+    {
+        if (Entries.Count == 0 && _wallOffset != Keys.Committed.WallOffset)
+            Keys.SetWallOffset(_wallOffset);
+        var entry = _writer.Write(
+            _next,
+            new Command.Effects(Keys.Now, Keys.Effects, result, fingerprint, continues),
+            session
+        );
+        Entries.Add(entry);
+        Bytes += entry.Size;
+        _next = _next with { Sequence = _next.Sequence + 1 };
+        Keys.NextEntry();
+        Keys.Version = _next.Version;
+    }
+
+    /// <summary>
+    /// Each unit that changes something is one entry, with the replies since the previous one. If only some of them survive a
+    /// failover, a retry gets exactly their replies, and the sender submits the rest as a new request.
+    /// </summary>
+    private RequestOutcome.Written? Run(Command.Execute request, SessionStamp? session, IExecutor executor)
+    {
+        var payload = new PackedReader(request.Payload.Memory);
+        var logged = 0;
+        UnitOutcome outcome;
+        do
+        {
+            outcome = executor.Execute(ref payload, request.IsReadOnly, Keys, _replies);
+            if (Keys.Effects.Length > 0)
+                logged = LogUnit(request, session, logged);
+        } while (
+            outcome == UnitOutcome.Done && !payload.IsAtEnd && _replies.Length < ReplyBytes && !executor.IsTurnOver
+        );
+
+        if (_replies.Length == 0)
+            return null;
+        // A write that changed nothing is recorded too: a delayed duplicate could find another state, and change it.
+        if (logged == 0 && !request.IsReadOnly)
+            LogUnit(request, session, logged);
+        Bytes += _replies.Length;
+        return new RequestOutcome.Written(new CommandResult.Reply(_replies.Take()), _next.Epoch);
+    }
+
+    private int LogUnit(Command.Execute request, SessionStamp? session, int logged)
+    {
+        Invariant.Holds(!request.IsReadOnly);
+        CommandResult result =
+            _replies.Length > MaxLoggedReplyBytes
+                ? CommandResult.SessionExpired.Instance
+                : new CommandResult.Reply(new Bytes(_replies.Written[logged..]));
+        if (logged == 0)
+            Log(result, session, request.Fingerprint);
+        else
+            Log(result, continues: session?.Request);
+        return _replies.Length;
+    }
+}
+
+/// <summary>A slow request that runs on a copy of the map, away from the event loop.</summary>
+internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
+{
+    public ReplicaInput.Write Request => request;
+    public Batch Batch => batch;
+    public RequestOutcome? Outcome { get; private set; }
+
+    /// <summary>Call it once, on any thread, then return the instance in <see cref="ReplicaInput.DetachedEnded"/>.</summary>
+    /// <param name="executor">Finds no unit too slow.</param>
+    public void Run(IExecutor executor)
+    {
+        executor.BeginTurn();
+        Outcome = batch.Run(request.Command, request.Session, executor);
+    }
+}

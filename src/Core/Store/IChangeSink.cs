@@ -1,0 +1,22 @@
+namespace Failover.Core.Store;
+
+internal enum ChangeKind
+{
+    Written,
+    Deleted,
+    Expired,
+}
+
+/// <summary>Receives a replica's committed changes in log order, on the replica's thread.</summary>
+internal interface IChangeSink
+{
+    /// <summary>One entry may change a key several times; only the last state was ever visible.</summary>
+    /// <param name="item">May be kept. After a deletion it has the key and the entry's version, but no value.</param>
+    void Changed(ChangeKind kind, in Item item);
+
+    /// <summary>All changes of this entry have been reported.</summary>
+    void Applied(Position entry);
+
+    /// <summary>A snapshot has replaced the map.</summary>
+    void Reset(Position at);
+}

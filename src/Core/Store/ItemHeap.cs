@@ -1,0 +1,200 @@
+using System.Runtime.InteropServices;
+
+namespace Failover.Core.Store;
+
+/// <summary>The location of a record in an <see cref="ItemHeap"/>. Segment 0 is never used.</summary>
+internal readonly record struct ItemAddress(int Segment, int Offset);
+
+/// <summary>
+/// Log-structured memory (Rumble et al., FAST 2014): items are appended to segments and never changed, so the garbage
+/// collector sees one object without references for hundreds of keys, and readers may keep slices.
+/// </summary>
+/// <remarks>One owner writes. A copy shares all segments, and any thread may read it.</remarks>
+internal sealed class ItemHeap
+{
+    /// <summary>Below the threshold of the large object heap, where allocations trigger full collections.</summary>
+    private const int SegmentBytes = 64 * 1024;
+
+    /// <summary>A larger value is a separate object, so that a new deadline does not copy it.</summary>
+    private const int MaxInlineBytes = 2048;
+    private const int HeaderBytes = 23;
+    private const int PageBits = 6;
+    private const int PageMask = (1 << PageBits) - 1;
+
+    private (Segment[] Segments, object? Owner)[] _pages = [];
+
+    /// <summary>Marks the pages that no copy shares; null while even their list is shared.</summary>
+    private object? _owner;
+    private int _highest;
+    private int _firstFree;
+    private int _tail;
+    private int _hand;
+    private long _live;
+    private long _garbage;
+
+    private struct Segment
+    {
+        public byte[]? Data;
+
+        /// <summary>The value of the segment's only item, if that is not inline.</summary>
+        public object? Large;
+        public int Used;
+        public int Live;
+        public int NextFree;
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 1)]
+    private readonly record struct Header(long Version, long Deadline, int KeyLength, ushort ValueLength, byte Type)
+    {
+        public int Length => HeaderBytes + KeyLength + ValueLength;
+    }
+
+    public ItemHeap Copy()
+    {
+        _owner = null;
+        var copy = (ItemHeap)MemberwiseClone();
+        copy._tail = 0;
+        return copy;
+    }
+
+    public ReadOnlySpan<byte> KeyAt(ItemAddress at)
+    {
+        var record = Get(at.Segment).Data.AsSpan(at.Offset);
+        return record.Slice(HeaderBytes, MemoryMarshal.AsRef<Header>(record).KeyLength);
+    }
+
+    public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;
+
+    public Item Read(ItemAddress at)
+    {
+        ref var segment = ref Get(at.Segment);
+        ref var header = ref MemoryMarshal.AsRef<Header>(segment.Data.AsSpan(at.Offset));
+        var (start, type) = (at.Offset + HeaderBytes, DataType.Of(header.Type));
+        var value = segment.Large switch
+        {
+            null => new Value(
+                type,
+                new Bytes(new ReadOnlyMemory<byte>(segment.Data, start + header.KeyLength, header.ValueLength))
+            ),
+            Collection collection => new Value(type, default, collection),
+            var bytes => new Value(type, new Bytes((byte[])bytes)),
+        };
+        return new Item(
+            new Bytes(new ReadOnlyMemory<byte>(segment.Data, start, header.KeyLength)),
+            value,
+            header.Version,
+            header.Deadline
+        );
+    }
+
+    public ItemAddress Add(in Item item)
+    {
+        var large =
+            item.Value.Collection
+            ?? (object?)(item.Value.Bytes.Length > MaxInlineBytes ? Whole(item.Value.Bytes) : null);
+        var inline = large is null ? item.Value.Bytes.Span : [];
+        var header = new Header(
+            item.Version,
+            item.Deadline,
+            item.Key.Length,
+            (ushort)inline.Length,
+            item.Value.Type.Tag
+        );
+        var id = large is null ? TailFor(header.Length) : Open(header.Length, large);
+        ref var segment = ref Own(id);
+        var at = new ItemAddress(id, segment.Used);
+        var record = segment.Data.AsSpan(at.Offset);
+        MemoryMarshal.Write(record, header);
+        item.Key.Span.CopyTo(record[HeaderBytes..]);
+        inline.CopyTo(record[(HeaderBytes + header.KeyLength)..]);
+        segment.Used += header.Length;
+        segment.Live += header.Length;
+        _live += header.Length;
+        return at;
+    }
+
+    public void Free(ItemAddress at)
+    {
+        var length = HeaderAt(at).Length;
+        ref var segment = ref Own(at.Segment);
+        segment.Live -= length;
+        (_live, _garbage) = (_live - length, _garbage + length);
+        if (segment.Live == 0 && at.Segment != _tail)
+            Release(at.Segment);
+    }
+
+    /// <summary>When there is too much garbage, looks at the next few segments for one that is worth evacuating.</summary>
+    /// <returns>The addresses of all its records, live or not.</returns>
+    public List<ItemAddress>? NextToCompact()
+    {
+        if (_garbage <= (_live / 2) + Math.Min(4 << 20, (4 * _live) + (2 * SegmentBytes)))
+            return null;
+        for (var tries = 0; tries < 16; tries++)
+        {
+            _hand = (_hand % _highest) + 1;
+            var segment = Get(_hand);
+            if (_hand == _tail || segment.Live * 3L >= segment.Used * 2L)
+                continue;
+            if (segment.Live == 0)
+            {
+                Release(_hand);
+                continue;
+            }
+
+            var records = new List<ItemAddress>();
+            for (var offset = 0; offset < segment.Used; offset += HeaderAt(records[^1]).Length)
+                records.Add(new ItemAddress(_hand, offset));
+            return records;
+        }
+
+        return null;
+    }
+
+    /// <summary>A slice would keep the rest of its array alive.</summary>
+    private static byte[] Whole(Bytes bytes) =>
+        MemoryMarshal.TryGetArray(bytes.Memory, out var slice)
+        && slice.Array is { } array
+        && array.Length == slice.Count
+            ? array
+            : bytes.Span.ToArray();
+
+    private int TailFor(int length)
+    {
+        if (_tail == 0 || Get(_tail).Used + length > Get(_tail).Data?.Length)
+            _tail = Open(Math.Max(length, (int)Math.Clamp(_live + _garbage, 256, SegmentBytes)), null);
+        return _tail;
+    }
+
+    private int Open(int bytes, object? large)
+    {
+        var id = _firstFree != 0 ? _firstFree : ++_highest;
+        ref var segment = ref Own(id);
+        _firstFree = segment.NextFree;
+        segment = new Segment { Data = GC.AllocateUninitializedArray<byte>(bytes), Large = large };
+        return id;
+    }
+
+    private void Release(int id)
+    {
+        _garbage -= Get(id).Used;
+        Own(id) = new Segment { NextFree = _firstFree };
+        _firstFree = id;
+    }
+
+    private ref Header HeaderAt(ItemAddress at) =>
+        ref MemoryMarshal.AsRef<Header>(Get(at.Segment).Data.AsSpan(at.Offset));
+
+    private ref Segment Get(int id) => ref _pages[id >> PageBits].Segments[id & PageMask];
+
+    private ref Segment Own(int id)
+    {
+        if (_owner is null)
+            (_owner, _pages) = (new object(), [.. _pages]);
+        if (id >> PageBits == _pages.Length)
+            Array.Resize(ref _pages, (_pages.Length * 2) + 1);
+        ref var page = ref _pages[id >> PageBits];
+        if (page.Owner != _owner)
+            page = (page.Owner is null ? new Segment[PageMask + 1] : [.. page.Segments], _owner);
+        return ref page.Segments[id & PageMask];
+    }
+}

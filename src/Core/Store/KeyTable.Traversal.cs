@@ -1,0 +1,89 @@
+namespace Failover.Core.Store;
+
+/// <summary>Enumeration, paging and the search for expired keys.</summary>
+internal sealed partial class KeyTable
+{
+    /// <summary>No key has an earlier deadline.</summary>
+    public long EarliestDeadline => Expiring == 0 ? long.MaxValue : _root.Earliest;
+
+    public IEnumerable<Item> Items
+    {
+        get
+        {
+            foreach (var leaf in LeavesFrom(0))
+            {
+                foreach (var slot in leaf.Slots)
+                {
+                    if (!slot.IsEmpty)
+                        yield return _heap.Read(slot.At);
+                }
+            }
+        }
+    }
+
+    /// <summary>A page in hash order, which is the same on every replica. Keys with equal hashes share a page.</summary>
+    /// <returns>The cursor of the next page; 0 after the last one.</returns>
+    public uint Scan(uint cursor, int count, List<Item> page)
+    {
+        // Clients of earlier releases get a small database in one page, whatever count they ask for.
+        count = Count <= 32 ? int.MaxValue : count;
+        var order = new List<ulong>();
+        foreach (var leaf in LeavesFrom(cursor))
+        {
+            order.Clear();
+            for (var i = 0u; i < leaf.Slots.Length; i++)
+            {
+                if (!leaf.Slots[i].IsEmpty && leaf.Slots[i].Hash >= cursor)
+                    order.Add(((ulong)leaf.Slots[i].Hash << 32) | i);
+            }
+
+            order.Sort();
+            foreach (var entry in order)
+            {
+                var slot = leaf.Slots[(uint)entry];
+                if (page.Count >= count && slot.Hash != cursor)
+                    return slot.Hash;
+                cursor = slot.Hash;
+                page.Add(_heap.Read(slot.At));
+            }
+        }
+
+        return 0;
+    }
+
+    /// <summary>Collects expired keys, and tightens the bounds that it visits. They hold for every copy that shares the node.</summary>
+    /// <param name="budget">Reduced by each leaf and each key.</param>
+    public void FindExpired(long now, List<Bytes> keys, ref int budget) => FindExpired(_root, now, keys, ref budget);
+
+    private long FindExpired(Node node, long now, List<Bytes> keys, ref int budget)
+    {
+        if (node.Earliest >= now || budget-- <= 0)
+            return node.Earliest;
+        var earliest = long.MaxValue;
+        foreach (var child in node.Children ?? [])
+            earliest = Math.Min(earliest, FindExpired(child, now, keys, ref budget));
+        foreach (var slot in node.Slots)
+        {
+            if (slot.IsEmpty || (long)slot.CoarseDeadline << CoarseShift >= Math.Max(earliest, now))
+                continue;
+            var deadline = _heap.DeadlineAt(slot.At);
+            earliest = Math.Min(
+                earliest,
+                deadline == 0 ? Math.Max(now + TimeSpan.TicksPerDay, (long)uint.MaxValue << CoarseShift) : deadline
+            );
+            if (deadline != 0 && deadline < now && budget-- > 0)
+                keys.Add(_heap.Read(slot.At).Key);
+        }
+
+        return node.Earliest = earliest;
+    }
+
+    private IEnumerable<Node> LeavesFrom(uint hash)
+    {
+        for (ulong at = hash; at <= uint.MaxValue; )
+        {
+            yield return LeafOf((uint)at, out var shift);
+            at = ((at >> (shift + Bits)) + 1) << (shift + Bits);
+        }
+    }
+}

@@ -1,0 +1,203 @@
+using System.Runtime.InteropServices;
+
+namespace Failover.Core.Store;
+
+/// <summary>
+/// The map as commands see it: the committed state, overlaid with the changes of the current batch. Each change is
+/// recorded as an <see cref="Effect"/>; the committed map changes only when those are applied.
+/// </summary>
+/// <remarks>Keys and values that are passed in must not change until the next <see cref="Open"/>.</remarks>
+internal sealed class Keyspace
+{
+    private readonly Dictionary<Bytes, Item> _overlay = [];
+    private readonly List<(Bytes Key, Item Before, bool WasInOverlay)> _undo = [];
+    private readonly PackedBuffer _effects = new();
+
+    public readonly record struct Savepoint(
+        int Changes,
+        int EffectBytes,
+        long Growth,
+        long Allocated,
+        ImmutableDictionary<Bytes, Bytes> Scripts
+    );
+
+    public StoredMap Committed { get; private set; } = StoredMap.Empty;
+
+    /// <summary>The replicated clock, in ticks. It stands still during a batch.</summary>
+    public long Now { get; private set; }
+
+    /// <summary>Unix time in ticks, minus <see cref="Now"/>.</summary>
+    public long UnixOffset { get; set; }
+
+    /// <summary>The version of the keys that the current entry writes.</summary>
+    public long Version { get; set; }
+
+    /// <summary>The map has reached its memory limit.</summary>
+    public bool IsFull { get; set; }
+
+    /// <summary>The store is full and the current entry would grow it: it must be rolled back.</summary>
+    public bool Overflows => Growth > 0;
+
+    /// <summary>Bytes of the values that the current entry's edits have created.</summary>
+    public long Allocated { get; private set; }
+
+    /// <summary>A key was hidden that has expired since the last committed time stamp.</summary>
+    public bool DependsOnTime { get; private set; }
+
+    public ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
+
+    /// <summary>The current entry's effects; valid until <see cref="NextEntry"/>.</summary>
+    public Bytes Effects => new(_effects.Written);
+
+    /// <summary>The keys that the batch has changed. A deleted key has no value.</summary>
+    public IReadOnlyDictionary<Bytes, Item> Changed => _overlay;
+
+    /// <summary>Tracked only while the store is full.</summary>
+    private long Growth { get; set; }
+
+    /// <summary>Begins a batch, and discards the previous one.</summary>
+    public void Open(StoredMap committed, long now)
+    {
+        var wasLarge = _overlay.Count > 0 && _overlay.Capacity > 4096;
+        _overlay.Clear();
+        NextEntry();
+        if (wasLarge)
+        {
+            _overlay.TrimExcess();
+            _undo.TrimExcess();
+        }
+
+        (Committed, Scripts, Now, DependsOnTime) = (committed, committed.Scripts, now, false);
+    }
+
+    public void NextEntry()
+    {
+        _undo.Clear();
+        _effects.Clear();
+        (Growth, Allocated) = (0, 0);
+    }
+
+    public Savepoint Save() => new(_undo.Count, _effects.Length, Growth, Allocated, Scripts);
+
+    public void Rollback(in Savepoint to)
+    {
+        for (var i = _undo.Count - 1; i >= to.Changes; i--)
+        {
+            if (_undo[i].WasInOverlay)
+                _overlay[_undo[i].Key] = _undo[i].Before;
+            else
+                _overlay.Remove(_undo[i].Key);
+        }
+
+        _undo.RemoveRange(to.Changes, _undo.Count - to.Changes);
+        (_effects.Length, Growth, Allocated, Scripts) = (to.EffectBytes, to.Growth, to.Allocated, to.Scripts);
+    }
+
+    /// <returns>The default if the key is absent or has expired.</returns>
+    public Item Find(Bytes key)
+    {
+        var item = Lookup(key);
+        return IsLive(item) ? item : default;
+    }
+
+    public bool IsLive(in Item item)
+    {
+        if (!item.IsExpiredAt(Now))
+            return item.Exists;
+        DependsOnTime |= !item.IsExpiredAt(Committed.Time);
+        return false;
+    }
+
+    /// <summary>All live items of a database.</summary>
+    public IEnumerable<Item> ItemsIn(int database) =>
+        (Committed.Database(database)?.Items ?? [])
+            .Where(item => !_overlay.ContainsKey(item.Key))
+            .Concat(_overlay.Values.Where(item => KeyList.DatabaseOf(item.Key.Span) == database))
+            .Where(item => IsLive(item));
+
+    /// <param name="deadline">0: none.</param>
+    public void Set(Bytes key, in Value value, long deadline = 0)
+    {
+        Change(new(EffectKind.Set, key, deadline, value.Bytes, value.Type.Tag), default);
+        Fill(key, value);
+    }
+
+    /// <summary>Sets the value and keeps the deadline.</summary>
+    public void Replace(Bytes key, in Value value)
+    {
+        Change(new(EffectKind.Replace, key, 0, value.Bytes, value.Type.Tag), Reclaim(key));
+        Fill(key, value);
+    }
+
+    /// <returns>The new value.</returns>
+    public Value Edit(Bytes key, DataType type, byte operation, params ReadOnlySpan<Bytes> arguments)
+    {
+        var value = Change(
+            new(EffectKind.Edit, key, operation, default, type.Tag, arguments.ToArray()),
+            Reclaim(key)
+        ).Value;
+        Allocated += value.Bytes.Length;
+        return value;
+    }
+
+    /// <param name="item">As <see cref="Find"/> has just returned it.</param>
+    public void SetDeadline(in Item item, long deadline) => Change(new(EffectKind.Deadline, item.Key, deadline), item);
+
+    /// <param name="source">As <see cref="Find"/> has just returned it.</param>
+    public void Copy(in Item source, Bytes to) => Change(new(EffectKind.Copy, to, Operand: source.Key), source);
+
+    /// <returns>Whether it existed.</returns>
+    public bool Delete(Bytes key)
+    {
+        if (!Reclaim(key).Exists)
+            return false;
+        Change(new(EffectKind.Delete, key), default);
+        return true;
+    }
+
+    /// <summary>Like <see cref="Find"/>, but deletes an expired key: replicas apply effects without looking at the clock.</summary>
+    public Item Reclaim(Bytes key)
+    {
+        var item = Lookup(key);
+        return item.IsExpiredAt(Now) ? Change(new(EffectKind.Expire, key), default) : item;
+    }
+
+    public void AddScript(Bytes digest, Bytes source)
+    {
+        if (Scripts.ContainsKey(digest))
+            return;
+        Scripts = Scripts.Add(digest, source);
+        Growth += IsFull ? source.Length : 0;
+        new Effect(EffectKind.AddScript, digest, Operand: source).WriteTo(_effects);
+    }
+
+    public void ClearScripts()
+    {
+        Scripts = Scripts.Clear();
+        new Effect(EffectKind.ClearScripts).WriteTo(_effects);
+    }
+
+    public void SetWallOffset(long offset) => new Effect(EffectKind.WallOffset, Number: offset).WriteTo(_effects);
+
+    private Item Lookup(Bytes key) =>
+        _overlay.Count > 0 && _overlay.TryGetValue(key, out var item) ? item : Committed.ItemOf(key);
+
+    private void Fill(Bytes key, in Value value)
+    {
+        if (value.Collection is null)
+            return;
+        foreach (var (operation, arguments) in value.Collection.Rebuild())
+            Edit(key, value.Type, operation, arguments);
+    }
+
+    private Item Change(in Effect effect, in Item before)
+    {
+        var after = effect.Result(before, Version);
+        if (IsFull)
+            Growth += after.Size - Lookup(effect.Key).Size;
+        ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_overlay, effect.Key, out var existed);
+        _undo.Add((effect.Key, slot, existed));
+        effect.WriteTo(_effects);
+        return slot = after;
+    }
+}

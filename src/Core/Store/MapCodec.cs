@@ -1,0 +1,57 @@
+namespace Failover.Core.Store;
+
+/// <summary>A whole map as chunks of effects, for snapshot files and transfers. A large collection spans several chunks.</summary>
+internal static class MapCodec
+{
+    /// <returns>At least one chunk. Each is valid only until the next one is requested.</returns>
+    public static IEnumerable<ReadOnlyMemory<byte>> Encode(StoredMap map, int chunkBytes)
+    {
+        var chunk = new PackedBuffer();
+        foreach (var effect in EffectsOf(map))
+        {
+            effect.WriteTo(chunk);
+            if (chunk.Length < chunkBytes || effect.Kind == EffectKind.Version)
+                continue;
+            yield return chunk.Written;
+            chunk.Length = 0;
+        }
+
+        if (chunk.Length > 0)
+            yield return chunk.Written;
+    }
+
+    /// <summary>Adds the next chunk to a map that the caller owns. The chunk's memory may be reused afterwards.</summary>
+    /// <exception cref="InvalidDataException">The chunk is malformed.</exception>
+    public static void Load(StoredMap map, ReadOnlyMemory<byte> chunk)
+    {
+        var version = 0L;
+        for (var reader = new PackedReader(chunk); !reader.IsAtEnd; )
+        {
+            var effect = Effect.Read(ref reader);
+            if (effect.Kind == EffectKind.Version)
+                version = effect.Number;
+            else
+                effect.ApplyTo(map, version);
+        }
+    }
+
+    private static IEnumerable<Effect> EffectsOf(StoredMap map)
+    {
+        yield return new(EffectKind.Time, Number: map.Time);
+        yield return new(EffectKind.WallOffset, Number: map.WallOffset);
+        foreach (var (digest, source) in map.Scripts)
+            yield return new(EffectKind.AddScript, digest, Operand: source);
+        foreach (var (key, value, version, deadline) in map.Items)
+        {
+            yield return new(EffectKind.Version, Number: version);
+            yield return new(EffectKind.Set, key, deadline, value.Bytes, value.Type.Tag);
+            if (value.Collection is null)
+                continue;
+            foreach (var (operation, arguments) in value.Collection.Rebuild())
+            {
+                yield return new(EffectKind.Version, Number: version);
+                yield return new(EffectKind.Edit, key, operation, Type: value.Type.Tag, Arguments: arguments);
+            }
+        }
+    }
+}

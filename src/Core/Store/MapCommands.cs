@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Globalization;
+using Failover.Core.Legacy;
+
+namespace Failover.Core.Store;
+
+/// <summary>Executes the commands of HTTP, the actor client and <c>IReplicatedMap</c>.</summary>
+internal static class MapCommands
+{
+    public static CommandResult Execute(Command command, Keyspace keys) =>
+        command switch
+        {
+            Command.Put put => Put(put, keys),
+            Command.Delete delete => Delete(delete, keys),
+            Command.Add add => Add(add, keys),
+            Command.Update update => Update(update, keys),
+            Command.Transaction transaction => Transact(transaction, keys),
+            Command.ListKeys list => new CommandResult.Reply(KeyPage.Read(list, keys).Encode()),
+            Command.Barrier => CommandResult.None.Instance,
+            _ => throw new UnreachableException($"Unhandled command: {command}"),
+        };
+
+    private static CommandResult Put(Command.Put put, Keyspace keys)
+    {
+        var current = keys.Find(put.Key);
+        if (put.IfVersion is { } expected && current.Version != expected)
+            return new CommandResult.VersionMismatch(current.Version);
+        Set(keys, put.Key, put.Value, put.Ttl);
+        return new CommandResult.Stored(keys.Version, Created: !current.Exists);
+    }
+
+    private static CommandResult Delete(Command.Delete delete, Keyspace keys)
+    {
+        if (keys.Find(delete.Key) is not { Exists: true } current)
+            return CommandResult.NotFound.Instance;
+        if (delete.IfVersion is { } expected && current.Version != expected)
+            return new CommandResult.VersionMismatch(current.Version);
+        keys.Delete(delete.Key);
+        return CommandResult.Deleted.Instance;
+    }
+
+    private static CommandResult Add(Command.Add add, Keyspace keys)
+    {
+        var value = keys.Find(add.Key).Value;
+        // Redis clients store numbers as strings.
+        var text =
+            !value.Exists ? "0"u8
+            : value.Collection is null ? value.ToJson().Span.Trim((byte)'"')
+            : [];
+        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+            return CommandResult.NotAdded.Instance;
+        var sum = (Int128)number + add.Amount;
+        if (sum != (long)sum)
+            return CommandResult.NotAdded.Instance;
+        keys.Replace(add.Key, new Value(DataType.Json, sum.ToString(CultureInfo.InvariantCulture)));
+        return new CommandResult.Added((long)sum);
+    }
+
+    private static CommandResult.Updated Update(Command.Update update, Keyspace keys)
+    {
+        foreach (var (key, value) in update.Entries)
+            Set(keys, key, value, default);
+        return new CommandResult.Updated(keys.Version, update.Entries.Length);
+    }
+
+    private static CommandResult Transact(Command.Transaction transaction, Keyspace keys)
+    {
+        foreach (var (key, expected) in transaction.Expected)
+        {
+            if (keys.Find(key).Version is var actual && actual != expected)
+                return new CommandResult.VersionMismatch(actual);
+        }
+
+        foreach (var (key, value, ttl) in transaction.Changes)
+        {
+            if (value is { } json)
+                Set(keys, key, json, ttl);
+            else
+                keys.Delete(key);
+        }
+
+        return new CommandResult.Updated(keys.Version, transaction.Changes.Length);
+    }
+
+    private static void Set(Keyspace keys, Bytes key, Bytes json, TimeSpan ttl)
+    {
+        if (keys.Reclaim(key).Deadline != 0 && TimeToLive.GoesOn(ttl))
+            keys.Replace(key, JsonValues.Parse(json));
+        else
+            keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(keys.Now, TimeToLive.Anew(ttl)));
+    }
+}

@@ -1,0 +1,79 @@
+using System.Buffers;
+
+namespace Failover.Core.Store;
+
+/// <summary>A reusable, growing buffer in the encoding of <see cref="PackedWriter"/>.</summary>
+internal sealed class PackedBuffer : IBufferWriter<byte>
+{
+    private const int MaxRetainedBytes = 256 * 1024;
+
+    private byte[] _bytes = [];
+
+    /// <summary>Setting it discards what was written later.</summary>
+    public int Length { get; set; }
+
+    /// <summary>Valid until the buffer is reused.</summary>
+    public Memory<byte> Written => _bytes.AsMemory(0, Length);
+
+    public void Clear()
+    {
+        Length = 0;
+        if (_bytes.Length > MaxRetainedBytes)
+            _bytes = [];
+    }
+
+    /// <summary>Returns the content in memory of its own, and clears the buffer.</summary>
+    public Bytes Take()
+    {
+        var taken = new Bytes(_bytes.Length > MaxRetainedBytes ? Written : _bytes.AsSpan(0, Length).ToArray());
+        Clear();
+        return taken;
+    }
+
+    public void Write(byte value)
+    {
+        Reserve(1);
+        _bytes[Length++] = value;
+    }
+
+    public void Write(long number)
+    {
+        var writer = new PackedWriter(GetSpan(10));
+        writer.Write(number);
+        Length += writer.Length;
+    }
+
+    public void Write(Bytes text)
+    {
+        var writer = new PackedWriter(GetSpan(text.Length + 5));
+        writer.Write(text);
+        Length += writer.Length;
+    }
+
+    /// <summary>Without a length prefix.</summary>
+    public void Add(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(GetSpan(bytes.Length));
+        Length += bytes.Length;
+    }
+
+    public void Advance(int count) => Length += count;
+
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        Reserve(Math.Max(1, sizeHint));
+        return _bytes.AsMemory(Length);
+    }
+
+    public Span<byte> GetSpan(int sizeHint = 0)
+    {
+        Reserve(Math.Max(1, sizeHint));
+        return _bytes.AsSpan(Length);
+    }
+
+    private void Reserve(int count)
+    {
+        if (_bytes.Length - Length < count)
+            Array.Resize(ref _bytes, Math.Max(Length + count + 64, _bytes.Length * 2));
+    }
+}
