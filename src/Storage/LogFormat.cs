@@ -2,25 +2,39 @@ using System.Runtime.InteropServices;
 
 namespace Failover.Storage;
 
-/// <summary>The first bytes of every segment. A file that strayed here from another life of the data is refused.</summary>
-/// <param name="FirstFrame">The number of the first frame in it.</param>
-/// <param name="Sum">The checksum of all before it.</param>
-[StructLayout(LayoutKind.Sequential, Pack = 4)]
-internal readonly record struct SegmentHeader(ulong Magic, Guid Data, long FirstFrame, uint Sum)
+/// <summary>The start of a segment: preamble, log id, number of the first frame, and checksum.</summary>
+internal readonly struct SegmentHeader
 {
-    public const int Bytes = 36;
+    public const string Kind = "FOVRLOG";
 
-    private const ulong LogMagic = 0x33474F4C52564F46; // "FOVRLOG3"
-
-    public static SegmentHeader For(DataId data, long firstFrame)
+    /// <param name="log">Tells this log's segments from stray files. A replica's own log has the replica's id.</param>
+    public SegmentHeader(int format, DataId log, long firstFrame)
     {
-        var header = new SegmentHeader(LogMagic, data.Value, firstFrame, 0);
-        return header with { Sum = Checksum.Of(MemoryMarshal.AsBytes(new ReadOnlySpan<SegmentHeader>(in header))) };
+        Bytes =
+        [
+            .. FileFormat.Preamble(Kind, format),
+            .. log.Value.ToByteArray(),
+            .. BitConverter.GetBytes(firstFrame),
+            .. new byte[sizeof(uint)],
+        ];
+        Sum = Checksum.Of(Bytes);
+        MemoryMarshal.Write(Bytes.AsSpan(^sizeof(uint)), Sum);
     }
 
-    /// <returns>Null: the file is shorter than that.</returns>
-    public static SegmentHeader? Read(ReadOnlySpan<byte> bytes) =>
-        MemoryMarshal.TryRead(bytes, out SegmentHeader header) ? header : null;
+    public byte[] Bytes { get; }
+
+    public uint Sum { get; }
+}
+
+/// <summary>
+/// Since format 6 a frame consists of sections, each with the records of one replica, so that one frame and one sync can
+/// serve several partitions.
+/// </summary>
+/// <param name="Length">Bytes of records that follow.</param>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
+internal readonly record struct SectionHeader(Guid Replica, int Length)
+{
+    public const int Bytes = 20;
 }
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Failover.Core.Replication;
 
 namespace Failover.Storage;
@@ -43,6 +44,9 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
 
     public List<LogSegment> Segments { get; } = [];
 
+    /// <summary>The format of the last segment read.</summary>
+    public int Format { get; private set; } = FileFormat.Legacy;
+
     public long NextFrame { get; private set; } = firstFrame;
 
     /// <summary>The length of all frames.</summary>
@@ -57,14 +61,14 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
     public void Read(string path, bool isLast)
     {
         var bytes = disk.ReadAll(path);
-        var header = SegmentHeader.For(data, NextFrame);
-        FileFormat.Check(path, bytes, header.Magic);
-        if (SegmentHeader.Read(bytes) != header)
+        Format = FileFormat.Detect(path, bytes, SegmentHeader.Kind, FileFormat.Legacy, FileFormat.Newest);
+        var header = new SegmentHeader(Format, data, NextFrame);
+        if (!bytes.AsSpan().StartsWith(header.Bytes))
             throw new CorruptFileException(path, 0, $"is not the log of {data} from frame {NextFrame} on");
         var segment = new LogSegment(path, NextFrame);
         Segments.Add(segment);
 
-        var at = SegmentHeader.Bytes;
+        var at = header.Bytes.Length;
         var reader = new BinaryReader(new MemoryStream(bytes));
         while (FrameHeader.Read(bytes.AsSpan(at), header.Sum) is { } frame && frame.Number == NextFrame)
         {
@@ -76,11 +80,14 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
                 break;
             reader.BaseStream.Position = begin;
             at = begin + frame.Length;
-            ReadFrame(segment, reader, bytes.AsMemory(0, at));
+            if (Format == FileFormat.Legacy)
+                ReadRecords(segment, reader, bytes.AsMemory(0, at));
+            else
+                ReadSections(segment, reader, bytes.AsMemory(0, at));
             NextFrame++;
         }
 
-        Bytes += at - SegmentHeader.Bytes;
+        Bytes += at - header.Bytes.Length;
         if (bytes.AsSpan(at).ContainsAnyExcept((byte)0))
         {
             CheckTornTail(path, bytes, at, header.Sum, isLast);
@@ -93,7 +100,24 @@ internal sealed class LogRecovery(IDisk disk, DataId data, long firstFrame, Snap
             Seal(path, at);
     }
 
-    private void ReadFrame(LogSegment segment, BinaryReader reader, ReadOnlyMemory<byte> upToHere)
+    private void ReadSections(LogSegment segment, BinaryReader reader, ReadOnlyMemory<byte> upToHere)
+    {
+        for (var at = (int)reader.BaseStream.Position; at < upToHere.Length; )
+        {
+            var begin = at + SectionHeader.Bytes;
+            if (
+                !MemoryMarshal.TryRead(upToHere.Span[at..], out SectionHeader section)
+                || (uint)section.Length > upToHere.Length - begin
+            )
+                throw new CorruptFileException(segment.Path, at, "a section exceeds its frame");
+            reader.BaseStream.Position = begin;
+            at = begin + section.Length;
+            if (section.Replica == data.Value)
+                ReadRecords(segment, reader, upToHere[..at]);
+        }
+    }
+
+    private void ReadRecords(LogSegment segment, BinaryReader reader, ReadOnlyMemory<byte> upToHere)
     {
         while (reader.BaseStream.Position < upToHere.Length)
         {

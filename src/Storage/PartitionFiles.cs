@@ -12,9 +12,7 @@ namespace Failover.Storage;
 /// </remarks>
 internal sealed class PartitionFiles : IDisposable
 {
-    /// <summary>The extension of a file that is being written. Such files are deleted at start-up.</summary>
-    public const string Unfinished = ".tmp";
-
+    private const string Unfinished = DiskExtensions.Unfinished;
     private const string SegmentExtension = ".segment";
     private const string SnapshotExtension = ".snapshot";
 
@@ -86,13 +84,15 @@ internal sealed class PartitionFiles : IDisposable
         foreach (var path in disk.List(directory).Where(p => p.EndsWith(Unfinished, StringComparison.Ordinal)))
             disk.Delete(path);
         Convert(disk, directory, options);
-        var files = disk.List(directory);
+        var files = disk.List(directory).Where(p => p != DowngradeGuard.PathIn(directory)).ToArray();
         var segments = files.Where(p => p.EndsWith(SegmentExtension, StringComparison.Ordinal)).ToArray();
         var snapshots = files.Where(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)).ToArray();
         if (snapshots is not [.., var newest])
             return Create(disk, directory, options, problems, segments);
 
         var snapshot = SnapshotFile.Read(disk, newest);
+        if (snapshot.Log != snapshot.Data)
+            throw new UnknownFormatException(newest, "with a log that partitions share");
         var first = Segment(directory, snapshot.FirstFrame);
         var needed = segments.Where(p => string.CompareOrdinal(p, first) >= 0).ToArray();
         if (needed is [])
@@ -153,9 +153,10 @@ internal sealed class PartitionFiles : IDisposable
         string[] segments
     )
     {
+        var headerBytes = new SegmentHeader(FileFormat.Legacy, default, 0).Bytes.Length;
         foreach (var path in segments)
         {
-            if (disk.ReadAll(path).AsSpan(SegmentHeader.Bytes).ContainsAnyExcept((byte)0))
+            if (disk.ReadAll(path).AsSpan(headerBytes).ContainsAnyExcept((byte)0))
                 throw new CorruptFileException(Snapshot(directory, 1), 0, "is missing, though the log has entries");
             disk.Delete(path);
         }

@@ -18,6 +18,9 @@ internal sealed class SegmentedLog : IDisposable
     /// </summary>
     private const int ZeroedAheadBytes = 256 << 10;
 
+    /// <summary>Reserved at the start of each group. Format 3 has no section header and skips that many bytes.</summary>
+    private const int HeaderBytes = FrameHeader.Bytes + SectionHeader.Bytes;
+
     private static readonly byte[] _zeros = new byte[ZeroedAheadBytes];
 
     private readonly IDisk _disk;
@@ -30,6 +33,7 @@ internal sealed class SegmentedLog : IDisposable
 
     private LogSegment _active;
     private IDiskFile? _file;
+    private int _format;
     private uint _segmentSum;
     private long _offset;
     private long _length;
@@ -46,6 +50,7 @@ internal sealed class SegmentedLog : IDisposable
         _data = data;
         _segmentBytes = segmentBytes;
         _writer = new BinaryWriter(_group);
+        _format = recovered.Format;
         _bytes = recovered.Bytes;
         _nextFrame = recovered.NextFrame;
         _segments = new(recovered.Segments);
@@ -53,13 +58,15 @@ internal sealed class SegmentedLog : IDisposable
     }
 
     /// <summary>Content bytes collected and not yet committed.</summary>
-    public int PendingBytes => Math.Max(0, (int)_group.Length - FrameHeader.Bytes);
+    public int PendingBytes => Math.Max(0, (int)_group.Length - HeaderBytes);
 
     /// <summary>The length of all frames read and written. Any thread may read it.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     public void Add(LogEntry entry)
     {
+        if (_format == FileFormat.Legacy && EntryCodec.IsExecuted(entry))
+            Upgrade();
         BeginGroup();
         _group.Write(entry.Record.Span);
         _groupLargest = Math.Max(_groupLargest, entry.Sequence);
@@ -83,6 +90,10 @@ internal sealed class SegmentedLog : IDisposable
         if (PendingBytes == 0)
             return;
         var frame = _group.GetBuffer().AsSpan(0, (int)_group.Length);
+        if (_format == FileFormat.Legacy)
+            frame = frame[SectionHeader.Bytes..];
+        else
+            MemoryMarshal.Write(frame[FrameHeader.Bytes..], new SectionHeader(_data.Value, PendingBytes));
         if (_file is null || _offset + frame.Length > _length)
             Roll(frame.Length);
         MemoryMarshal.Write(frame, FrameHeader.For(frame[FrameHeader.Bytes..], _nextFrame, _segmentSum));
@@ -123,12 +134,20 @@ internal sealed class SegmentedLog : IDisposable
 
     public void Dispose() => _file?.Dispose();
 
+    /// <summary>The current group starts a segment in the newest format.</summary>
+    private void Upgrade()
+    {
+        DowngradeGuard.Write(_disk, _directory);
+        _file?.Dispose();
+        (_file, _format) = (null, FileFormat.Newest);
+    }
+
     private void BeginGroup()
     {
         if (_group.Length > 0)
             return;
-        _group.SetLength(FrameHeader.Bytes);
-        _group.Position = FrameHeader.Bytes;
+        _group.SetLength(HeaderBytes);
+        _group.Position = HeaderBytes;
     }
 
     private void ZeroAheadOf(long end)
@@ -144,21 +163,15 @@ internal sealed class SegmentedLog : IDisposable
     private void Roll(int frameBytes)
     {
         _file?.Dispose();
-        _length = Math.Max(_segmentBytes, SegmentHeader.Bytes + frameBytes);
+        var header = new SegmentHeader(_format, _data, _nextFrame);
+        _length = Math.Max(_segmentBytes, header.Bytes.Length + frameBytes);
         var path = PartitionFiles.Segment(_directory, _nextFrame);
-        var header = SegmentHeader.For(_data, _nextFrame);
-        // Renamed only when complete, so a bad header always means corruption.
-        using (var file = _disk.Open(path + PartitionFiles.Unfinished, FileMode.Create, _length))
-        {
-            file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<SegmentHeader>(in header)), 0);
-            file.Sync();
-        }
-        _disk.Rename(path + PartitionFiles.Unfinished, path);
-        _disk.SyncDirectory(_directory);
+        // Atomically, so that a bad header always means corruption.
+        _disk.WriteAtomically(path, header.Bytes, _length);
 
         _file = _disk.Open(path, FileMode.Open);
         _segmentSum = header.Sum;
-        _zeroedTo = _offset = SegmentHeader.Bytes;
+        _zeroedTo = _offset = header.Bytes.Length;
         if (_active.FirstFrame != _nextFrame)
             _segments.Enqueue(_active = new LogSegment(path, _nextFrame));
     }

@@ -44,7 +44,11 @@ internal sealed class VoterMemory
     {
         // The former release would drop what such a state says.
         if (votes.State?.Level > Level.Unnamed)
-            _directory.Upgrade(votes.State.Level >= Level.Measured ? 5 : 4);
+            _directory.Upgrade(
+                votes.State.Level >= Level.Executed ? 6
+                : votes.State.Level >= Level.Measured ? 5
+                : 4
+            );
         Save(_votes, StateCodec.Encode(votes));
     }
 

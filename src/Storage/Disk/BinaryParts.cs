@@ -24,9 +24,10 @@ internal static class BinaryParts
 
     public static TimeSpan ReadTime(this BinaryReader reader) => new(reader.Read7BitEncodedInt64());
 
-    public static IEnumerable<T> ReadMany<T>(this BinaryReader reader, Func<BinaryReader, T> read)
+    /// <summary>Lazily reads a 32-bit count and that many elements.</summary>
+    public static IEnumerable<T> ReadList<T>(this BinaryReader reader, Func<BinaryReader, T> read)
     {
-        for (var left = reader.Read7BitEncodedInt(); left > 0; left--)
+        for (var left = reader.ReadInt32(); left > 0; left--)
             yield return read(reader);
     }
 

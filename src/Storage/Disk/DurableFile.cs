@@ -12,7 +12,7 @@ namespace Failover.Storage.Disk;
 /// </remarks>
 internal sealed class DurableFile(string path, IDisk? disk = null)
 {
-    private const ulong Magic = 0x35444F4E52564F46; // "FOVRNOD5"
+    private const string Kind = "FOVRNOD";
     private const uint FirstMagic = 0x31465644; // "DVF1"
     private const int ChecksumBytes = 4;
 
@@ -63,19 +63,12 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
         var bytes = new byte[header + content.Length];
         content.CopyTo(bytes.AsSpan(header));
         if (isNumbered)
-            (format == 4 ? "FOVRNOD40.2.0"u8 : "FOVRNOD50.3.0"u8).CopyTo(bytes);
+            FileFormat.Preamble(Kind, format).CopyTo(bytes, 0);
 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(header - ChecksumBytes), Sum(bytes, header));
-        var aside = Path + ".tmp";
         try
         {
-            using (var file = _disk.Open(aside, FileMode.Create))
-            {
-                file.Write(bytes, 0);
-                file.Sync();
-            }
-            _disk.Rename(aside, Path);
-            _disk.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
+            _disk.WriteAtomically(Path, bytes);
         }
         catch (Exception e) when (StorageException.ShouldWrap(e))
         {
@@ -89,13 +82,7 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
         if (HasValidChecksum(bytes, ChecksumBytes))
             return (FileFormat.Legacy, ChecksumBytes);
         if (HasValidChecksum(bytes, ChecksumAt + ChecksumBytes))
-        {
-            if (bytes.AsSpan().StartsWith("FOVRNOD4"u8))
-                return (4, ChecksumAt + ChecksumBytes);
-            FileFormat.Check(Path, bytes, Magic);
-            if (BinaryPrimitives.ReadUInt64LittleEndian(bytes) == Magic)
-                return (FileFormat.Newest, ChecksumAt + ChecksumBytes);
-        }
+            return (FileFormat.Detect(Path, bytes, Kind, 4, 5, 6), ChecksumAt + ChecksumBytes);
 
         // Format 1 has the length between the magic number and the checksum.
         const int first = 12;

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 
 namespace Failover.Storage.Disk;
@@ -12,26 +11,41 @@ internal static class FileFormat
     /// <summary>The oldest format that is still written. Its small files have no magic number.</summary>
     public const int Legacy = 3;
 
-    public const int Newest = 5;
+    /// <summary>Adds executed entries, typed values and log sections.</summary>
+    public const int Newest = 6;
 
     public const int MagicBytes = 8;
 
     /// <summary>
-    /// Since format 4 the magic number is followed by the first release that reads the file, so that an older release
-    /// can name it in its error message.
+    /// Since format 4 the magic number is followed by the first release that reads the file, so that an older release can
+    /// name it in its error message.
     /// </summary>
     public const int ReleaseBytes = 8;
 
-    /// <summary>Rejects other formats of the same kind of file. An unrecognizable header is left to the checksum.</summary>
-    /// <exception cref="UnknownFormatException">Only the format number differs from <paramref name="magic"/>.</exception>
-    public static void Check(string path, ReadOnlySpan<byte> file, ulong magic)
+    /// <summary>The magic number and, since format 4, the release.</summary>
+    public static byte[] Preamble(string kind, int format)
     {
-        if (!BinaryPrimitives.TryReadUInt64LittleEndian(file, out var found) || found == magic)
-            return;
+        var release = format switch
+        {
+            Legacy => "",
+            4 => "0.2.0\0\0\0",
+            5 or 6 => "0.3.0\0\0\0",
+            _ => throw new ArgumentOutOfRangeException(nameof(format)),
+        };
+        return Encoding.ASCII.GetBytes($"{kind}{format}{release}");
+    }
+
+    /// <returns>The one of the <paramref name="known"/> formats that the file has.</returns>
+    /// <exception cref="UnknownFormatException">It is a file of this kind in another format.</exception>
+    /// <exception cref="CorruptFileException">Its preamble is invalid.</exception>
+    public static int Detect(string path, ReadOnlySpan<byte> file, string kind, params ReadOnlySpan<int> known)
+    {
+        var number = file.Length >= MagicBytes && Ascii.Equals(file[..kind.Length], kind) ? file[kind.Length] - '0' : 0;
+        if (known.Contains(number) && file.StartsWith(Preamble(kind, number)))
+            return number;
         // The range covers digits and capital letters, and excludes most corrupted digits.
-        var number = (int)(found >> 56) - '0';
-        if ((found ^ magic) << 8 != 0 || number is < 1 or > 42)
-            return;
+        if (known.Contains(number) || number is < 1 or > 42)
+            throw new CorruptFileException(path, 0, "invalid magic number");
         var release = file[MagicBytes..Math.Min(file.Length, MagicBytes + ReleaseBytes)].TrimEnd((byte)0);
         var isNamed = number > Legacy && !release.IsEmpty && !release.ContainsAnyExceptInRange((byte)'+', (byte)'z');
         throw new UnknownFormatException(

@@ -42,6 +42,21 @@ internal interface IDiskFile : IDisposable
 
 internal static class DiskExtensions
 {
+    /// <summary>The extension of a file that is being written.</summary>
+    public const string Unfinished = ".tmp";
+
+    /// <summary>Durably creates or replaces a file. A power failure leaves the old content or the new, never a part.</summary>
+    public static void WriteAtomically(this IDisk disk, string path, ReadOnlySpan<byte> content, long reserve = 0)
+    {
+        using (var file = disk.Open(path + Unfinished, FileMode.Create, reserve))
+        {
+            file.Write(content, 0);
+            file.Sync();
+        }
+        disk.Rename(path + Unfinished, path);
+        disk.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+
     public static byte[] ReadAll(this IDisk disk, string path)
     {
         using var file = disk.OpenRead(path);

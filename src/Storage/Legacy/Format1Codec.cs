@@ -84,6 +84,12 @@ internal static class Format1Codec
         return Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(units));
     }
 
+    private static IEnumerable<T> ReadMany<T>(this BinaryReader reader, Func<BinaryReader, T> read)
+    {
+        for (var left = reader.Read7BitEncodedInt(); left > 0; left--)
+            yield return read(reader);
+    }
+
     private static CommandResult ReadFirstResult(this BinaryReader reader) =>
         reader.ReadByte() switch
         {

@@ -71,7 +71,7 @@ public sealed class CheckpointTests : ReplicaStoreStories
 
         await Assert.ThrowsAsync<IOException>(() => Store.Checkpoint(SnapshotAt(At(1, 3))));
 
-        Assert.DoesNotContain(Disk.Files, f => f.EndsWith(PartitionFiles.Unfinished, StringComparison.Ordinal));
+        Assert.DoesNotContain(Disk.Files, f => f.EndsWith(DiskExtensions.Unfinished, StringComparison.Ordinal));
         Disk.Before = null;
         Store.Append(Entries(1, 6, 6));
         Assert.True(await Store.Checkpoint(SnapshotAt(At(1, 6))));

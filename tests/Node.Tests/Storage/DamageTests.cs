@@ -10,7 +10,9 @@ public sealed class DamageTests
     private static readonly StorageOptions Options = new(SegmentBytes: 64 << 10);
 
     private readonly SimulatedDisk _whole = new();
-    private readonly List<int> _ends = [SegmentHeader.Bytes];
+    private const int HeaderBytes = 36;
+
+    private readonly List<int> _ends = [HeaderBytes];
     private readonly Recovered _before;
     private SimulatedDisk _disk;
 
@@ -22,7 +24,7 @@ public sealed class DamageTests
             foreach (var entry in Entries(1, first, first + 1))
                 files.Add(entry);
             files.Commit();
-            _ends.Add(SegmentHeader.Bytes + (int)files.BytesSinceSnapshot);
+            _ends.Add(HeaderBytes + (int)files.BytesSinceSnapshot);
         }
         files.Dispose();
         _disk = Copy();
@@ -31,7 +33,7 @@ public sealed class DamageTests
     [Fact]
     public void Cut_or_zeroed_from_any_byte_on_it_opens_with_the_frames_before()
     {
-        for (var length = SegmentHeader.Bytes; length <= _ends[^1]; length++)
+        for (var length = HeaderBytes; length <= _ends[^1]; length++)
         {
             var zeroed = _whole[Segment];
             zeroed.AsSpan(length).Clear();

@@ -48,12 +48,12 @@ public sealed class FormatTests : IDisposable
     [Fact]
     public void A_kind_of_record_that_nobody_knows_yet_is_no_damage()
     {
-        var segment = SegmentHeader.For(Create(), 1);
+        var segment = new SegmentHeader(3, Create(), 1);
         byte[] record = [99, 1, 2, 3];
         var frame = FrameHeader.For(record, 1, segment.Sum);
         _disk[Segment] =
         [
-            .. MemoryMarshal.AsBytes(new ReadOnlySpan<SegmentHeader>(in segment)),
+            .. segment.Bytes,
             .. MemoryMarshal.AsBytes(new ReadOnlySpan<FrameHeader>(in frame)),
             .. record,
         ];
@@ -71,7 +71,7 @@ public sealed class FormatTests : IDisposable
 
         new DurableFile("/votes", _disk) { Format = FileFormat.Newest }.Save([1, 2, 3]);
         Assert.StartsWith(
-            "FOVRNOD50.3.0",
+            "FOVRNOD60.3.0",
             System.Text.Encoding.ASCII.GetString(_disk["/votes"]),
             StringComparison.Ordinal
         );
@@ -133,6 +133,9 @@ public sealed class FormatTests : IDisposable
 
         new VoterMemory(again).Save(AcceptorState.Initial with { State = formation with { Level = Level.Measured } });
         Assert.Equal([5, 5], Formats("node", "acceptor"));
+
+        new VoterMemory(again).Save(AcceptorState.Initial with { State = formation with { Level = Level.Executed } });
+        Assert.Equal([6, 6], Formats("node", "acceptor"));
     }
 
     [Fact]
@@ -147,6 +150,66 @@ public sealed class FormatTests : IDisposable
 
         using var again = Open();
         Assert.True(again.Incarnation > known);
+    }
+
+    [Fact]
+    public void The_log_changes_to_format_6_with_its_first_executed_entry_and_stays_there()
+    {
+        LogEntry[] entries = [Entry(1, 1), Entry(1, 2), Executed(At(1, 3), Set("a", "b")), Entry(1, 4)];
+        Append(entries[..1]);
+        Assert.Equal(["FOVRLOG3", "FOVRSNP3"], Magics());
+
+        Append(entries[1..3]);
+        Append(entries[3..]);
+
+        // Older releases open the last snapshot first.
+        Assert.Equal(["FOVRLOG3", "FOVRSNP3", "FOVRLOG6", "FOVRLOG6", "FOVRSNP6"], Magics());
+        Assert.Equal(entries, Append([]).Entries.ToArray());
+
+        IEnumerable<string> Magics() =>
+            _disk.List(Partition).Select(f => System.Text.Encoding.ASCII.GetString(_disk[f], 0, 8));
+    }
+
+    [Fact]
+    public void A_replica_reads_only_its_own_sections_of_a_frame()
+    {
+        var own = Create();
+        var segment = new SegmentHeader(6, own, 1);
+        byte[] content =
+        [
+            .. Section(own.Value, Entry(1, 1)),
+            .. Section(Guid.NewGuid(), Entry(7, 9)),
+            .. Section(own.Value, Entry(1, 2)),
+        ];
+        _disk[Segment] =
+        [
+            .. segment.Bytes,
+            .. MemoryMarshal.AsBytes([FrameHeader.For(content, 1, segment.Sum)]),
+            .. content,
+        ];
+
+        Same(Entries(1, 1, 2), Append([]).Entries);
+
+        static byte[] Section(Guid replica, LogEntry entry) =>
+            [.. replica.ToByteArray(), .. BitConverter.GetBytes(entry.Record.Length), .. entry.Record.Span];
+    }
+
+    [Fact]
+    public void A_snapshot_that_continues_in_a_shared_log_is_refused_and_not_set_aside()
+    {
+        new SnapshotFile(Create(), 1, TypedSnapshot()) { Log = new(Guid.NewGuid()) }.Write(_disk, Snapshot);
+
+        Assert.Throws<UnknownFormatException>(() => Append([]));
+    }
+
+    /// <returns>The partition's content before the entries were appended.</returns>
+    private Recovered Append(LogEntry[] entries)
+    {
+        var (files, recovered) = PartitionFiles.Open(_disk, Partition, new(SegmentBytes: 4 << 10));
+        Array.ForEach(entries, files.Add);
+        files.Commit();
+        files.Dispose();
+        return recovered;
     }
 
     private NodeDirectory Open() => NodeDirectory.Open(_directory.Path, new NodeId("app1"), new FakeTimeProvider());

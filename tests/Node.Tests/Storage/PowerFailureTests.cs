@@ -92,6 +92,8 @@ public sealed class PowerFailureTests
 
         private void Open()
         {
+            if (_disk.Files.Any(f => f.EndsWith(".segment", StringComparison.Ordinal) && _disk[f][7] == '6'))
+                Assert.Contains($"{Directory}/format.snapshot", _disk.Files);
             var (files, recovered) = PartitionFiles.Open(_disk, Directory, _options);
             _files = files;
             Assert.Empty(recovered.Problems);
@@ -172,6 +174,9 @@ public sealed class PowerFailureTests
         {
             var length = _random.Next(10) == 0 ? _random.Next(60_000) : _random.Next(600);
             var entry = Entry(_epoch, _inFlight.Tail.Sequence + 1, length);
+            // Most runs change to format 6 at some point, in the middle of a group too.
+            if (_random.Next(40) == 0)
+                entry = Executed(entry.Position, Set("key", "value"));
             _files!.Add(entry);
             _inFlight = _inFlight with { Entries = _inFlight.Entries.Add(entry) };
         }

@@ -11,6 +11,7 @@ public sealed class SnapshotFileTests
     public static TheoryData<Snapshot> Snapshots =>
         [
             Snapshot.Empty,
+            TypedSnapshot(hashFields: 6_000),
             SnapshotAt(At(1, 5), keys: 40_000),
             new Snapshot(
                 At(4, 99),
@@ -57,11 +58,17 @@ public sealed class SnapshotFileTests
         Assert.Equal(Describe(snapshot), Describe(read.Snapshot));
     }
 
-    [Fact]
-    public void A_change_of_any_byte_and_a_cut_at_any_byte_are_noticed()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(6)]
+    public void A_change_of_any_byte_and_a_cut_at_any_byte_are_noticed(int format)
     {
-        new SnapshotFile(new DataId(Guid.NewGuid()), 12, SnapshotAt(At(1, 5))).Write(_disk, File);
+        new SnapshotFile(new DataId(Guid.NewGuid()), 12, format == 3 ? SnapshotAt(At(1, 5)) : TypedSnapshot()).Write(
+            _disk,
+            File
+        );
         var whole = _disk[File];
+        Assert.Equal(format, whole[7] - '0');
 
         for (var at = 0; at < whole.Length; at++)
         {

@@ -1,4 +1,5 @@
 using Failover.Core.Store;
+using Failover.Core.Store.Hashes;
 
 namespace Failover.Node.Tests.Storage;
 
@@ -12,6 +13,61 @@ internal static class StorageSamples
             At(epoch, sequence),
             new Command.Put($"key{sequence % 10}", $"\"{epoch}:{sequence}{new string('x', valueLength)}\""),
             new SessionStamp("client", sequence, sequence, At(epoch, sequence - 1))
+        );
+
+    public static LogEntry Executed(Position at, params Effect[] effects)
+    {
+        var changes = new PackedBuffer();
+        foreach (var effect in effects)
+            effect.WriteTo(changes);
+        return new(
+            at,
+            new Command.Effects(at.Sequence * TimeSpan.TicksPerSecond, changes.Take(), new CommandResult.Reply("+OK"))
+        );
+    }
+
+    public static Effect Set(string key, string value, long deadline = 0) =>
+        new(EffectKind.Set, key, deadline, value, DataType.String.Tag);
+
+    public static Effect HashEdit(string key, byte operation, params Bytes[] arguments) =>
+        new(EffectKind.Edit, key, operation, Type: DataType.Hash.Tag, Arguments: arguments);
+
+    public static StoredMap MapAfter(params IEnumerable<LogEntry> entries)
+    {
+        var map = new ReplicatedMap();
+        foreach (var entry in entries)
+            map.Apply(entry.Command, entry.Sequence);
+        return map.Snapshot();
+    }
+
+    /// <summary>Has every kind of content that needs format 6.</summary>
+    public static Snapshot TypedSnapshot(int hashFields = 1) =>
+        new(
+            At(1, 5),
+            [new EpochStart(new Epoch(1), 1)],
+            MapAfter(
+                Executed(
+                    At(1, 5),
+                    Set("lock", "me", TimeSpan.TicksPerHour),
+                    Set("expired", "", deadline: 1),
+                    HashEdit(
+                        "hash",
+                        HashType.Set,
+                        [.. Enumerable.Range(0, 2 * hashFields).Select(i => new Bytes($"{i}"))]
+                    ),
+                    new(EffectKind.AddScript, "digest", Operand: "return 1"),
+                    new(EffectKind.WallOffset, Number: 77)
+                )
+            ),
+            [
+                new SessionRecord(
+                    "client",
+                    1,
+                    At(1, 5),
+                    [new(1, 3, new CommandResult.Reply(":1")), new(2, 4, CommandResult.Deleted.Instance)],
+                    At(1, 1)
+                ),
+            ]
         );
 
     public static ImmutableArray<LogEntry> Entries(long epoch, int first, int last, int valueLength = 8) =>
@@ -51,9 +107,12 @@ internal static class StorageSamples
         string.Join(
             '\n',
             [
-                $"at {snapshot.At}",
+                $"at {snapshot.At}, time {snapshot.Entries.Time} + {snapshot.Entries.WallOffset}",
+                .. snapshot.Entries.Scripts.Select(s => $"script {s}"),
                 .. snapshot.Epochs.Select(e => $"epoch {e}"),
-                .. snapshot.Entries.OrderBy(e => e.Key).Select(e => $"{e.Key} = {e.Value}"),
+                .. snapshot
+                    .Entries.Items.OrderBy(i => i.Key)
+                    .Select(i => $"{i.Key} = {i.Value.Type.Tag} {i.ViewAt(0)}"),
                 .. snapshot.Sessions.Select(s =>
                     $"{s.Client} {s.CompletedBelow} {s.LastUsed} {s.Floor} {string.Join(',', s.Answers)}"
                 ),
