@@ -1,5 +1,5 @@
 // What real processes do when they are killed, frozen, switched over: how long writes stand still, and whether every promise is kept.
-//   dotnet run -c Release --project bench/Failover -- [SCENARIO[,…]|all] [--rounds N] [--writers N] [up's options…]
+//   dotnet run -c Release --project bench/Failover -- [SCENARIO[,…]|all] [--rounds N] [--writers N] [--keys N] [--value-bytes N] [up's options…]
 using Failover.Bench.Failover;
 using Failover.Bench.Failover.Scenarios;
 using Failover.Formation;
@@ -97,6 +97,7 @@ Scenario[] scenarios =
         Upgrade.Run
     ),
     new("cost", "what one write costs each node, with 1, 16 and 64 clients; * is the primary", 3, 1, Cost.Run),
+    new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
     new("cold", "the first writes after a start, and a SIGKILL 3 s after it, each time anew", 5, 1, Cold.Run),
     new("recovery", "a start with 350,000 small entries since the last snapshot", 3, 1, Recovery.Run),
     new("many-keys", "DBSIZE, SCAN, KEYS and whole copies of a million keys, beside writes", 1, 1, ManyKeys.Run),
@@ -105,7 +106,12 @@ Scenario[] scenarios =
 ];
 
 var arguments = args.ToList();
-if (!TryTake("--rounds", out var rounds) || !TryTake("--writers", out var writers))
+if (
+    !TryTake("--rounds", out var rounds)
+    || !TryTake("--writers", out var writers)
+    || !TryTake("--keys", out var keys)
+    || !TryTake("--value-bytes", out var valueBytes)
+)
     return 2;
 var name = arguments.Count == 0 ? "all" : arguments[0];
 var chosen = scenarios
@@ -124,7 +130,13 @@ if (chosen.Length == 0)
 var broken = 0;
 foreach (var scenario in chosen)
 {
-    var order = new Order(rounds ?? scenario.Rounds, writers ?? scenario.Writers, [.. arguments.Skip(1)]);
+    var order = new Order(
+        rounds ?? scenario.Rounds,
+        writers ?? scenario.Writers,
+        [.. arguments.Skip(1)],
+        keys,
+        valueBytes
+    );
     try
     {
         var row = await scenario.Run(order);

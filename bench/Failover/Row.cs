@@ -43,7 +43,7 @@ internal sealed record Row(
 /// <summary>What a scenario is asked for.</summary>
 /// <param name="Writers">How many clients write at once.</param>
 /// <param name="Options">Further options of <c>failover up</c>.</param>
-internal sealed record Order(int Rounds, int Writers, string[] Options);
+internal sealed record Order(int Rounds, int Writers, string[] Options, int? Keys = null, int? ValueBytes = null);
 
 /// <summary>One thing that is shown with real processes.</summary>
 internal sealed record Scenario(string Name, string What, int Rounds, int Writers, Func<Order, Task<Row>> Run);

@@ -8,7 +8,7 @@ namespace Failover.Formation;
 
 /// <summary>
 /// Clients of Redis that write without pause, with every kind of command that reaches the log in a form of its own: <c>SET</c>,
-/// <c>SET … EX</c>, <c>MSET</c>, <c>INCR</c>, and a script in Lua.
+/// <c>SET … EX</c>, <c>MSET</c>, <c>INCR</c>, <c>HSET</c>, <c>HDEL</c>, and a script in Lua.
 /// </summary>
 /// <remarks>
 /// A client whose connection breaks sends the command again, through whichever node it finds. So an increment whose answer was lost
@@ -21,6 +21,7 @@ public sealed class RedisLoad : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan TimeToLive = TimeSpan.FromHours(1);
+    private static readonly TimeSpan TtlTolerance = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<(string Key, int Value)> _written = new();
@@ -125,6 +126,7 @@ public sealed class RedisLoad : IAsyncDisposable
         options.BacklogPolicy = BacklogPolicy.FailFast;
         await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
         var map = redis.GetDatabase();
+        var running = Stopwatch.StartNew();
         var (counter, scripted) = ($"{name}-counter", $"{name}-scripted");
         var (counts, scripts) = (new Counted(counter, 0, 0), new Counted(scripted, 0, 0));
         for (var i = 1; !_stop.IsCancellationRequested; i++)
@@ -144,12 +146,35 @@ public sealed class RedisLoad : IAsyncDisposable
                 scripts,
                 async () => (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
             );
+            await EditHash(map, $"{name}-hash", value);
+            // The first key was written before any restart or upgrade.
+            var (ttl, _) = await Send(
+                async () => await map.KeyTimeToLiveAsync($"{name}-ex-1") ?? TimeSpan.Zero,
+                isWrite: false
+            );
+            if (ttl < TimeToLive - running.Elapsed - TtlTolerance || ttl > TimeToLive + TtlTolerance)
+                _failures.Enqueue($"{name}-ex-1 has a TTL of {ttl} after {running.Elapsed}");
             Interlocked.Increment(ref _rounds);
             _changed.Set();
         }
 
         _counted.Enqueue(counts);
         _counted.Enqueue(scripts);
+    }
+
+    /// <summary>Keeps the latest values as fields of a hash, and checks that it holds exactly those.</summary>
+    private async Task EditHash(IDatabase map, string key, int value)
+    {
+        const int fields = 20;
+        await Send(() => map.HashSetAsync(key, value, value));
+        await Send(() => map.HashDeleteAsync(key, value - fields));
+        var expected = Enumerable.Range(value - fields + 1, fields).Where(v => v > 0);
+        var (isRight, _) = await Send(
+            async () => (await map.HashGetAllAsync(key)).Select(f => (int)f.Value).Order().SequenceEqual(expected),
+            isWrite: false
+        );
+        if (isRight is false)
+            _failures.Enqueue($"{key} has the wrong fields after {value} edits");
     }
 
     private async Task Write(string[] keys, int value, Func<Task<bool>> write)
@@ -168,7 +193,7 @@ public sealed class RedisLoad : IAsyncDisposable
     }
 
     /// <returns>The answer, null if there was none; and how often the command was sent.</returns>
-    private async Task<(T? Answer, int Sent)> Send<T>(Func<Task<T>> command)
+    private async Task<(T? Answer, int Sent)> Send<T>(Func<Task<T>> command, bool isWrite = true)
         where T : struct
     {
         var start = Stopwatch.GetTimestamp();
@@ -177,7 +202,8 @@ public sealed class RedisLoad : IAsyncDisposable
             try
             {
                 var answer = await command();
-                _acknowledgedAt.Enqueue(Stopwatch.GetTimestamp());
+                if (isWrite)
+                    _acknowledgedAt.Enqueue(Stopwatch.GetTimestamp());
                 return (answer, sent);
             }
             catch (Exception lost) when (lost is RedisConnectionException or RedisTimeoutException)

@@ -77,7 +77,7 @@ internal static class Losses
         return await Check(scenario, order, formation, crowd, gaps, rejoins);
     }
 
-    private static async Task<(TimeSpan Gap, TimeSpan Rejoin)> Lose(
+    public static async Task<(TimeSpan Gap, TimeSpan Rejoin)> Lose(
         string scenario,
         LocalFormation formation,
         WriterCrowd crowd,

@@ -1,15 +1,14 @@
 using System.Diagnostics;
 using Failover.Formation;
-using StackExchange.Redis;
 
 namespace Failover.Bench.Failover.Scenarios;
 
-/// <summary>Commands that look at a million keys, beside steady writes. None may hold the writes up.</summary>
+/// <summary>A million keys: write pauses during scans, exports and a snapshot; memory; and the time to restart.</summary>
 internal static class ManyKeys
 {
-    private const int Keys = 1_000_000;
     private const int AtOnce = 1_000;
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StartPerMillionKeys = TimeSpan.FromSeconds(3);
 
     public static Task<Row> Run(Order order) => Stage.On(order.Options, formation => Run(order, formation));
 
@@ -17,21 +16,20 @@ internal static class ManyKeys
     {
         var before = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Patience);
         var primary = formation.Node(before.Primary()!);
-        using var redis = await ConnectionMultiplexer.ConnectAsync(
-            $"{primary.Redis},allowAdmin=true,syncTimeout=60000"
-        );
+        var data = BulkData.Of(order, keys: 1_000_000, valueBytes: 12);
+        var loading = Stopwatch.StartNew();
+        await data.Load(primary);
+        loading.Stop();
+        using var redis = await BulkData.Connect(primary);
         var server = redis.GetServers().Single();
-        for (var first = 0; first < Keys; first += AtOnce)
-            await redis
-                .GetDatabase()
-                .StringSetAsync([
-                    .. Enumerable
-                        .Range(first, AtOnce)
-                        .Select(i => new KeyValuePair<RedisKey, RedisValue>($"key-{i}", $"value {i}")),
-                ]);
 
         await using var crowd = new WriterCrowd([primary.Http], order.Writers);
-        var columns = new List<(string Name, string Value)> { ("keys", Row.Number(Keys)) };
+        var columns = new List<(string Name, string Value)>
+        {
+            ("keys", Row.Number(data.Keys)),
+            ("load", Row.Ms(loading.Elapsed)),
+            ("resident", BulkData.Resident(primary)),
+        };
         var broken = new List<string>();
         var counts = new List<TimeSpan>();
         await Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
@@ -54,20 +52,55 @@ internal static class ManyKeys
                 var found = 0;
                 await foreach (var _ in server.KeysAsync(pattern: "key-*", pageSize: AtOnce))
                     found++;
-                if (found != Keys)
+                if (found != data.Keys)
                     broken.Add($"SCAN found {found} keys");
             }
         );
         await Beside("KEYS", () => redis.GetDatabase().ExecuteAsync("KEYS", "key-12345*"));
         await Beside("GET /state", () => Read("/state"));
         await Beside("export", () => Read("/state/export"));
+        await Beside("snapshot", Snapshot);
         await crowd.Stop();
 
         var after = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Patience);
         if (after.Epoch() != before.Epoch())
             broken.Add("the primary was replaced");
         columns.Insert(1, ("one DBSIZE, p50", Row.Us(counts, 0.5)));
+        await Restart(await server.DatabaseSizeAsync());
         return new Row("many-keys", columns, broken);
+
+        // Grows the log until the primary starts a snapshot, then waits for it to finish.
+        async Task Snapshot()
+        {
+            var directory = Path.Combine(formation.Directory, primary.Name, "partition-0");
+            var existing = Directory.GetFiles(directory, "*.snapshot");
+            var filler = new string('x', 16_000);
+            using var timeout = new CancellationTokenSource(Stage.Patience * 5);
+            while (!Directory.GetFiles(directory, "*.snapshot").Except(existing).Any())
+            {
+                timeout.Token.ThrowIfCancellationRequested();
+                if (Directory.GetFiles(directory, "*.snapshot.tmp") is [])
+                    await redis.GetDatabase().StringSetAsync("filler", filler);
+                else
+                    await Task.Delay(10);
+            }
+        }
+
+        async Task Restart(long keys)
+        {
+            await redis.CloseAsync();
+            (await formation.Run("down")).Succeeded();
+            var up = formation.Up(order.Options);
+            var start = await Recovery.Serving(formation);
+            await up;
+            var restarted = await BulkData.Primary(formation);
+            columns.AddRange(("start", Row.Ms(start)), ("resident", BulkData.Resident(restarted)));
+            if (start > StartPerMillionKeys * Math.Max(1, data.Keys / 1e6))
+                broken.Add($"the start took {Row.Ms(start)}");
+            await using var again = await BulkData.Connect(restarted);
+            if (await again.GetServers().Single().DatabaseSizeAsync() is var found && found != keys)
+                broken.Add($"{found} of {keys} keys are left after the restart");
+        }
 
         async Task Beside(string what, Func<Task> look)
         {

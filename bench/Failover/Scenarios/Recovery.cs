@@ -6,6 +6,7 @@ using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Formation;
 using Failover.Storage;
+using Failover.Storage.Disk;
 
 namespace Failover.Bench.Failover.Scenarios;
 
@@ -116,7 +117,7 @@ internal static class Recovery
     }
 
     /// <summary>From the start of the process until it says of itself that it is the serving primary.</summary>
-    private static async Task<TimeSpan> Serving(LocalFormation formation)
+    public static async Task<TimeSpan> Serving(LocalFormation formation)
     {
         var clock = Stopwatch.StartNew();
         while (clock.Elapsed < Stage.Patience)

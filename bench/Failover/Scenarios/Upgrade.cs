@@ -24,12 +24,13 @@ internal sealed class Upgrade
     private readonly LocalFormation _formation;
     private readonly RedisLoad _redis;
     private readonly SessionLoad _http;
+    private readonly LockLoad _locks;
     private readonly string[] _settings;
     private readonly List<TimeSpan> _replacements = [];
     private readonly List<TimeSpan> _switchovers = [];
 
-    private Upgrade(LocalFormation formation, RedisLoad redis, SessionLoad http, string[] settings) =>
-        (_formation, _redis, _http, _settings) = (formation, redis, http, settings);
+    private Upgrade(LocalFormation formation, RedisLoad redis, SessionLoad http, LockLoad locks, string[] settings) =>
+        (_formation, _redis, _http, _locks, _settings) = (formation, redis, http, locks, settings);
 
     public static async Task<Row> Run(Order order)
     {
@@ -43,7 +44,8 @@ internal sealed class Upgrade
     {
         await using var redis = new RedisLoad([.. formation.Nodes.Select(node => node.Redis)], order.Writers);
         await using var http = new SessionLoad(Stage.Endpoints(formation), 1);
-        var upgrade = new Upgrade(formation, redis, http, [.. formation.Settings]);
+        await using var locks = new LockLoad(Stage.Endpoints(formation));
+        var upgrade = new Upgrade(formation, redis, http, locks, [.. formation.Settings]);
         var before = (await upgrade.Whole(Stage.Entry(formation))).Level();
         for (var round = 0; round < order.Rounds; round++)
         {
@@ -120,12 +122,16 @@ internal sealed class Upgrade
     {
         try
         {
-            await Task.WhenAll(_redis.More(Writes, Stage.Patience), _http.More(Writes, Stage.Patience));
+            await Task.WhenAll(
+                _redis.More(Writes, Stage.Patience),
+                _http.More(Writes, Stage.Patience),
+                _locks.More(Stage.Patience)
+            );
         }
         catch (OperationCanceledException)
         {
             throw new TimeoutException(
-                $"writes stopped: {string.Join("; ", _redis.Failures.Distinct().DefaultIfEmpty("no answer"))}"
+                $"writes stopped: {string.Join("; ", _redis.Failures.Concat(_locks.Failures).Distinct().DefaultIfEmpty("no answer"))}"
             );
         }
     }
@@ -134,11 +140,13 @@ internal sealed class Upgrade
     {
         await _redis.Stop();
         await _http.Stop();
+        await _locks.Stop();
         var copies = await Stage.Copies(_formation);
         var lost = copies.SelectMany(_redis.MissingFrom).Distinct().ToArray();
         string[] broken =
         [
             .. lost,
+            .. _locks.Failures,
             .. _redis.Failures.Select(failure => $"a command failed: {failure}"),
             .. await _http.WhatIsBroken(_formation.Node(Stage.Entry(_formation)).Http),
             .. copies.Distinct().Count() == 1 ? [] : new[] { "the replicas differ" },
@@ -158,9 +166,10 @@ internal sealed class Upgrade
                 ("pause p50", Row.Ms(_switchovers, 0.5)),
                 ("max", Row.Ms(_switchovers, 1)),
                 ("acked", Row.Number(_redis.Acknowledged + _http.Acknowledged)),
+                ("locks", Row.Number(_locks.Increments)),
                 ("lost", Row.Number(lost.Length)),
                 ("sent again", Row.Number(_redis.Repeated + _http.Retries)),
-                ("failed", Row.Number(_redis.Failures.Count + _http.Unanswered)),
+                ("failed", Row.Number(_redis.Failures.Count + _http.Unanswered + _locks.Failures.Count)),
             ],
             broken
         );
