@@ -48,6 +48,7 @@ internal sealed record NodeSettings
 
     /// <summary>Where questions over DNS are taken, on the host of HTTP; 0: nowhere.</summary>
     public required int DnsPort { get; init; }
+    public bool HugePages { get; init; }
     public required ServiceSettings Service { get; init; }
 
     /// <summary>Null if there is no second site.</summary>
@@ -121,6 +122,7 @@ internal sealed record NodeSettings
                 Port: failover.Int("redis.port", 0, 65_535),
                 Tls: failover.Bool("redis.tls")
             ),
+            HugePages = failover.Bool("huge-pages"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
             Site = SiteSettings.Read(failover),

@@ -59,6 +59,8 @@ internal sealed partial class NodeHost(
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
+        if (settings.HugePages)
+            HugePages.Start();
         _system = StartSystem();
         Rehearsal.Play(_system);
         _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers);
