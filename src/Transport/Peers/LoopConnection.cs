@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -19,6 +18,11 @@ internal sealed class LoopConnection : AssociationHandle
     private const int BufferBytes = 64 * 1024;
     private const int DirectFlag = int.MinValue;
 
+    private static readonly long MaxBacklogBytes = Math.Min(
+        128L << 20,
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32
+    );
+
     private readonly Socket _socket;
     private readonly Stream? _secured;
     private readonly ActorLoop _loop;
@@ -28,9 +32,8 @@ internal sealed class LoopConnection : AssociationHandle
     private IHandleEventListener? _listener;
     private byte[] _received = new byte[BufferBytes];
     private int _filled;
-    private ArrayBufferWriter<byte> _toSend = new(BufferBytes);
-    private ArrayBufferWriter<byte> _inFlight = new(BufferBytes);
-    private int _sent;
+    private readonly SendQueue _toSend = new(MaxBacklogBytes);
+    private bool _isWritingTls;
     private bool _willSend;
     private volatile bool _isClosed;
 
@@ -69,6 +72,12 @@ internal sealed class LoopConnection : AssociationHandle
 
     /// <summary>Whether a complete message has arrived.</summary>
     public bool HasReceived { get; private set; }
+
+    /// <summary>
+    /// Called for each message that is dropped because the peer does not keep up. Senders retry as after any message loss;
+    /// closing the connection instead would lose the whole backlog and make Akka.Remote buffer in our place.
+    /// </summary>
+    public Action? Dropped { get; init; }
 
     public override bool Write(ByteString payload) => Write(payload.Memory, 0);
 
@@ -115,9 +124,8 @@ internal sealed class LoopConnection : AssociationHandle
     {
         if (_isClosed)
             return;
-        BinaryPrimitives.WriteInt32LittleEndian(_toSend.GetSpan(Prefix), message.Length | mark);
-        _toSend.Advance(Prefix);
-        _toSend.Write(message);
+        if (!_toSend.TryAdd(message.Length | mark, message))
+            Dropped?.Invoke();
         if (_willSend)
             return;
         // Messages written in the same turn share one send.
@@ -134,37 +142,32 @@ internal sealed class LoopConnection : AssociationHandle
         }
 
         _willSend = false;
-        while (!_isClosed && _sent < _toSend.WrittenCount)
+        while (!_isClosed && _toSend.Peek() is { IsEmpty: false } bytes)
         {
-            _sent += _socket.Send(_toSend.WrittenSpan[_sent..], SocketFlags.None, out var error);
+            var sent = _socket.Send(bytes.Span, SocketFlags.None, out var error);
+            // After an error the bytes are discarded: the next read detects the closed connection.
+            _toSend.Advance(error is SocketError.Success or SocketError.WouldBlock ? sent : bytes.Length);
             if (error == SocketError.WouldBlock)
             {
                 _willSend = true;
                 _loop.WatchRoom(_socket, Send);
                 return;
             }
-
-            // The next read detects the closed connection.
-            if (error != SocketError.Success)
-                break;
         }
-
-        _sent = 0;
-        _toSend.ResetWrittenCount();
     }
 
     /// <summary>One write is in flight at a time; later messages form the next batch.</summary>
     private async Task Send(Stream secured)
     {
-        if (_inFlight.WrittenCount > 0)
+        if (_isWritingTls)
             return;
         _willSend = false;
-        if (_toSend.WrittenCount == 0)
+        if (_toSend.Peek() is not { IsEmpty: false } bytes)
             return;
-        (_toSend, _inFlight) = (_inFlight, _toSend);
+        _isWritingTls = true;
         try
         {
-            await secured.WriteAsync(_inFlight.WrittenMemory).ConfigureAwait(false);
+            await secured.WriteAsync(bytes).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is IOException or ObjectDisposedException)
         {
@@ -179,8 +182,9 @@ internal sealed class LoopConnection : AssociationHandle
 
     private void Sent()
     {
-        _inFlight.ResetWrittenCount();
-        if (_toSend.WrittenCount > 0 && !_isClosed)
+        _isWritingTls = false;
+        _toSend.Advance(_toSend.Peek().Length);
+        if (!_isClosed)
             Send();
     }
 

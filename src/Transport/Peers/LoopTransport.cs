@@ -206,7 +206,10 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                 if (reason is not null)
                     LogOnce(peer, $"it has closed the connection: {reason}");
             }
-        );
+        )
+        {
+            Dropped = () => LogOnce(peer, "the send queue is full, so messages to it are dropped"),
+        };
         _loop.Post(() => _connections.Add(connection));
         return connection;
     }
