@@ -11,10 +11,13 @@ internal static class Release
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
+    /// <param name="commit">Or the path of a <c>failover.dll</c> that is already built.</param>
     /// <returns>The path of its assembly.</returns>
     /// <exception cref="InvalidOperationException">The commit is not to be had, or cannot be built; the message says why.</exception>
     public static async Task<string> Build(string commit)
     {
+        if (File.Exists(commit))
+            return Path.GetFullPath(commit);
         var here = AppContext.BaseDirectory;
         var root = await Git(here, "rev-parse", "--show-toplevel");
         if (root.ExitCode != 0)

@@ -12,7 +12,7 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <remarks>Beside each step the two releases lead each other: what one writes, the other must be able to read.</remarks>
 internal sealed class Upgrade
 {
-    private const string PreviousRelease = "ae7d4e1";
+    public const string PreviousRelease = "ae7d4e1";
     private const string KeepsTheWayBack = "failover.upgrade=manual";
 
     /// <summary>How many rounds through all kinds of writes each pair of releases must get through.</summary>

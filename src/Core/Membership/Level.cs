@@ -18,7 +18,7 @@ public readonly record struct Level(int Value) : IComparable<Level>
     /// <summary>Primaries execute commands, and log their effects with the replicated clock.</summary>
     public static readonly Level Executed = new(3);
 
-    public static readonly Level Newest = Measured;
+    public static readonly Level Newest = Executed;
 
     public int CompareTo(Level other) => Value.CompareTo(other.Value);
 

@@ -63,14 +63,28 @@ public sealed partial class Replica
         var entries = start < _log.Last.Sequence ? _log.Slice(start + 1, int.MaxValue, int.MaxValue) : [];
         var (after, through) = (_log.VersionAt(shared), _log.VersionAt(start));
         var written =
-            start > shared ? _map.Snapshot().Where(e => e.Value.Version > after && e.Value.Version <= through) : [];
+            start > shared ? _map.Entries.LiveItems.Where(i => i.Version > after && i.Version <= through) : [];
         var tail = new Tail(
             _options.Partition,
             after,
-            [.. written.OrderBy(e => e.Value.Version)],
+            [.. written.OrderBy(i => i.Version).Select(i => KeyValuePair.Create(i.Key, i.ViewAt(_map.Entries.Time)))],
             [.. entries.Where(e => e.Command is not Command.Barrier)]
-        );
+        )
+        {
+            Final = entries.Any(e => EntryCodec.IsExecuted(e)) ? MapAfterLog() : null,
+        };
         if (tail.Written.Length + tail.Entries.Length > 0)
             effects.Add(new ReplicaEffect.KeepTail(tail));
+    }
+
+    /// <summary>A copy of the map with the uncommitted entries applied.</summary>
+    private StoredMap MapAfterLog()
+    {
+        var snapshot = TakeSnapshot();
+        var replay = new Replay(snapshot, _options.SessionCapacity);
+        for (var sequence = snapshot.At.Sequence + 1; sequence <= _log.Last.Sequence; sequence++)
+            replay.Append(_log[sequence]);
+        replay.CommitThrough(_log.Last.Sequence);
+        return replay.Committed.Entries;
     }
 }

@@ -11,4 +11,8 @@ public sealed record Tail(
     long Shared,
     ImmutableArray<KeyValuePair<Bytes, StoredValue>> Written,
     ImmutableArray<LogEntry> Entries
-);
+)
+{
+    /// <summary>The map after all entries, because an edit does not contain the whole value. Null if none is an executed entry.</summary>
+    internal StoredMap? Final { get; init; }
+}

@@ -1,3 +1,5 @@
+using Failover.Core.Membership;
+
 namespace Failover.Core.Sites;
 
 /// <summary>Where this node's settings differ from what the pair has agreed on, the register counts.</summary>
@@ -39,11 +41,20 @@ public sealed partial class SiteKeeper
         : !PairHasWitness ? "this node has a witness, but the sites have agreed on none"
         : "this node's witness is not the directory that the sites have agreed on";
 
+    /// <summary>The following site goes first: after a takeover it must not append old commands to executed entries.</summary>
+    private bool MayFinishUpgrade(SiteState state) =>
+        state.AwaitsUpgrade
+        && Mismatch is null
+        && _other?.Level >= Level.Executed
+        && !(state.IsActive && _other.State is { AwaitsUpgrade: true });
+
     /// <summary>The settings that an operator must correct.</summary>
     internal IEnumerable<string> Complaints()
     {
         if (Mismatch is { } mismatch)
             yield return mismatch;
+        if (State is { AwaitsUpgrade: false } && _own?.Level >= Level.Executed && _other?.Level < Level.Executed)
+            yield return $"site {_other.Name} runs an older release, which cannot copy this site's writes: upgrade it";
         if (Name != options.Name)
             yield return $"failover.site.name is {options.Name} on this node, but its formation is site {Name}: the formation's name is used";
         if (

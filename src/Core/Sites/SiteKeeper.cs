@@ -219,6 +219,8 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
             Propose(new Change.AgreeOnWitness(state.Term, state.Witness, next));
         else if (state.Holds.All is [var oldest, _, ..] && _registerHolds.HasExpired(oldest, _now))
             Propose(new Change.ReleaseHold(oldest));
+        else if (MayFinishUpgrade(state))
+            Propose(new Change.FinishSiteUpgrade());
         else if (state.IsActive || Mismatch is null)
             TryBeginTerm(state);
     }

@@ -43,7 +43,7 @@ public sealed record FormationState(
     public bool IsSigned { get; init; }
 
     /// <summary>Primaries may log the effects of commands, because every replica can read them.</summary>
-    internal bool Executes => Level >= Level.Executed;
+    internal bool Executes => Level >= Level.Executed && Site is not { AwaitsUpgrade: true };
 
     /// <summary>Has no entry for a node that needs none, and none at all below <see cref="Level.Measured"/>.</summary>
     internal ImmutableSortedDictionary<NodeId, NodeLimits> Limits { get; init; } =

@@ -111,7 +111,7 @@ internal sealed partial class NodeActors : IDisposable
         if (settings.Site is { } site)
             Sites = StartSite(site);
         else if (settings.HasData)
-            StartVital(Props.Create(() => new MissingSiteWatch(_board, _directory)), "missing-site-watch");
+            StartVital(Props.Create(() => new MissingSiteWatch(_board, _directory, _voter)), "missing-site-watch");
         Action<int> adopt = AdoptPartitions;
         StartVital(Props.Create(() => new PartitionWatch(_knowledge, adopt)), "partition-watch");
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 
@@ -15,13 +16,21 @@ internal sealed class MissingSiteWatch : ReceiveActor
     private readonly StatusBoard _board;
     private readonly PeerDirectory _directory;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private string? _site;
+    private readonly IActorRef _voter;
+    private FormationState? _state;
+    private bool _isProposing;
 
-    public MissingSiteWatch(StatusBoard board, PeerDirectory directory)
+    public MissingSiteWatch(StatusBoard board, PeerDirectory directory, IActorRef voter)
     {
-        (_board, _directory) = (board, directory);
-        Receive<StateLearned>(m => Check(m.State.Site?.Name));
-        Receive<NodeMet>(_ => Check(_site));
+        (_board, _directory, _voter) = (board, directory, voter);
+        Receive<StateLearned>(m => Check(m.State));
+        Receive<NodeMet>(_ => Check(_state));
+        Receive<ChangeEnded>(ended =>
+        {
+            _isProposing = false;
+            if (ended.Outcome is not ProposalOutcome.Done)
+                Check(_state);
+        });
     }
 
     protected override void PreStart()
@@ -32,9 +41,10 @@ internal sealed class MissingSiteWatch : ReceiveActor
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void Check(string? site)
+    private void Check(FormationState? state)
     {
-        _site = site;
+        _state = state;
+        var site = state?.Site?.Name;
         var ailment =
             site is not null && _directory.Nodes.Values.Any(n => n is { HasData: true, HasSite: true })
                 ? $"failover.site is not set on this node, but its formation is site {site}: it cannot be primary"
@@ -43,5 +53,16 @@ internal sealed class MissingSiteWatch : ReceiveActor
             _log.Warning("{0}", ailment);
         _board.SiteAilment = ailment;
         _board.SiteHeldUntil = ailment is null ? Instant.Never : null;
+        if (ailment is null && state is { Site.AwaitsUpgrade: true })
+            FinishUpgrade(state);
+    }
+
+    /// <summary>A dissolved pair has no site to wait for. A replica that has not been met may still have the setting.</summary>
+    private void FinishUpgrade(FormationState state)
+    {
+        if (_isProposing || state.Views.Values.SelectMany(v => v.InSync).Any(r => _directory.Find(r.Node) is null))
+            return;
+        _isProposing = true;
+        _voter.Tell(new ProposeChange(new Change.FinishSiteUpgrade(), TimeSpan.FromSeconds(5)));
     }
 }

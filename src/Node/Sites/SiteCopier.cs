@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Node.Replication;
 
@@ -53,7 +54,10 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
     /// <summary>The asker says its name: the other site's addresses may belong to another program by now.</summary>
     private string OwnPair =>
-        $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={setup.State()!.Level}";
+        $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={AcceptedLevel}";
+
+    /// <summary>A site accepts executed entries only once it would write them too.</summary>
+    private Level AcceptedLevel => setup.State()!.Site!.AwaitsUpgrade ? Level.Measured : setup.State()!.Level;
 
     private void Note(string trouble)
     {
@@ -64,6 +68,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
     private async Task Copy(CancellationToken stop)
     {
+        var level = AcceptedLevel;
         var last = setup.Board.Of(partition)!.Last;
         await using var stream = await setup.Other.Open($"/site/log/{partition}?after={last}&{OwnPair}", stop);
         if (stream is null)
@@ -72,7 +77,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             return;
         }
 
-        while (Leads)
+        while (Leads && level == AcceptedLevel)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
             patience.CancelAfter(SiteEndpoints.SignOfLifeEvery * 4);

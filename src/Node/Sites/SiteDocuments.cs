@@ -16,11 +16,12 @@ namespace Failover.Node.Sites;
 /// <param name="Granted">The term for which the asking site is granted time, from when it asked.</param>
 /// <param name="Witness">The identity of the witness that this node sees; all zeros if it has none.</param>
 /// <param name="Level">The formation's protocol level.</param>
+/// <param name="AwaitsUpgrade">This site writes the previous log format until the other site is upgraded.</param>
 internal sealed record SiteDocument(
     string Site, string? Active, long Term, string? Following, long? Lag, double? LagSeconds, double? LastHeard,
     IReadOnlyList<SitePartitionDocument> Partitions, IReadOnlyList<string> Tails, IReadOnlyList<string> Nodes,
     Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null,
-    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0);
+    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0, bool AwaitsUpgrade = false);
 
 /// <param name="Epoch">Of the last entry, as <paramref name="Sequence"/>; null if no primary answers.</param>
 internal sealed record SitePartitionDocument(int Partition, long? Epoch, long? Sequence, bool Settled);
@@ -47,6 +48,7 @@ internal sealed partial class SiteDocuments : JsonSerializerContext
                 ? new SiteState(document.Site, document.Term, active, new FormationId(pair))
                 {
                     IsCeded = document.Ceded,
+                    AwaitsUpgrade = document.AwaitsUpgrade,
                     Witness = document.AgreedWitness,
                     OddTerms = document.OddTerms,
                 }

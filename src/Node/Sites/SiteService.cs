@@ -57,11 +57,17 @@ internal sealed class SiteService(
             news?.Witness,
             state?.Witness,
             state?.HasOddTerms,
-            report?.Level?.Value ?? 0
+            report?.Level?.Value ?? 0,
+            state?.AwaitsUpgrade ?? false
         );
     }
 
-    /// <summary>What deserves a person's attention.</summary>
+    public IEnumerable<string> Notices =>
+        parts.Knowledge.State?.Site is { AwaitsUpgrade: true }
+            ? [$"site {Name} uses protocol level {Level.Executed} only once the other site is upgraded too"]
+            : [];
+
+    /// <summary>Conditions that need an operator.</summary>
     public IEnumerable<string> Alarms
     {
         get
@@ -229,6 +235,7 @@ internal sealed class SiteService(
         parts.Knowledge.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
             ? $"this site has {state.Views.Count} partitions, and the asking one {partitions}"
+        : state.Executes && !(level >= Level.Executed.Value) ? "this site writes format 6: upgrade the asking site"
         : !(level >= Level.Measured.Value)
         && state.Views.Values.Any(v => v.Floor != default || v.Epoch >= RestoredEpochs.First)
             ? "this site holds a restored backup: upgrade the asking site"

@@ -1,7 +1,9 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
+using Failover.Core.Store.Hashes;
 using Failover.Node.Sites;
 using Failover.Node.Tests.Storage;
+using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Sites;
 
@@ -42,6 +44,41 @@ public sealed class TailFilesTests : IDisposable
             ],
             File.ReadLines(files.Kept[0])
         );
+    }
+
+    [Fact]
+    public void Edits_appear_as_the_final_value_of_their_key()
+    {
+        LogEntry[] log =
+        [
+            Executed(At(1, 1), HashEdit("h", HashType.Set, "old", "1"), HashEdit("gone", HashType.Set, "f", "1")),
+            Executed(At(1, 2), HashEdit("h", HashType.Set, "a", "2"), Set("s", "x")),
+            Executed(At(1, 3), HashEdit("h", HashType.Set, "b", "3"), HashEdit("gone", HashType.Remove, "f")),
+            Executed(At(1, 4), new Effect(EffectKind.Deadline, "s", TimeSpan.TicksPerMinute)),
+        ];
+        var files = new TailFiles(_directory.Path);
+
+        files.Keep(new Tail(new PartitionId(0), 1, [], [.. log[1..]]) { Final = MapAfter(log) });
+
+        Assert.Equal(
+            [
+                """{"key":"s","value":"x","version":2,"partedAt":1}""",
+                """{"key":"h","value":{"old":"1","a":"2","b":"3"},"version":3,"partedAt":1}""",
+                """{"key":"gone","deleted":true,"version":3,"partedAt":1}""",
+                """{"key":"s","value":"x","version":4,"ttl":56,"partedAt":1}""",
+            ],
+            File.ReadLines(files.Kept[0]).Select(line => string.Concat(line.Split()))
+        );
+    }
+
+    [Fact]
+    public void Entries_that_only_advance_the_clock_leave_no_file()
+    {
+        var files = new TailFiles(_directory.Path);
+
+        files.Keep(new Tail(new PartitionId(0), 1, [], [Executed(At(1, 2))]) { Final = StoredMap.Empty });
+
+        Assert.Empty(files.Kept);
     }
 
     private static LogEntry Entry(long sequence, Command command) =>
