@@ -142,8 +142,10 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         }
     }
 
-    private static string PathOf(string key) =>
-        key.Length > 0 ? ApiRequest.PathOf(key) : throw new MapException("bad-key", "the key is empty");
+    private static string PathOf(string key) => ApiRequest.PathOf(Checked(key));
+
+    private static string Checked(string key) =>
+        key.Length > 0 ? key : throw new MapException("bad-key", "the key is empty");
 
     private static MapEntry<T>? Entry<T>(ApiAnswer answer)
     {
@@ -164,18 +166,13 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         }
         catch (JsonException)
         {
-            throw Strange(answer);
+            throw answer.ToException();
         }
     }
 
     private static void Check(ApiAnswer answer)
     {
         if (!answer.IsSuccess)
-            throw answer.Problem is { Reason: { } reason } problem
-                ? new MapException(answer.IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
-                : Strange(answer);
+            throw answer.ToException();
     }
-
-    private static MapException Strange(ApiAnswer answer) =>
-        new("no-node", $"{answer.Endpoint} answered HTTP {answer.Status}, and not as a node does");
 }

@@ -63,10 +63,10 @@ public interface IReplicatedMap
     /// <param name="cancellation">Gives up waiting. The update may happen all the same.</param>
     Task UpdateAsync(IReadOnlyDictionary<string, object?> entries, CancellationToken cancellation = default);
 
-    /// <summary>Follows one key: what it is now, and then each change of it.</summary>
+    /// <summary>Watches one key: first its current state, then every change in order, through failovers of any length.</summary>
     /// <remarks>
-    /// A value that is soon replaced may be left out; the last one never is. Within a node this reads the node's own copy, which may
-    /// be a moment behind the primary, and only a node that holds data can do it.
+    /// A consumer that falls behind the nodes' history skips to the current state. Within a node this follows the local replica,
+    /// which may lag the primary briefly, so the node must hold data.
     /// </remarks>
     /// <returns>Null stands for a key that does not exist, or no longer. Ends when it is cancelled, with an <see cref="OperationCanceledException"/>.</returns>
     IAsyncEnumerable<MapEntry<T>?> WatchAsync<T>(string key, CancellationToken cancellation = default);

@@ -23,6 +23,8 @@ internal sealed class FakeNode : IAsyncDisposable
         _web.Run(async context =>
         {
             context.Response.Headers["Failover-Position"] = Position;
+            if (context.Request.Path == "/events")
+                context.Response.ContentType = "text/event-stream";
             if (context.Request.Path == "/liveness")
                 return;
             using var reader = new StreamReader(context.Request.Body);

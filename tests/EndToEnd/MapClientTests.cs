@@ -168,5 +168,81 @@ public sealed class MapClientTests(UsualFormation usual)
         }
     }
 
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Contenders_never_keep_waiting_for_a_free_lock()
+    {
+        var (formation, _) = await usual.Whole();
+        using var client = new FailoverClient(Addresses(formation));
+        using var patience = new CancellationTokenSource(Patience);
+        var locks = new MapLocks(client);
+
+        for (var round = 0; round < 150; round++)
+            Assert.Distinct(await Task.WhenAll(Enumerable.Repeat($"{_key}/{round}", 3).Select(HoldAsync)));
+
+        async Task<long> HoldAsync(string name)
+        {
+            await using var held = await locks.AcquireAsync(name, cancellation: patience.Token);
+            return held.Token;
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task A_watch_through_a_node_without_data_delivers_every_change_once_across_a_failover()
+    {
+        var (formation, cluster) = await usual.Whole();
+        using var client = new FailoverClient(formation.Node(Entry).Http);
+        using var patience = new CancellationTokenSource(Patience);
+        await using var seen = client
+            .WatchChangesAsync<int>(_key, null, patience.Token)
+            .Where(c => c.Kind is not (MapChangeKind.Progress or MapChangeKind.Unavailable))
+            .GetAsyncEnumerator();
+        Assert.Equal((MapChangeKind.Complete, null), await NextAsync());
+
+        for (var i = 0; i < 50; i++)
+        {
+            await client.PutAsync(_key, i);
+            if (i == 25)
+                formation.Kill(cluster.Primary()!);
+            await client.DeleteAsync(_key);
+        }
+        await client.PutAsync(_key, 50, TimeSpan.FromMilliseconds(1));
+
+        for (var i = 0; i <= 50; i++)
+        {
+            Assert.Equal((MapChangeKind.Written, i), await NextAsync());
+            Assert.Equal((i < 50 ? MapChangeKind.Deleted : MapChangeKind.Expired, null), await NextAsync());
+        }
+
+        async Task<(MapChangeKind, int?)> NextAsync()
+        {
+            Assert.True(await seen.MoveNextAsync());
+            return (seen.Current.Kind, seen.Current.Entry?.Value);
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task A_rolling_restart_does_not_extend_a_cache_entry()
+    {
+        var (formation, cluster) = await usual.Whole();
+        using var client = new FailoverClient(Addresses(formation));
+        var (cache, lifetime) = (new MapCache(client), TimeSpan.FromSeconds(8));
+        await cache.SetAsync(_key, [1], new() { AbsoluteExpirationRelativeToNow = lifetime });
+        await cache.SetAsync($"{_key}/long", [2], new() { AbsoluteExpirationRelativeToNow = lifetime * 100 });
+        var deadline = Task.Delay(lifetime + TimeSpan.FromSeconds(0.5));
+
+        foreach (var node in cluster.InSync())
+        {
+            await formation.StopNode(node);
+            await usual.Whole();
+        }
+        await deadline;
+
+        Assert.Null(await cache.GetAsync(_key));
+        Assert.NotNull(await cache.GetAsync($"{_key}/long"));
+    }
+
     private static string[] Addresses(LocalFormation formation) => [.. formation.Nodes.Select(node => node.Http)];
 }

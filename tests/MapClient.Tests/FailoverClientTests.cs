@@ -160,7 +160,9 @@ public sealed class FailoverClientTests
             {
                 if (!request.Target.StartsWith("/events", StringComparison.Ordinal))
                     return Now();
-                await context.Response.WriteAsync("retry: 1000\n\nevent: key\ndata: {\"key\":\"k\",\"version\":1}\n\n");
+                await context.Response.WriteAsync(
+                    "retry: 1000\n\nevent: key\ndata: {\"key\":\"k\",\"value\":1,\"version\":1}\n\n"
+                );
                 await context.Response.Body.FlushAsync();
                 await told.WaitAsync();
                 context.Abort();
@@ -173,7 +175,7 @@ public sealed class FailoverClientTests
                 if (!request.Target.StartsWith("/events", StringComparison.Ordinal))
                     return Now();
                 // Behind the primary: it is told of what is old.
-                await context.Response.WriteAsync("event: key\ndata: {\"key\":\"k\",\"version\":1}\n\n");
+                await context.Response.WriteAsync("event: key\ndata: {\"key\":\"k\",\"value\":1,\"version\":1}\n\n");
                 await context.Response.Body.FlushAsync();
                 await Task.Delay(Timeout.Infinite, context.RequestAborted)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -252,7 +254,7 @@ public sealed class FailoverClientTests
                 await context.Response.WriteAsync(
                     $$"""
                     event: key
-                    data: {"key":"{{key}}","version":{{version}}}
+                    data: {"key":"{{key}}","value":{{version}},"version":{{version}}}
 
 
                     """

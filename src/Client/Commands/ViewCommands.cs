@@ -15,6 +15,9 @@ internal static class ViewCommands
         var last = Symbols.Number("--last", "only the last N decisions", 1, int.MaxValue);
         last.Aliases.Add("-n");
         var events = Symbols.Flag("--events", "everything that the nodes tell as it happens, instead of the table");
+        var key = Symbols.Option<string?>("--key", "KEY", "print a key and each change to it, as JSON lines");
+        var prefix = Symbols.Option<string?>("--prefix", "TEXT", "the same for all keys with this prefix");
+        var after = Symbols.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
         var status = remote.View(
             "status",
             "The nodes: roles, reported and assigned state, epoch, position, lag, last heartbeat",
@@ -31,14 +34,27 @@ internal static class ViewCommands
                 "The table of `status`, redrawn twice a second; Ctrl+C leaves",
                 async (api, parsed, cancel) =>
                 {
+                    var target = KeyWatch.TargetOf(
+                        parsed.GetValue(key),
+                        parsed.GetValue(prefix),
+                        parsed.GetValue(after)
+                    );
                     await api.ClusterAsync(cancel);
+                    if (target is not null)
+                    {
+                        await KeyWatch.PrintAsync(api.Client, target, parsed.GetValue(after), surroundings.Out, cancel);
+                        return;
+                    }
                     // A pipe cannot be redrawn.
                     if (parsed.GetValue(events) || !surroundings.IsTerminal)
                         await EventStream.FollowAsync(api.Client, surroundings.Out.WriteLine, cancel);
                     else
                         await DrawAsync(() => remote.Connect(parsed, RedrawEvery), surroundings.Console, cancel);
                 },
-                events
+                events,
+                key,
+                prefix,
+                after
             ),
             remote.View(
                 "history",

@@ -44,6 +44,9 @@ public sealed partial class Replica
 
     internal Position LastApplied => _log.PositionAt(_commit);
 
+    /// <inheritdoc cref="ReplicatedMap.Entries"/>
+    internal StoredMap Entries => _map.Entries;
+
     /// <summary>Every replica reads executed entries.</summary>
     private bool Executes => _mayExecute || _map.Entries.Time > 0;
 

@@ -16,7 +16,7 @@ internal sealed class ItemHeap
     private const int SegmentBytes = 64 * 1024;
 
     /// <summary>A larger value is a separate object, so that a new deadline does not copy it.</summary>
-    private const int MaxInlineBytes = 2048;
+    public const int MaxInlineBytes = 2048;
     private const int HeaderBytes = 23;
     private const int PageBits = 6;
     private const int PageMask = (1 << PageBits) - 1;

@@ -7,7 +7,7 @@ namespace Failover.Client.Api;
 internal sealed record ProblemDocument(string? Title, string? Detail, string? Reason);
 
 /// <summary>The interface's answer about a key that was read, written or counted up.</summary>
-internal sealed record KeyDocument(string? Key, JsonElement Value, long Version);
+internal sealed record KeyDocument(string? Key, JsonElement Value, long Version, bool Expired = false);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ProblemDocument))]

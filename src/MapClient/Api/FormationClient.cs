@@ -48,6 +48,11 @@ internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> 
             }
         }
     }
+
+    public MapException ToException() =>
+        Problem is { Reason: { } reason } problem
+            ? new(IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
+            : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
 }
 
 /// <summary>One client's writes, numbered, so that a repeated one is answered and not carried out again. One request at a time.</summary>
@@ -201,6 +206,20 @@ internal sealed class FormationClient : IDisposable
     /// <summary>The body of an answer that does not end.</summary>
     public Task<Stream> OpenAsync(Uri endpoint, string path, CancellationToken cancel) =>
         _http.GetStreamAsync(new Uri(Name(endpoint) + path), cancel);
+
+    /// <summary>Requests an event stream, and returns as soon as the headers arrive.</summary>
+    public async Task<HttpResponseMessage> OpenEventsAsync(
+        Uri endpoint,
+        string path,
+        string? lastEventId,
+        CancellationToken cancel
+    )
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, Name(endpoint) + path);
+        if (lastEventId is not null)
+            request.Headers.Add("Last-Event-ID", lastEventId);
+        return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);
+    }
 
     public void Dispose() => _http.Dispose();
 

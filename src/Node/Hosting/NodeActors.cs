@@ -10,6 +10,7 @@ using Failover.Core.Voting;
 using Failover.Monitor;
 using Failover.Monitor.Policy;
 using Failover.Node.Application;
+using Failover.Node.Feed;
 using Failover.Node.Lifeline;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
@@ -39,7 +40,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly StatusBoard _board;
     private readonly PeerSights _sights = new();
     private readonly LogPositions _positions;
-    private readonly CommitSignal _commits = new();
+    private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly Knowledge _knowledge = new();
     private readonly PeerDirectory _directory;
     private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
@@ -80,7 +81,7 @@ internal sealed partial class NodeActors : IDisposable
         _directory = new PeerDirectory(system);
         _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
-            _knowledge.LearnPartitions(stored.Views.Count);
+            _knowledge.LearnPartitions(stored);
         _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
         _secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
         _board.Signs = !_secrets.Current.IsEmpty;
@@ -132,7 +133,7 @@ internal sealed partial class NodeActors : IDisposable
             _board,
             _sights,
             _positions,
-            _commits,
+            _feed,
             _knowledge,
             _voter,
             _router,
@@ -260,7 +261,7 @@ internal sealed partial class NodeActors : IDisposable
         )
         {
             SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
-            Commits = _commits,
+            Feed = _feed,
         };
         // The first heartbeat names every replica of this node, or a formation would be founded without it.
         _board.Post(

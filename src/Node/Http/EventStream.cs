@@ -12,7 +12,13 @@ namespace Failover.Node.Http;
 /// <param name="MaxReaders">How many may read at a time; further ones get 503.</param>
 /// <param name="Backlog">Events kept for one slow reader.</param>
 /// <param name="HeartbeatMs">A comment on a stream that is idle for so long lets both ends notice a dead connection.</param>
-internal sealed record EventStreamOptions(int MaxReaders = 256, int Backlog = 256, int HeartbeatMs = 15_000);
+/// <param name="MaxWatchers">The limit for watches of keys, which are counted separately.</param>
+internal sealed record EventStreamOptions(
+    int MaxReaders = 256,
+    int Backlog = 256,
+    int HeartbeatMs = 15_000,
+    int MaxWatchers = 10_000
+);
 
 /// <summary>
 /// <c>GET /events</c>: what happens, as server-sent events, until the reader leaves or the node stops. With <c>?key=…</c> or <c>?prefix=…</c>
@@ -26,36 +32,37 @@ internal sealed class EventStream(
     INodeService service,
     RequestMetrics metrics,
     IHostApplicationLifetime lifetime,
-    NodeSettings settings,
+    KeyStream keys,
     EventStreamOptions? options = null
 )
 {
-    public const string StillHere = ": still here\n\n";
+    private const string StillHere = ": still here\n\n";
 
     private readonly EventStreamOptions _options = options ?? new();
     private int _readers;
+    private int _watchers;
 
     /// <exception cref="ProblemException">There are too many readers.</exception>
     public async Task Follow(HttpContext context)
     {
+        var filter = KeyStream.FilterOf(context.Request.Query);
+        var limit = filter is null ? _options.MaxReaders : _options.MaxWatchers;
         try
         {
-            if (Interlocked.Increment(ref _readers) > _options.MaxReaders)
+            if (Interlocked.Increment(ref filter is null ? ref _readers : ref _watchers) > limit)
                 throw new ProblemException(
-                    new Problem(503, "too-many-readers", $"{_options.MaxReaders} readers follow the events already")
+                    new Problem(503, "too-many-readers", $"{limit} readers follow the events already")
                 );
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(
                 context.RequestAborted,
                 lifetime.ApplicationStopping
             );
-            var key = context.Request.Query["key"].ToString();
+
             var heartbeat = TimeSpan.FromMilliseconds(_options.HeartbeatMs);
-            var keys = new KeyStream(context.Response, service, settings.Http, heartbeat);
             await (
-                key.Length > 0 ? keys.Write(key, ending.Token)
-                : context.Request.Query.TryGetValue("prefix", out var prefix)
-                    ? keys.WriteAll(new Bytes(prefix.ToString()), ending.Token)
-                : Write(context.Response, heartbeat, ending.Token)
+                filter is null
+                    ? Write(context.Response, heartbeat, ending.Token)
+                    : keys.Write(context, filter, heartbeat, ending.Token)
             );
         }
         catch (OperationCanceledException)
@@ -64,7 +71,7 @@ internal sealed class EventStream(
         }
         finally
         {
-            Interlocked.Decrement(ref _readers);
+            Interlocked.Decrement(ref filter is null ? ref _readers : ref _watchers);
         }
     }
 
@@ -106,11 +113,16 @@ internal sealed class EventStream(
 
     public static void Begin(HttpResponse response)
     {
+        SetHeaders(response);
+        Text(response.BodyWriter, "retry: 1000\n\n");
+    }
+
+    public static void SetHeaders(HttpResponse response)
+    {
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-cache";
         // nginx would otherwise hold events back until its buffer is full.
         response.Headers["X-Accel-Buffering"] = "no";
-        Text(response.BodyWriter, "retry: 1000\n\n");
     }
 
     private static void Event(PipeWriter output, NodeEvent happened)

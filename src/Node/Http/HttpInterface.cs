@@ -27,7 +27,7 @@ internal static class HttpInterface
     {
         services.AddSingleton<InterfacePath>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
-        services.AddSingleton<LastHour>();
+        services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<WatchRelay>();
         // With it the program adds figures of its own to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>

@@ -1,103 +1,132 @@
 using System.Buffers;
-using System.Diagnostics;
+using System.IO.Pipelines;
 using System.Text.Json;
-using Failover.Core.Store;
+using Failover.Node.Feed;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>
-/// <c>GET /events?key=…</c>: a key as this node's copy has it, and each change of it. <c>GET /events?prefix=…</c>: the same for all keys that
-/// begin so. Of changes that follow each other quickly the reader gets the last one.
-/// </summary>
-internal sealed class KeyStream(HttpResponse response, INodeService node, HttpSettings http, TimeSpan heartbeat)
+/// <summary><c>GET /events?key=…</c> and <c>?prefix=…</c>: a watch as server-sent events. See docs/watches.md.</summary>
+internal sealed class KeyStream(INodeService node, NodeSettings settings, WatchRelay relay)
 {
-    /// <summary>Each look is a read, and a busy map changes thousands of times a second.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+    /// <summary>Distinguishes this stream from that of an older release.</summary>
+    public const string ResumableHeader = "Failover-Resumable";
+    public const string PositionHeader = "Last-Event-ID";
 
-    /// <summary>A look at all keys takes the longer the larger the map is. The time between two is as many times longer.</summary>
-    private const int Rest = 10;
+    private const int FlushBytes = 32 << 10;
 
-    private static readonly byte[] Nothing = "null"u8.ToArray();
+    /// <summary>A client that stops reading is disconnected, because its listing keeps a snapshot alive.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
+    private static readonly Bytes Null = "null";
 
-    public async Task Write(string key, CancellationToken ending)
+    /// <returns>Null if the request is not a watch.</returns>
+    public static KeyFilter? FilterOf(IQueryCollection query) =>
+        query["key"].ToString() is { Length: > 0 } key ? new(key, IsPrefix: false)
+        : query.TryGetValue("prefix", out var prefix) ? new(prefix.ToString(), IsPrefix: true)
+        : null;
+
+    public async Task Write(HttpContext context, KeyFilter filter, TimeSpan heartbeat, CancellationToken ending)
     {
-        KeyPath.Check(key, http.KeyBytes);
-        long? told = null;
+        var (request, timeout) = (context.Request, settings.Http.RequestTimeout);
+        var (after, progress) = (PositionOf(request), ProgressOf(request));
+        if (!filter.IsPrefix)
+            KeyPath.Check($"{filter.Text}", settings.Http.KeyBytes);
+
+        var opened = await node.Watch(filter, timeout, ending);
+        if (opened.Refusal?.Reason == RefusalReason.Unreachable && await relay.TryForward(context, ending))
+            return;
+        var watcher = opened.OrProblem();
+
+        // A node that was cut off a moment ago does not know it yet, but cannot read from the primary.
+        if (after is null && request.Query["current"] == "true")
+            (await node.Read(filter.Text, stale: false, timeout, ending)).OrProblem();
+
+        context.Response.Headers[ResumableHeader] = "true";
+        EventStream.Begin(context.Response);
+
+        // After a gap, a prefix watch ends: released clients detect missed deletions only when they reconnect.
+        do
+        {
+            await Send(context, watcher.Read(after, progress ?? heartbeat, ending), progress is not null, ending);
+            after = null;
+        } while (!filter.IsPrefix);
+    }
+
+    private static async Task Send(
+        HttpContext context,
+        IAsyncEnumerable<FeedEvent> source,
+        bool sendsProgress,
+        CancellationToken ending
+    )
+    {
+        var output = context.Response.BodyWriter;
+        await using var events = source.GetAsyncEnumerator(ending);
         while (true)
         {
-            var changed = node.NextCommit;
-            var found = (await node.Read(key, stale: true, http.RequestTimeout, ending)).OrProblem();
-            if (told is null)
-                EventStream.Begin(response);
-            // There is no version 0: the key is not there.
-            if (told != (found?.Version ?? 0))
+            var next = events.MoveNextAsync();
+            if (!next.IsCompleted || output.UnflushedBytes >= FlushBytes)
             {
-                told = found?.Version ?? 0;
-                Tell(key, found);
-                await response.BodyWriter.FlushAsync(ending);
+                // Must not throw: an enumerator cannot be disposed while it runs. Aborting cancels it.
+                Task flush = output.FlushAsync(CancellationToken.None).AsTask().WaitAsync(StallTimeout, ending);
+                await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!flush.IsCompletedSuccessfully)
+                {
+                    context.Abort();
+                    await next;
+                    throw new OperationCanceledException();
+                }
             }
-
-            await Changed(changed, LookEvery, ending);
-        }
-    }
-
-    /// <summary>After the keys that there are it says <c>complete</c>: a reader that knows of others looks for itself what became of them.</summary>
-    public async Task WriteAll(Bytes prefix, CancellationToken ending)
-    {
-        Dictionary<Bytes, long>? told = null;
-        while (true)
-        {
-            var changed = node.NextCommit;
-            var startedAt = Stopwatch.GetTimestamp();
-            var all = (await node.ReadAll(node.Self.Value, http.RequestTimeout, ending)).OrProblem();
-            var now = new Dictionary<Bytes, long>();
-            if (told is null)
-                EventStream.Begin(response);
-            foreach (var (key, value) in all)
-            {
-                if (!key.Span.StartsWith(prefix.Span) || KeyList.DatabaseOf(key.Span) != 0)
-                    continue;
-                // The key is a part of something larger, which need not stay.
-                now.Add(new Bytes(key.Span.ToArray()), value.Version);
-                if (told?.GetValueOrDefault(key) == value.Version)
-                    continue;
-                Tell($"{key}", value);
-                await response.BodyWriter.FlushAsync(ending);
-            }
-
-            foreach (var gone in told?.Keys.Where(key => !now.ContainsKey(key)) ?? [])
-                Tell($"{gone}", null);
-            if (told is null)
-                EventStream.Text(response.BodyWriter, "event: complete\ndata: {}\n\n");
-            told = now;
-            await response.BodyWriter.FlushAsync(ending);
-            var rest = Stopwatch.GetElapsedTime(startedAt) * Rest;
-            await Changed(changed, rest > LookEvery ? rest : LookEvery, ending);
-        }
-    }
-
-    private void Tell(string key, StoredValue? found)
-    {
-        var document = new KeyValue(key, found?.Json.Memory ?? Nothing, found?.Version ?? 0);
-        EventStream.Text(response.BodyWriter, "event: key\ndata: ");
-        response.BodyWriter.Write(JsonSerializer.SerializeToUtf8Bytes(document, Documents.Relaxed.KeyValue));
-        EventStream.Text(response.BodyWriter, "\n\n");
-    }
-
-    /// <summary>Waits until something is committed, and then for so long.</summary>
-    private async Task Changed(Task commit, TimeSpan pause, CancellationToken ending)
-    {
-        while (true)
-        {
-            await commit.WaitAsync(heartbeat, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!await next)
+                return;
             ending.ThrowIfCancellationRequested();
-            if (commit.IsCompleted)
-                break;
-            EventStream.Text(response.BodyWriter, EventStream.StillHere);
-            await response.BodyWriter.FlushAsync(ending);
+            Format(output, events.Current, sendsProgress);
         }
-
-        await Task.Delay(pause, ending);
     }
+
+    private static void Format(PipeWriter output, FeedEvent next, bool sendsProgress)
+    {
+        if (next is FeedEvent.Change change)
+            Format(output, change);
+
+        // Notices omit the optional space after "data:". Released clients take every line with that space for a key.
+        var text = next switch
+        {
+            FeedEvent.Complete => "event: complete\ndata: {}\n",
+            FeedEvent.Gap gap => $"event: gap\ndata:{{\"reason\":\"{gap.Reason}\",\"detail\":\"{gap.Detail}\"}}\nid:\n",
+            FeedEvent.Unavailable fault =>
+                $"event: unavailable\ndata:{{\"detail\":\"{JsonEncodedText.Encode(fault.Detail, Documents.Writing.Encoder)}\"}}\n",
+            FeedEvent.Available => "event: available\ndata:{}\n",
+            FeedEvent.Progress => sendsProgress ? "event: progress\ndata:{}\n" : ": still here\n",
+            _ => "",
+        };
+        EventStream.Text(output, next.Id is null ? $"{text}\n" : $"{text}id: {next.Id}\n\n");
+    }
+
+    private static void Format(PipeWriter output, FeedEvent.Change change)
+    {
+        var document = new KeyValue($"{change.Key}", (change.Value?.ToJson() ?? Null).Memory, change.Version);
+        var json = JsonSerializer.SerializeToUtf8Bytes(document, Documents.Relaxed.KeyValue).AsSpan();
+
+        // The actor client can store JSON with line breaks between its tokens.
+        json.Replace((byte)'\n', (byte)' ');
+        json.Replace((byte)'\r', (byte)' ');
+        output.Write("event: key\ndata: "u8);
+        output.Write(json[..^1]);
+        output.Write(change.Expired ? ",\"expired\":true}\n"u8 : "}\n"u8);
+    }
+
+    private static FeedPosition? PositionOf(HttpRequest request) =>
+        request.Headers[PositionHeader].ToString() is { Length: > 0 } id
+            ? FeedPosition.Parse(id)
+                ?? throw new ProblemException(
+                    Problem.BadRequest("bad-header", $"{PositionHeader} is '{id}'; send the id of an earlier event")
+                )
+            : null;
+
+    private static TimeSpan? ProgressOf(HttpRequest request) =>
+        !request.Query.TryGetValue("progress", out var text) ? null
+        : int.TryParse(text, out var seconds) && seconds is >= 1 and <= 3600 ? TimeSpan.FromSeconds(seconds)
+        : throw new ProblemException(
+            Problem.BadRequest("bad-query", $"progress is '{text}'; send a number of seconds from 1 to 3600")
+        );
 }

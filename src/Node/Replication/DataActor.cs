@@ -3,6 +3,7 @@ using Akka.Event;
 using Failover.Core.Nodes;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
+using Failover.Node.Feed;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
@@ -25,6 +26,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly WakeUp _wakeUp;
+    private readonly PartitionFeed _feed;
     private bool _checkpointing;
 
     /// <summary>How long the log was when the last snapshot could not be written.</summary>
@@ -43,6 +45,11 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             setup.Board.LeaseOf(setup.Options.Partition),
             setup.Clock.Now
         );
+        _replica.Changes = _feed = setup.Feed.History.Attach(
+            setup.Options.Partition,
+            _replica.LastApplied,
+            key => _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
+        );
         _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
@@ -59,9 +66,14 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new RequestCollector())).Forward(m));
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<MemoryShare>(OnMemoryShare);
+        Receive<ListItems>(m =>
+            Sender.Tell(PartitionListing.Of(_replica.Entries, Current().Time, _replica.LastApplied, m.Key))
+        );
     }
 
     private readonly record struct Asker(IActorRef Actor, long Id, Instant Since, bool IsProbe);
+
+    private sealed record ListItems(Bytes? Key);
 
     private sealed record CheckpointEnded(Exception? Failure);
 
@@ -120,7 +132,6 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
 
     private void Drive(ReplicaInput input)
     {
-        var before = _replica.Commit;
         try
         {
             _station.Tell(input);
@@ -130,13 +141,13 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             GiveUp(broken);
         }
 
+        _feed.Publish();
+
         // It only waits for the others of its batch: what comes of it shows when that is flushed.
         if (input is ReplicaInput.Write)
             return;
         TakeCheckpoint();
         _size.Set(_replica.Count, _replica.Size);
-        if (_replica.Commit != before)
-            _setup.Commits.Raise();
     }
 
     /// <summary>
@@ -309,5 +320,5 @@ internal sealed record DataSetup(
     /// <summary>How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</summary>
     public TimeSpan SignOfLifeEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    public CommitSignal Commits { get; init; } = new();
+    public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
 }

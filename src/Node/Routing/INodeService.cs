@@ -1,4 +1,5 @@
 using Failover.Core.Store;
+using Failover.Node.Feed;
 
 namespace Failover.Node.Routing;
 
@@ -39,8 +40,8 @@ internal interface INodeService
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Done when this node's own replicas have next committed something. Take it before looking at them.</summary>
-    Task NextCommit { get; }
+    /// <summary>Prepares a watch of the local replicas. A node without data refuses with <see cref="RefusalReason.Unreachable"/>.</summary>
+    Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;

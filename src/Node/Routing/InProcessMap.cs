@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Failover.Core.Store;
+using Failover.Node.Feed;
 using Failover.Node.Http;
 
 namespace Failover.Node.Routing;
@@ -20,7 +21,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     private TimeSpan Patience => settings.Http.RequestTimeout;
 
     public Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation) =>
-        Ask(async () => Entry<T>(await Read(key, stale: false, cancellation)));
+        Ask(async () => Entry<T>(await Read(key, cancellation)));
 
     public Task<long> PutAsync<T>(string key, T value, TimeSpan ttl, CancellationToken cancellation) =>
         Ask(async () => ((CommandResult.Stored)await Write(Put(key, value, null, ttl), cancellation)).Version);
@@ -68,15 +69,23 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        long? last = null;
+        var watcher = await Ask(async () =>
+            (await Node.Watch(new KeyFilter(Checked(key), IsPrefix: false), Patience, cancellation)).OrProblem()
+        );
+        (long, Bytes?)? last = null;
+
+        // Each gap ends the watch, and the next one starts with the current state.
         while (true)
         {
-            var changed = Node.NextCommit;
-            var stored = await Ask(() => Read(key, stale: true, cancellation));
-            if (last != (stored?.Version ?? 0))
-                yield return Entry<T>(stored);
-            last = stored?.Version ?? 0;
-            await changed.WaitAsync(cancellation);
+            await foreach (var next in watcher.Read(after: null, TimeSpan.FromMinutes(1), cancellation))
+            {
+                if (next is not FeedEvent.Change change)
+                    continue;
+                var json = change.Value?.ToJson();
+                if (last != (change.Version, json))
+                    yield return Entry<T>(json is { } text ? new StoredValue(text, change.Version) : null);
+                last = (change.Version, json);
+            }
         }
     }
 
@@ -92,8 +101,8 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         }
     }
 
-    private async Task<StoredValue?> Read(string key, bool stale, CancellationToken cancellation) =>
-        (await Node.Read(Checked(key), stale, Patience, cancellation)).OrProblem();
+    private async Task<StoredValue?> Read(string key, CancellationToken cancellation) =>
+        (await Node.Read(Checked(key), stale: false, Patience, cancellation)).OrProblem();
 
     private async Task<CommandResult> Write(Command command, CancellationToken cancellation) =>
         (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Failover.Core.Views;
 using Failover.Core.Voting;
+using Failover.Node.Feed;
 using Failover.Node.Lifeline;
 using Failover.Node.Membership;
 
@@ -17,7 +18,7 @@ internal sealed record NodeParts(
     StatusBoard Board,
     PeerSights Sights,
     LogPositions Positions,
-    CommitSignal Commits,
+    ChangeFeed Feed,
     Knowledge Knowledge,
     IActorRef Voter,
     IActorRef Router,
@@ -44,15 +45,19 @@ internal sealed class Knowledge
 
     public Task<int> PartitionsKnown => _partitions.Task;
 
+    /// <summary>Valid once the partition count is known.</summary>
+    public FormationId Formation { get; private set; }
+
     public void Learn(FormationState state)
     {
         _state = state;
-        LearnPartitions(state.Views.Count);
+        LearnPartitions(state);
     }
 
-    public void LearnPartitions(int count)
+    public void LearnPartitions(FormationState state)
     {
-        _count = count;
-        _partitions.TrySetResult(count);
+        Formation = state.Formation;
+        _count = state.Views.Count;
+        _partitions.TrySetResult(_count);
     }
 }

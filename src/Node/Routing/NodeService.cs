@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Failover.Core.Replication;
 using Failover.Core.Store;
+using Failover.Node.Feed;
 
 namespace Failover.Node.Routing;
 
@@ -14,8 +15,6 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
     public NodeSnapshot Current => NodePicture.Of(parts);
 
     public string Reached => parts.Positions.Mark(parts.Board.Count);
-
-    public Task NextCommit => parts.Commits.Next;
 
     public void Tell(Core.Voting.NodeFigures figures) => parts.Board.Figures = figures;
 
@@ -34,6 +33,16 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
                 $"{Self} has not joined a formation yet: is a majority of the voters alive?"
             );
         }
+    }
+
+    public async Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
+        if (refusal is not null)
+            return refusal;
+        return parts.Replica(new PartitionId(0)) is null
+            ? new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; watch on a data node")
+            : new Watcher(parts.Feed, filter, parts.Knowledge.Formation, partitions, parts.Positions.Of);
     }
 
     private int Partitions =>

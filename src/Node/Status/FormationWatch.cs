@@ -89,6 +89,7 @@ internal sealed partial class FormationWatch(
         };
         detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
         parts.Board.Outages = detector.Outages;
+        parts.Feed.Faults = [.. parts.Board.Partitions.Select(partition => WatchFault(parts.Board, partition))];
 
         foreach (var outage in detector.Outages ?? [])
         {
@@ -103,6 +104,16 @@ internal sealed partial class FormationWatch(
             LogRecovered();
         }
     }
+
+    private static string? WatchFault(StatusBoard board, PartitionId partition) =>
+        board
+            .Outages?.FirstOrDefault(o => o.Diagnosis.BlocksReads && o.Partitions.Contains(partition))
+            ?.Diagnosis.Reason
+        ?? (
+            board.Of(partition)?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed
+                ? $"this node's replica of partition {partition} is not in sync"
+                : null
+        );
 
     private void ListTails()
     {

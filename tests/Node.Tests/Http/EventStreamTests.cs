@@ -70,16 +70,14 @@ public sealed class EventStreamTests : HttpTests
     {
         Service.Put("color", "\"green\"");
         using var stream = await Follow("/events?key=color");
-        Assert.Equal("""data: {"key":"color","value":"green","version":1}""", (await Lines(stream, 3))[1]);
+        Assert.Equal("""data: {"key":"color","value":"green","version":1}""", (await Next(stream))[1]);
 
         Service.Put("shape", "1");
-        Service.Commits.Raise();
         Service.Put("color", "[1]");
-        Service.Commits.Raise();
-        Assert.Equal("""data: {"key":"color","value":[1],"version":3}""", (await Lines(stream, 3))[1]);
+        Assert.Equal("""data: {"key":"color","value":[1],"version":3}""", (await Next(stream))[1]);
 
         using var missing = await Follow("/events?key=gone");
-        Assert.Equal("""data: {"key":"gone","value":null,"version":0}""", (await Lines(missing, 3))[1]);
+        Assert.Equal("""data: {"key":"gone","value":null,"version":0}""", (await Next(missing))[1]);
     }
 
     [Fact]
@@ -89,17 +87,60 @@ public sealed class EventStreamTests : HttpTests
         Service.Put("b/1", "1");
         Service.Put("db1\u001fa/1", "1");
         using var stream = await Follow("/events?prefix=a/");
-        Assert.Equal("""data: {"key":"a/1","value":1,"version":1}""", (await Lines(stream, 3))[1]);
-        Assert.Equal("event: complete", (await Lines(stream, 3))[0]);
+        Assert.Equal("""data: {"key":"a/1","value":1,"version":1}""", (await Next(stream))[1]);
+        Assert.Equal("event: complete", (await Next(stream))[0]);
 
         Service.Put("b/2", "1");
         Service.Put("a/2", "2");
-        Service.Commits.Raise();
-        Assert.Equal("""data: {"key":"a/2","value":2,"version":5}""", (await Lines(stream, 3))[1]);
+        Assert.Equal("""data: {"key":"a/2","value":2,"version":5}""", (await Next(stream))[1]);
 
         await Client.DeleteAsync("/kv-store/v1/kv/a%2F1");
-        Service.Commits.Raise();
-        Assert.Equal("""data: {"key":"a/1","value":null,"version":0}""", (await Lines(stream, 3))[1]);
+        Assert.Equal("""data: {"key":"a/1","value":null,"version":0}""", (await Next(stream))[1]);
+    }
+
+    [Fact]
+    public async Task A_watch_resumes_after_its_last_event_id()
+    {
+        using var first = await Follow("/events?prefix=");
+        Client.DefaultRequestHeaders.Add("Last-Event-ID", (await Next(first))[2]["id: ".Length..]);
+        Service.Put("k", "[1,\n2]");
+        await Client.DeleteAsync("/kv-store/v1/kv/k");
+
+        using var second = await Follow("/events?prefix=&progress=60");
+
+        Assert.Equal("event: progress", (await Next(second))[0]);
+        Assert.Equal("""data: {"key":"k","value":[1, 2],"version":1}""", (await Next(second))[1]);
+        Assert.Equal("""data: {"key":"k","value":null,"version":0}""", (await Next(second))[1]);
+    }
+
+    [Fact]
+    public async Task A_notice_has_no_line_that_released_clients_take_for_a_key()
+    {
+        using var stream = await Follow("/events?prefix=");
+        await Next(stream);
+
+        Service.Feed.Faults = ["cut off"];
+
+        Assert.Equal(["event: unavailable", """data:{"detail":"cut off"}"""], await Next(stream));
+    }
+
+    [Fact]
+    public async Task A_malformed_watch_is_refused()
+    {
+        await IsProblem(
+            await Get("/events?key=k", ("Last-Event-ID", "00000000-1:99999999999999999999")),
+            400,
+            "bad-header"
+        );
+        await IsProblem(await Get("/events?key=k&progress=0"), 400, "bad-query");
+    }
+
+    private static async Task<List<string>> Next(StreamReader stream)
+    {
+        List<string> lines = [];
+        while (await stream.ReadLineAsync() is { Length: > 0 } line)
+            lines.Add(line);
+        return lines;
     }
 
     /// <summary>A reader that has had the stream's first lines, and so misses nothing from now on.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Failover.Core.Store;
+using Failover.Node.Feed;
+using Failover.Node.Tests.Feed;
 
 namespace Failover.Node.Tests.Http;
 
@@ -7,9 +9,8 @@ namespace Failover.Node.Tests.Http;
 internal sealed class FakeService : INodeService
 {
     private readonly Lock _gate = new();
-    private readonly ReplicatedMap _map = new();
+    private readonly FedMap _map = new(new ChangeFeed(TimeProvider.System));
     private readonly List<Action<NodeEvent>> _observers = [];
-    private long _sequence;
 
     public NodeId Self { get; init; } = new("app1");
 
@@ -28,9 +29,10 @@ internal sealed class FakeService : INodeService
     /// <summary>What <see cref="Current"/> is after each look at it.</summary>
     public ConcurrentQueue<NodeSnapshot> Next { get; } = [];
 
-    public CommitSignal Commits { get; } = new();
+    public ChangeFeed Feed => _map.Feed;
 
-    public Task NextCommit => Commits.Next;
+    public Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult<ServiceAnswer<Watcher>>(new Watcher(Feed, filter, default, 1, _ => null));
 
     public string Reached { get; set; } = "0:0";
 
@@ -76,7 +78,7 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public void Put(string key, string json) => _map.Apply(new Command.Put(key, json), ++_sequence);
+    public void Put(string key, string json) => _map.Apply(new Command.Put(key, json));
 
     public StoredValue? Find(string key) => _map.Find(key);
 
@@ -95,7 +97,7 @@ internal sealed class FakeService : INodeService
         BeforeWrite?.Invoke();
         lock (_gate)
         {
-            var result = _map.Apply(command, ++_sequence);
+            var result = _map.Apply(command);
             return Task.FromResult<ServiceAnswer<WriteDone>>(new WriteDone(result, new Epoch(3)));
         }
     }

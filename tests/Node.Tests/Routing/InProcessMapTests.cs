@@ -94,7 +94,7 @@ public sealed class InProcessMapTests
     }
 
     [Fact]
-    public async Task A_watcher_sees_what_the_key_is_and_every_change_that_lasts()
+    public async Task A_watcher_sees_what_the_key_is_and_every_change()
     {
         await using var watched = _map.WatchAsync<int>("n").GetAsyncEnumerator();
 
@@ -103,12 +103,12 @@ public sealed class InProcessMapTests
 
         var next = watched.MoveNextAsync();
         _node.Put("other", "1");
-        _node.Commits.Raise();
         Assert.False(next.IsCompleted);
         _node.Put("n", "1");
         _node.Put("n", "2");
-        _node.Commits.Raise();
         Assert.True(await next);
+        Assert.Equal(1, watched.Current?.Value);
+        Assert.True(await watched.MoveNextAsync());
         Assert.Equal(2, watched.Current?.Value);
     }
 
