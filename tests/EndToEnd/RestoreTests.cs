@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using StackExchange.Redis;
 
 namespace Failover.EndToEnd;
 
@@ -61,6 +62,43 @@ public sealed class RestoreTests
             await File.WriteAllLinesAsync(file, content);
             return await formation.Run(["import", file, .. options]);
         }
+    }
+
+    [Fact]
+    public async Task A_backup_keeps_types_bytes_and_deadlines()
+    {
+        await using var formation = await LocalFormation.Start("--nodes", "2", "--partitions", "2");
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(formation.Node("app1").Redis);
+        var (redis, file) = (connection.GetDatabase(), Path.Combine(formation.Directory, "map.jsonl"));
+        byte[] raw = [0xFF, 0, 0xFE];
+        HashEntry[] fields =
+        [
+            new(raw, raw),
+            .. Enumerable.Range(0, 3000).Select(i => new HashEntry($"00{i}", new string('x', 500))),
+        ];
+        foreach (var some in fields.Chunk(100))
+            await redis.HashSetAsync("a", some);
+        await redis.KeyExpireAsync("a", TimeSpan.FromHours(1));
+        await redis.StringSetAsync(raw, raw);
+        var deadline = (await redis.KeyExpireTimeAsync("a"))!.Value;
+
+        var exported = (await formation.Run("export", file)).Succeeded();
+        await redis.StringSetAsync("a", "another type");
+        await redis.KeyDeleteAsync(raw);
+        await File.AppendAllLinesAsync(
+            file,
+            ["""{"key":"b","value":1,"ttl":60,"expiresAt":1}""", "{\"key\":\"old\",\"value\":{ \t \"f\":1}}"]
+        );
+        var imported = (await formation.Run("import", file)).Succeeded();
+
+        Assert.StartsWith("exported 2 keys", exported.Output);
+        Assert.StartsWith("imported 3 keys", imported.Output);
+        Assert.Contains("skipped 1 key that expired", imported.Error);
+        Assert.False(await redis.KeyExistsAsync("b"));
+        Assert.Equal(fields, await redis.HashGetAllAsync("a"));
+        Assert.Equal(deadline, (await redis.KeyExpireTimeAsync("a"))!.Value, TimeSpan.FromMilliseconds(200));
+        Assert.Equal(raw, (byte[]?)await redis.StringGetAsync(raw));
+        Assert.Equal(RedisType.Hash, await redis.KeyTypeAsync("old"));
     }
 
     /// <summary>The version and epoch of a write to each of two partitions.</summary>

@@ -28,10 +28,16 @@ internal sealed class BackupCheck
 
     public void Add(MapLine line)
     {
+        var isInValue = _last is { Part: not null } && _last.Next == BackupLinks.To(_last.Key);
+        if ((isInValue || line.Part > 1) && (_last?.Key, _last?.Part + 1) != (line.Key, line.Part))
+            throw new CommandException(
+                $"a part of key '{(isInValue ? _last! : line).Key}' is missing or out of order; nothing was applied"
+            );
+
         _hasGaps = !line.First && (_hasGaps || _last?.Next != BackupLinks.To(line.Key));
         _groups.UnionWith(BackupLinks.Groups.Where(group => BackupLinks.IsIn(group, line.Key, line.Ttl is not null)));
         HighestVersion = Math.Max(HighestVersion, line.Version ?? 0);
         _last = line;
-        Count++;
+        Count += line.Part > 1 ? 0 : 1;
     }
 }

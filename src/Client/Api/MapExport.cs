@@ -22,8 +22,11 @@ internal static class MapExport
             await using var body = await api.Client.OpenAsync(node, "/state/export?linked=true", cancel);
             using var lines = new StreamReader(body);
             var count = 0L;
-            for (; await lines.ReadLineAsync(cancel) is { } line; count++)
+            while (await lines.ReadLineAsync(cancel) is { } line)
+            {
                 await to.WriteLineAsync(line.AsMemory(), cancel);
+                count += line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line)?.Part > 1 ? 0 : 1;
+            }
             return count;
         }
         catch (HttpRequestException older) when (older.StatusCode == HttpStatusCode.NotFound)

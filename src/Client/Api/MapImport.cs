@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.Text;
+using Failover.Client.Legacy;
+using Failover.Core;
 using Failover.Core.Store;
 
 namespace Failover.Client.Api;
@@ -14,6 +17,15 @@ internal sealed class MapImport(FormationApi api, int partitions)
     private const int MostCharacters = 1 << 20;
 
     private const int RequestsAtOnce = 32;
+
+    private readonly ConcurrentDictionary<PartitionId, ClientSession> _sessions = [];
+    private long _expired;
+
+    /// <summary>Keys that were not restored, because their deadline had passed.</summary>
+    public long Expired => _expired;
+
+    /// <summary>An older formation has stored hashes as JSON objects.</summary>
+    public bool LostTypes { get; private set; }
 
     /// <summary>Raises the formation's epochs and versions above those of the formation that the backup is from.</summary>
     /// <returns>False if an older release prevents it.</returns>
@@ -35,26 +47,31 @@ internal sealed class MapImport(FormationApi api, int partitions)
     }
 
     /// <summary>Later lines count over earlier ones with the same key.</summary>
-    /// <returns>How many lines there were.</returns>
+    /// <returns>How many keys were written.</returns>
     public async Task<long> WriteAsync(IAsyncEnumerable<MapLine> lines, CancellationToken cancel)
     {
         var (count, characters) = (0L, 0);
         var batch = new Dictionary<string, MapLine>(StringComparer.Ordinal);
         await foreach (var line in lines)
         {
-            if (batch.Count == MostKeys || characters > MostCharacters)
+            if (batch.Count == MostKeys || characters > MostCharacters || line.Part > 1)
                 await WriteBatch();
             batch[line.Key] = line;
             characters += line.Key.Length + line.Body.Length;
-            count++;
+            count += line.Part > 1 ? 0 : 1;
         }
 
         await WriteBatch();
-        return count;
+        return count - Expired;
 
         async Task WriteBatch()
         {
-            await WriteAsync(batch.Values, cancel);
+            await WriteAsync(batch.Values.Where(line => !line.IsTyped).ToList(), cancel);
+            await Parallel.ForEachAsync(
+                batch.Values.Where(line => line.IsTyped).GroupBy(line => HashSlot.PartitionOf(line.Key, partitions)),
+                new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = cancel },
+                async (part, cancelled) => await WriteAsync(part.ToArray(), cancelled)
+            );
             batch.Clear();
             characters = 0;
         }
@@ -74,15 +91,30 @@ internal sealed class MapImport(FormationApi api, int partitions)
 
     private async Task WriteAsync(MapLine[] lines, CancellationToken cancel)
     {
-        var request = lines is [{ Ttl: not null } single]
-            ? new ApiRequest(HttpMethod.Put, FormationApi.KeyPath(single.Key), single.Body)
-            : new ApiRequest(HttpMethod.Patch, "/state", Together(lines));
-        var answer = await api.Client.SendAsync(request with { IsIdempotent = true }, cancel);
+        var answer = await api.Client.SendAsync(RequestFor(lines), cancel);
         if (answer.Status == 413 && lines.Length > 1)
         {
             // The node's limits are lower than usual.
             await WriteAsync(lines[..(lines.Length / 2)], cancel);
             await WriteAsync(lines[(lines.Length / 2)..], cancel);
+        }
+        else if (lines[0].IsTyped && answer.IsSuccess)
+        {
+            Interlocked.Add(
+                ref _expired,
+                FormationApi.Parse(answer, DocumentsContext.Default.JsonElement).GetProperty("expired").GetInt32()
+            );
+        }
+        else if (lines[0].IsTyped && UntypedImport.IsRequiredBy(answer))
+        {
+            var live = lines
+                .Select(line => UntypedImport.Convert(line, DateTimeOffset.UtcNow))
+                .OfType<MapLine>()
+                .ToList();
+            Interlocked.Add(ref _expired, lines.Length - live.Count);
+            if (lines.Any(line => line.Type == "hash"))
+                LostTypes = true;
+            await WriteAsync(live, cancel);
         }
         else if (!answer.IsSuccess)
         {
@@ -92,6 +124,23 @@ internal sealed class MapImport(FormationApi api, int partitions)
             );
         }
     }
+
+    private ApiRequest RequestFor(MapLine[] lines) =>
+        lines switch
+        {
+            // Without a session, a late duplicate of a value's first part would discard the later ones.
+            [{ IsTyped: true } first, ..] => new(
+                HttpMethod.Post,
+                "/state/import",
+                string.Join('\n', lines.Select(line => line.TypedBody)),
+                _sessions.GetOrAdd(HashSlot.PartitionOf(first.Key, partitions), _ => new())
+            ),
+            [{ Ttl: not null } single] => new(HttpMethod.Put, FormationApi.KeyPath(single.Key), single.Body)
+            {
+                IsIdempotent = true,
+            },
+            _ => new(HttpMethod.Patch, "/state", Together(lines)) { IsIdempotent = true },
+        };
 
     private static string Together(MapLine[] lines)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -12,6 +13,9 @@ namespace Failover.Client.Api;
 /// <param name="First">The line begins a backup with <see cref="Messages.BackupLinks"/>.</param>
 /// <param name="Next">The link to the next key.</param>
 /// <param name="Rest">The group that all later keys belong to.</param>
+/// <param name="Type">Null for a JSON document.</param>
+/// <param name="ExpiresAt">Unix time in milliseconds. It takes precedence over the TTL.</param>
+/// <param name="Part">Numbers the lines of a large value, from 1.</param>
 internal sealed record MapLine(
     [property: JsonRequired] string Key,
     [property: JsonRequired] JsonElement Value,
@@ -20,9 +24,26 @@ internal sealed record MapLine(
     long? PartedAt = null,
     bool First = false,
     uint? Next = null,
-    string? Rest = null
+    string? Rest = null,
+    string? Type = null,
+    long? ExpiresAt = null,
+    int? Part = null
 )
 {
+    /// <summary>Only <c>POST /state/import</c> restores it exactly.</summary>
+    public bool IsTyped => Type is not null || ExpiresAt is not null;
+
+    /// <summary>The line for that request. The value keeps its original escapes.</summary>
+    public string TypedBody =>
+        $"{{\"key\":{ValueText.Quote(Key)},\"value\":{Value.GetRawText()}"
+        + (Type is null ? "" : $",\"type\":{ValueText.Quote(Type)}")
+        + (Part is null ? "" : $",\"part\":{Part}")
+        + (
+            ExpiresAt is not null ? $",\"expiresAt\":{ExpiresAt}}}"
+            : Ttl is not null ? $",\"ttl\":{Ttl}}}"
+            : "}"
+        );
+
     /// <summary>The value, or with a time to live both, as the interface takes them.</summary>
     public string Body =>
         Ttl is { } ttl
@@ -50,13 +71,24 @@ internal sealed record MapLine(
         }
     }
 
-    private static MapLine? Parse(string line)
+    /// <returns>Null if the line is malformed.</returns>
+    public static MapLine? Parse(string line)
     {
         try
         {
+            var read = JsonSerializer.Deserialize(line, MapLineContext.Default.MapLine);
+
+            // Backups of ae7d4e1, and plain exports, mark a hash by whitespace.
+            if (read is { Type: null } && JsonMarshal.GetRawUtf8Value(read.Value).StartsWith("{ \t \""u8))
+                read = read with { Type = "hash" };
             return
-                JsonSerializer.Deserialize(line, MapLineContext.Default.MapLine)
-                    is { Key.Length: > 0, Ttl: null or > 0 } read
+                read
+                    is { Key: not null, Ttl: null or > 0, ExpiresAt: null or > 0 }
+                        and (
+                            { Type: null, Key.Length: > 0, Part: null }
+                            or { Type: "string", Part: null }
+                            or { Type: "hash", Value.ValueKind: JsonValueKind.Object, Part: null or > 0 }
+                        )
                 ? read
                 : null;
         }

@@ -62,11 +62,17 @@ internal static class BackupCommands
                             "failover: warning: not all nodes are upgraded, so versions and epochs may repeat those of the backup's formation"
                         );
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
-                    var count = await new MapImport(api, partitions).WriteAsync(
-                        MapLine.ReadAsync(file, name, cancel),
-                        cancel
-                    );
+                    var import = new MapImport(api, partitions);
+                    var count = await import.WriteAsync(MapLine.ReadAsync(file, name, cancel), cancel);
                     surroundings.Out.WriteLine($"imported {Keys(count)}");
+                    if (import.Expired > 0)
+                        surroundings.Error.WriteLine(
+                            $"failover: warning: skipped {Keys(import.Expired)} that expired after the export"
+                        );
+                    if (import.LostTypes)
+                        surroundings.Error.WriteLine(
+                            "failover: warning: not all nodes are upgraded, so hashes were stored as JSON objects"
+                        );
                 },
                 from,
                 partial,

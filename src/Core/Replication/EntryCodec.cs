@@ -22,6 +22,7 @@ public static class EntryCodec
     /// <summary>Requests, which travel between nodes but are never logged.</summary>
     private const byte Execute = 128;
     private const byte ListKeys = 129;
+    private const byte Import = 140;
 
     /// <summary>Kinds that mark something in the log on a disk, and are no entries.</summary>
     public const byte Truncation = 4;
@@ -103,6 +104,10 @@ public static class EntryCodec
                 writer.Write(Execute);
                 writer.Write(execute.Payload);
                 writer.Write(execute.IsReadOnly);
+                break;
+            case Command.Import import:
+                writer.Write(Import);
+                writer.Write(import.Items);
                 break;
             case Command.ListKeys list:
                 writer.Write(ListKeys);
@@ -196,6 +201,8 @@ public static class EntryCodec
                 );
             case Execute:
                 return new Command.Execute(reader.ReadText(), reader.ReadFlag());
+            case Import:
+                return new Command.Import(reader.ReadText());
             case ListKeys:
                 return new Command.ListKeys(
                     (int)reader.ReadNumber(),

@@ -47,7 +47,7 @@ public sealed partial class Replica
     private void OnWrite(ReplicaInput.Write write, ICollection<ReplicaEffect> effects)
     {
         // The sender may learn of the protocol level first, and will retry.
-        if (!IsLeading || (write.Command is Command.Execute && !Executes))
+        if (!IsLeading || (write.Command is Command.Execute or Command.Import && !Executes))
         {
             effects.Add(new ReplicaEffect.Answer(write.Token, RequestOutcome.NotPrimary.Instance));
         }

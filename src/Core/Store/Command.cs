@@ -39,6 +39,7 @@ public abstract record Command
         this switch
         {
             Execute execute => Bytes.HashOf(execute.Payload.Span),
+            Import import => Bytes.HashOf(import.Items.Span),
             Put put => Mark(Mark(Mark(Mark(1, put.Key), put.Value), put.IfVersion), put.Ttl.Ticks),
             Delete delete => Mark(Mark(2, delete.Key), delete.IfVersion),
             Update update => update.Entries.Aggregate(3u, (mark, e) => Mark(Mark(mark, e.Key), e.Value)),
@@ -81,6 +82,12 @@ public abstract record Command
     internal sealed record Execute(Bytes Payload, bool IsReadOnly) : Command
     {
         public override int Size => Payload.Length + 8;
+    }
+
+    /// <summary>Restores a sequence of <see cref="ImportedItem"/>. The result counts the keys that had not expired.</summary>
+    internal sealed record Import(Bytes Items) : Command
+    {
+        public override int Size => Items.Length + 8;
     }
 
     /// <summary>Reads a <see cref="KeyPage"/>.</summary>

@@ -21,6 +21,9 @@ internal abstract class DataType(byte tag, string name)
     public static DataType Of(byte tag) =>
         tag < ByTag.Length ? ByTag[tag] : throw new InvalidDataException($"an unknown type of value ({tag})");
 
+    /// <returns>Null for an unknown name. A JSON document has no name of its own.</returns>
+    public static DataType? Named(string name) => Array.Find(ByTag, type => type != Json && type.Name == name);
+
     /// <summary>Must be deterministic, and must copy the arguments that it keeps.</summary>
     /// <param name="before">May be no value.</param>
     /// <returns>No value if the key is to be deleted.</returns>
@@ -29,8 +32,17 @@ internal abstract class DataType(byte tag, string name)
 
     public abstract Bytes ToJson(in Value value);
 
+    /// <summary>The value for a backup. A collection is split into documents of about this size.</summary>
+    public virtual IEnumerable<Bytes> ToJsonParts(Value value, int partBytes) => [ToJson(value)];
+
+    /// <summary>Reverses <see cref="ToJsonParts"/>: the whole value, or an edit that adds one part.</summary>
+    /// <returns>Null if the document is not of this type.</returns>
+    public abstract Effect? FromJson(Bytes key, Bytes json);
+
     private sealed class JsonType(byte tag) : DataType(tag, "string")
     {
         public override Bytes ToJson(in Value value) => value.Bytes;
+
+        public override Effect? FromJson(Bytes key, Bytes json) => new(EffectKind.Replace, key, 0, json, Tag);
     }
 }

@@ -16,6 +16,7 @@ internal static class MapCommands
             Command.Update update => Update(update, keys),
             Command.Transaction transaction => Transact(transaction, keys),
             Command.ListKeys list => new CommandResult.Reply(KeyPage.Read(list, keys).Encode()),
+            Command.Import import => Import(import, keys),
             Command.Barrier => CommandResult.None.Instance,
             _ => throw new UnreachableException($"Unhandled command: {command}"),
         };
@@ -62,6 +63,9 @@ internal static class MapCommands
             Set(keys, key, value, default);
         return new CommandResult.Updated(keys.Version, update.Entries.Length);
     }
+
+    private static CommandResult.Updated Import(Command.Import import, Keyspace keys) =>
+        new(keys.Version, ImportedItem.ReadAll(import.Items).Count(item => item.Restore(keys)));
 
     private static CommandResult Transact(Command.Transaction transaction, Keyspace keys)
     {

@@ -144,6 +144,8 @@ internal sealed class RawJson : JsonConverter<ReadOnlyMemory<byte>>
     AllowDuplicateProperties = false
 )]
 [JsonSerializable(typeof(KeyValue))]
+[JsonSerializable(typeof(ImportLine))]
+[JsonSerializable(typeof(ImportDone))]
 [JsonSerializable(typeof(KeysDocument))]
 [JsonSerializable(typeof(KeyWritten))]
 [JsonSerializable(typeof(NewAmount))]

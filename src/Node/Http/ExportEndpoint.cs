@@ -4,10 +4,13 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>The whole map for a backup, a document a line as <c>GET</c> of the key gives it: <c>/state/export</c>.</summary>
+/// <summary><c>GET /state/export</c>: the whole map as JSON lines. See docs/backup.md.</summary>
 internal static class ExportEndpoint
 {
-    private const int FlushEvery = 32 * 1024;
+    private const int FlushBytes = 32 << 10;
+
+    /// <summary>Importing one part must not hold up the event loop.</summary>
+    private const int PartBytes = 32 << 10;
 
     public static void MapExport(this IEndpointRouteBuilder api) =>
         api.MapGet("/state/export", Get)
@@ -15,56 +18,86 @@ internal static class ExportEndpoint
             .Produces<KeyValue>(contentType: "application/x-ndjson")
             .ProducesProblem(503);
 
-    /// <summary>One moment of each partition, keys in ordinal order. Clients read it line by line, however large it is.</summary>
-    /// <param name="linked">Adds <see cref="BackupLinks"/>, which the import of older releases rejects.</param>
+    /// <summary>A snapshot of each partition, in key order.</summary>
+    /// <param name="linked">Adds types, deadlines and links, and splits large values. The import of older releases rejects these.</param>
     private static async Task Get(HttpContext context, bool? linked, NodeSettings settings, INodeService node)
     {
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
-        var map = (await node.ReadAll("primary", timeout, context.RequestAborted)).OrProblem();
-
+        using var items = new SortedItems(
+            (await node.ReadPartitions("primary", timeout, context.RequestAborted)).OrProblem()
+        );
         context.Response.ContentType = "application/x-ndjson; charset=utf-8";
         var body = context.Response.BodyWriter;
         await using var writer = new Utf8JsonWriter(body, Documents.Writing);
-        var pending = 0L;
-        var entries = map.OrderBy(entry => entry.Key).ToArray();
-        var rests = new Dictionary<int, string>();
-        foreach (var group in BackupLinks.Groups)
-            rests.TryAdd(
-                Array.FindLastIndex(
-                    entries,
-                    e => !BackupLinks.IsIn(group, e.Key.ToString(), e.Value.Ttl != TimeSpan.Zero)
-                ),
-                group
-            );
-        foreach (var (index, (key, value)) in entries.Index())
+        var rests = linked is true ? RestsOf(items) : null;
+
+        for (var index = 0; index < items.Count; index++)
         {
-            writer.WriteStartObject();
-            writer.WriteString("key", key.ToString());
-            writer.WritePropertyName("value");
-            writer.WriteRawValue(value.Json.Span, skipInputValidation: true);
-            writer.WriteNumber("version", value.Version);
-            if (value.Ttl != TimeSpan.Zero)
-                writer.WriteNumber("ttl", value.Ttl.TotalSeconds);
-            if (linked is true && index + 1 < entries.Length)
+            var (item, map) = items[index];
+            using var parts = (
+                rests is null ? [item.Value.ToJson()] : item.Value.Type.ToJsonParts(item.Value, PartBytes)
+            ).GetEnumerator();
+            for (var (part, hasMore) = (1, parts.MoveNext()); hasMore; part++)
             {
-                if (index == 0)
-                    writer.WriteBoolean("first", true);
-                writer.WriteNumber("next", BackupLinks.To(entries[index + 1].Key.ToString()));
-                if (rests.TryGetValue(index, out var rest))
-                    writer.WriteString("rest", rest);
+                writer.WriteStartObject();
+                WriteItem(writer, item, parts.Current, map, isBackup: rests is not null);
+                hasMore = parts.MoveNext();
+                if (hasMore || part > 1)
+                    writer.WriteNumber("part", part);
+                if (rests is not null && (hasMore || index + 1 < items.Count))
+                {
+                    if (index == 0 && part == 1)
+                        writer.WriteBoolean("first", true);
+                    writer.WriteNumber("next", BackupLinks.To($"{(hasMore ? item : items[index + 1].Item).Key}"));
+                    if (!hasMore && rests.TryGetValue(index, out var rest))
+                        writer.WriteString("rest", rest);
+                }
+                writer.WriteEndObject();
+                writer.Flush();
+                writer.Reset();
+                body.Write("\n"u8);
+                if (body.UnflushedBytes >= FlushBytes)
+                    await body.FlushAsync(context.RequestAborted);
             }
-
-            writer.WriteEndObject();
-            pending += writer.BytesCommitted + writer.BytesPending;
-            writer.Flush();
-            writer.Reset();
-            body.Write("\n"u8);
-            if (pending < FlushEvery)
-                continue;
-            pending = 0;
-            await body.FlushAsync(context.RequestAborted);
         }
-
         await body.FlushAsync(context.RequestAborted);
+    }
+
+    private static void WriteItem(Utf8JsonWriter writer, in Item item, Bytes json, StoredMap map, bool isBackup)
+    {
+        writer.WriteString("key", item.Key.ToString());
+        writer.WritePropertyName("value");
+        writer.WriteRawValue(json.Span, skipInputValidation: true);
+        writer.WriteNumber("version", item.Version);
+        if (isBackup && item.Value.Type != DataType.Json)
+            writer.WriteString("type", item.Value.Type.Name);
+        if (item.Deadline == 0)
+            return;
+        writer.WriteNumber("ttl", Math.Max(0.001, new TimeSpan(item.Deadline - map.Time).TotalSeconds));
+
+        // Until the partition's clock starts, it has only relative TTLs.
+        if (isBackup && map.Time > 0)
+            writer.WriteNumber(
+                "expiresAt",
+                (long)(((Int128)item.Deadline + map.WallOffset) / TimeSpan.TicksPerMillisecond)
+            );
+    }
+
+    /// <summary>For each of <see cref="BackupLinks.Groups"/>, the last item that is not in it.</summary>
+    private static Dictionary<int, string> RestsOf(SortedItems items)
+    {
+        Dictionary<int, string> rests = [];
+        foreach (var group in BackupLinks.Groups)
+        {
+            var index = items.Count - 1;
+            while (
+                index >= 0
+                && items[index].Item is var item
+                && BackupLinks.IsIn(group, $"{item.Key}", item.Deadline != 0)
+            )
+                index--;
+            rests.TryAdd(index, group);
+        }
+        return rests;
     }
 }

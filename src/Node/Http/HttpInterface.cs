@@ -57,6 +57,7 @@ internal static class HttpInterface
         api.MapGroup("").WithTags("Keys").MapKeyList();
         api.MapGroup("").WithTags("State").MapState();
         api.MapGroup("").WithTags("State").MapExport();
+        api.MapGroup("").WithTags("State").MapImport();
         api.MapGroup("").WithTags("Roles").MapRoles();
         api.MapGroup("").WithTags("Views").MapViews();
         api.MapGroup("").WithTags("Operations").MapOperations();

@@ -30,21 +30,24 @@ internal static class StateEndpoints
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         if (asked != "primary")
             context.Response.Headers[StaleHeader] = "true";
-        var map = (await node.ReadAll(asked, timeout, context.RequestAborted)).OrProblem();
+        using var items = new SortedItems(
+            (await node.ReadPartitions(asked, timeout, context.RequestAborted)).OrProblem()
+        );
 
         context.Response.ContentType = "application/json; charset=utf-8";
         var body = context.Response.BodyWriter;
         await using var writer = new Utf8JsonWriter(body, Documents.Writing);
         writer.WriteStartObject();
-        foreach (var (key, value) in map.OrderBy(entry => entry.Key))
+        for (var i = 0; i < items.Count; i++)
         {
+            var (key, value, _, _) = items[i].Item;
             if (key.IsText)
                 writer.WritePropertyName(key.Span);
             else
                 writer.WritePropertyName(key.ToString());
-            writer.WriteRawValue(value.Json.Span, skipInputValidation: true);
+            writer.WriteRawValue(value.ToJson().Span, skipInputValidation: true);
             // Wait for the reader now and then, instead of keeping the whole text of a large map in memory.
-            if (writer.BytesPending < FlushEvery)
+            if (writer.BytesPending + body.UnflushedBytes < FlushEvery)
                 continue;
             writer.Flush();
             await body.FlushAsync(context.RequestAborted);

@@ -37,6 +37,9 @@ internal interface INodeService
     /// <param name="replica"><c>primary</c>, <c>standby</c> or a node's name.</param>
     Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Like <see cref="ReadAll"/>, but unmerged, so that each map keeps its types and its clock.</summary>
+    Task<ServiceAnswer<StoredMap[]>> ReadPartitions(string replica, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 

@@ -23,6 +23,8 @@ internal sealed partial class NodeService
         // Nodes that announce no level take a key for text, and the replicas would differ.
         if (!command.NamesText && !(parts.Knowledge.State?.Level >= Level.Named))
             return new Refusal(RefusalReason.Conflict, "a key that is no text must wait until all nodes are upgraded");
+        if (command is Command.Import && parts.Knowledge.State is { Executes: false })
+            return new Refusal(RefusalReason.Conflict, "a typed import must wait until all nodes are upgraded");
         if (PartitionOf(command) is not { } partition)
             return new Refusal(
                 RefusalReason.Conflict,
@@ -112,19 +114,29 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
+        var (maps, refusal) = await ReadPartitions(replica, timeout, cancellation).ConfigureAwait(false);
+        return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
+    }
+
+    public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
         (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
         if (unroutable is not null)
             return unroutable;
-        var whole = StoredMap.Empty;
+        var maps = new StoredMap[Partitions];
         for (var i = 0; i < Partitions; i++)
         {
             var part = await ReadAll(new PartitionId(i), replica, timeout, cancellation).ConfigureAwait(false);
             if (part.Refusal is { } refusal)
                 return refusal;
-            whole = whole.Count == 0 ? part.Value! : whole.With(part.Value!);
+            maps[i] = part.Value!;
         }
 
-        return whole;
+        return maps;
     }
 
     /// <summary>The one partition that all of a command's keys lie in; null if there are several.</summary>
@@ -138,6 +150,8 @@ internal sealed partial class NodeService
                 return HashSlot.PartitionOf(delete.Key, Partitions);
             case Command.Add add:
                 return HashSlot.PartitionOf(add.Key, Partitions);
+            case Command.Import import:
+                return PartitionOf(ImportedItem.ReadAll(import.Items).Select(item => item.Content.Key));
             case Command.Update update:
                 return PartitionOf(update.Entries.Select(e => e.Key));
             case Command.Transaction transaction:

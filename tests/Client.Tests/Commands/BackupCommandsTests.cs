@@ -168,6 +168,35 @@ public sealed class BackupCommandsTests : IDisposable
     }
 
     [Fact]
+    public async Task An_older_formation_gets_the_unexpired_keys_without_types()
+    {
+        var file = _directory.Write(
+            "map.jsonl",
+            """{"key":"a","value":{"f":"1"},"type":"hash"}""" + "\n" + """{"key":"b","value":1,"ttl":9,"expiresAt":1}"""
+        );
+        await using var node = await FakeNode.StartAsync(r =>
+            r.Target == "/state/import" ? new FakeAnswer(404) : Cluster
+        );
+
+        var run = await CommandRun.AgainstAsync(node, "import", file);
+
+        Assert.Equal((0, "imported 1 key"), (run.ExitCode, run.Out.Trim()));
+        Assert.Matches("skipped 1 key .*\n.*hashes were stored as JSON objects", run.Error);
+        Assert.Equal("""{"a":{"f":"1"}}""", node.Requests[^1].Body);
+    }
+
+    [Fact]
+    public async Task A_value_with_a_missing_part_is_refused()
+    {
+        var file = _directory.Write("map.jsonl", """{"key":"a","value":{"f":"1"},"type":"hash","part":2}""");
+        await using var node = await FakeNode.StartAsync("{}");
+
+        (await CommandRun.AgainstAsync(node, "import", file)).Fails(
+            "a part of key 'a' is missing or out of order; nothing was applied"
+        );
+    }
+
+    [Fact]
     public async Task A_refusal_names_the_key()
     {
         var file = _directory.Write("map.jsonl", Lines);

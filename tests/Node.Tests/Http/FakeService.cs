@@ -136,6 +136,19 @@ internal sealed class FakeService : INodeService
         return Task.FromResult<ServiceAnswer<StoredMap>>(Refusal is { } refusal ? refusal : _map.Snapshot());
     }
 
+    /// <summary>When set, replaces the single map.</summary>
+    public StoredMap[]? Partitions { get; set; }
+
+    public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var (map, refusal) = await ReadAll(replica, timeout, cancellation);
+        return new(Partitions ?? [map!], refusal);
+    }
+
     public Task<ServiceAnswer<OperationDone>> Operate(
         Operation operation,
         TimeSpan timeout,

@@ -18,6 +18,9 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash")
     /// <summary>Arguments: records of a <see cref="FieldTrie"/>.</summary>
     public const byte Load = 2;
 
+    /// <summary>Argument: a sequence of packed fields.</summary>
+    public const byte Merge = 3;
+
     private const int MaxPackedBytes = 1024;
 
     /// <summary>Reads a value as a hash. No value is an empty hash, and a JSON object is converted.</summary>
@@ -66,6 +69,10 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash")
                 foreach (var name in arguments)
                     hash = With(hash, name, null);
                 break;
+            case Merge when arguments is [var packed]:
+                foreach (var field in Fields(new Value(this, packed)))
+                    hash = With(hash, field.Name, field);
+                break;
             case Load:
                 var trie = hash.Collection as FieldTrie ?? new FieldTrie();
                 foreach (var record in arguments)
@@ -78,11 +85,41 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash")
         return hash.Size == 0 ? default : hash;
     }
 
-    public override Bytes ToJson(in Value value)
+    public override Bytes ToJson(in Value value) => ToJson(Fields(value));
+
+    public override IEnumerable<Bytes> ToJsonParts(Value value, int partBytes)
+    {
+        var (part, bytes) = (new List<Field>(), 0);
+        foreach (var field in Fields(value))
+        {
+            if (bytes > 0 && bytes + field.Size > partBytes)
+            {
+                yield return ToJson(part);
+                (part, bytes) = ([], 0);
+            }
+            part.Add(field);
+            bytes += field.Size;
+        }
+        yield return ToJson(part);
+    }
+
+    public override Effect? FromJson(Bytes key, Bytes json)
+    {
+        if (Parse(json) is not { Size: > 0 } hash)
+            return null;
+        var fields = Fields(hash).ToList();
+        var packed = new byte[fields.Sum(field => field.Size)];
+        var writer = new PackedWriter(packed);
+        foreach (var field in fields)
+            field.WriteTo(ref writer);
+        return new(EffectKind.Edit, key, Merge, Type: Tag, Arguments: [new Bytes(packed)]);
+    }
+
+    private static Bytes ToJson(IEnumerable<Field> fields)
     {
         var json = new ArrayBufferWriter<byte>();
         json.Write(JsonValues.HashPrefix);
-        foreach (var field in Fields(value))
+        foreach (var field in fields)
         {
             if (json.WrittenCount > JsonValues.HashPrefix.Length)
                 json.Write(","u8);

@@ -34,4 +34,7 @@ internal sealed class StringType(byte tag) : DataType(tag, "string")
     }
 
     public override Bytes ToJson(in Value value) => JsonBytes.ToJson(value.Bytes.Span);
+
+    public override Effect? FromJson(Bytes key, Bytes json) =>
+        new(EffectKind.Replace, key, 0, new Bytes(JsonBytes.FromJson(json)), Tag);
 }

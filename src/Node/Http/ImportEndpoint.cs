@@ -1,0 +1,94 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Http;
+
+/// <summary>The members of an exported line that an import uses.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
+internal sealed record ImportLine(
+    [property: JsonRequired] string? Key,
+    [property: JsonRequired] JsonElement Value,
+    string? Type = null,
+    double? Ttl = null,
+    long? ExpiresAt = null,
+    int? Part = null
+);
+
+internal sealed record ImportDone(int Imported, int Expired);
+
+/// <summary><c>POST /state/import</c>: atomically restores exported lines of one partition.</summary>
+internal static class ImportEndpoint
+{
+    public static void MapImport(this IEndpointRouteBuilder api) =>
+        api.MapPost("/state/import", Post)
+            .CountAs("update")
+            .Accepts<ImportLine>("application/x-ndjson", "application/json")
+            .ProducesProblem(400)
+            .ProducesProblem(507);
+
+    private static async Task<ImportDone> Post(HttpContext context, NodeSettings settings, INodeService node)
+    {
+        var stamp = RequestHeaders.Stamp(context.Request);
+        var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
+        var (import, keys) = await RequestBody.Read(context.Request, settings.Http, Parse);
+        var done = (await node.Write(import, stamp, timeout, context.RequestAborted)).OrProblem();
+        var imported = ((CommandResult.Updated)done.Result).Count;
+        return new ImportDone(imported, keys - imported);
+    }
+
+    private static (Command.Import Import, int Keys) Parse(ReadOnlySequence<byte> json, HttpSettings limits)
+    {
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowMultipleValues = true });
+        var (items, keys) = (new PackedBuffer(), 0);
+        for (var lines = 0; reader.Read(); lines++)
+        {
+            if (lines == limits.UpdateEntries)
+                throw new ProblemException(
+                    Problem.TooLarge("update-entries", lines, $"the import has more than {lines} lines")
+                );
+            var item = ItemOf(JsonSerializer.Deserialize(ref reader, Documents.Default.ImportLine), limits);
+            item.WriteTo(items);
+            keys += item.Continues ? 0 : 1;
+        }
+        return (new Command.Import(items.Take()), keys);
+    }
+
+    private static ImportedItem ItemOf(ImportLine? line, HttpSettings limits)
+    {
+        if (line is not { Key: { } name, Ttl: null or > 0, ExpiresAt: null or > 0, Part: null or > 0 })
+            throw RequestBody.Invalid("a line needs a key; ttl, expiresAt and part must be positive");
+
+        // Redis allows the empty key, and does not count the database's prefix.
+        var key = new Bytes(name);
+        if (key.Length > limits.KeyBytes + KeyList.PrefixOf(KeyList.DatabaseOf(key.Span)).Length)
+            KeyPath.Check(name, limits.KeyBytes);
+
+        var raw = new ReadOnlySequence<byte>(JsonMarshal.GetRawUtf8Value(line.Value).ToArray());
+        var reader = new Utf8JsonReader(raw);
+        reader.Read();
+        var json = RequestBody.CompactValue(ref reader, raw, limits.BodyBytes, name);
+        var type = line.Type is null ? DataType.Json : DataType.Named(line.Type);
+        if (type?.FromJson(key, json) is not { } content || (line.Part > 1 && content.Kind != EffectKind.Edit))
+            throw RequestBody.Invalid($"the value of {name} cannot be imported as '{line.Type ?? "json"}'");
+
+        // Older releases stored Redis strings as JSON, which is longer than the bytes that the limit applied to.
+        if (content.Operand.Length > limits.ValueBytes && JsonBytes.FromJson(json).Length > limits.ValueBytes)
+            throw new ProblemException(
+                Problem.TooLarge(
+                    "value",
+                    limits.ValueBytes,
+                    $"the value of {name} is larger than {limits.ValueBytes} bytes"
+                )
+            );
+
+        return new ImportedItem(
+            content,
+            long.CreateSaturating((Int128)(line.ExpiresAt ?? 0) * TimeSpan.TicksPerMillisecond),
+            new TimeSpan(long.CreateSaturating(Math.Ceiling((line.Ttl ?? 0) * TimeSpan.TicksPerSecond))),
+            Continues: line.Part > 1
+        );
+    }
+}
