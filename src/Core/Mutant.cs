@@ -51,6 +51,24 @@ internal static class Mutant
         "meet-anyone",
         "hear-anyone",
         "raise-early",
+        "duplicate-in-batch",
+        "reply-before-commit",
+        "forget-continuation",
+        "ignore-overlay",
+        "log-rolled-back",
+        "write-during-script",
+        "keep-deposed-script",
+        "shortcut-without-lease",
+        "expire-unstamped",
+        "read-expired",
+        "edit-expired",
+        "freeze-in-outage",
+        "keep-old-clock",
+        "trust-own-wall-clock",
+        "stamp-earliest-wall",
+        "bridge-latest-wall",
+        "execute-early",
+        "silent-snapshot",
     ];
 
     /// <summary>Those that only the simulation of two sites can notice.</summary>
@@ -69,92 +87,70 @@ internal static class Mutant
         "drop-tail",
     ];
 
-    public static bool NoFencing => _active == "no-fencing";
-    public static bool OwnStopTimeout => _active == "own-stop-timeout";
-    public static bool TrustCommitMark => _active == "trust-commit-mark";
-    public static bool OwnLeaseTerms => _active == "own-lease-terms";
-    public static bool ForgetLeaseLimit => _active == "forget-lease-limit";
-    public static bool FixedLease => _active == "fixed-lease";
-    public static bool TrustRestartedDisk => _active == "trust-restarted-disk";
-    public static bool ConfirmEarly => _active == "confirm-early";
-    public static bool AnyLogWins => _active == "any-log-wins";
-    public static bool PromoteAnyRun => _active == "promote-any-run";
-    public static bool DiscardContradicted => _active == "discard-contradicted";
-    public static bool EmptyMajority => _active == "empty-majority";
-    public static bool AckBeforeStandby => _active == "ack-before-standby";
-    public static bool KeepVersions => _active == "keep-versions";
-    public static bool ForgetLongerHold => _active == "forget-longer-hold";
-    public static bool IgnoreWitnessHolds => _active == "ignore-witness-holds";
-    public static bool IgnoreRegisterHolds => _active == "ignore-register-holds";
-    public static bool TrustFirst => _active == "trust-first";
-    public static bool TrustName => _active == "trust-name";
-    public static bool TrustNoWitness => _active == "trust-no-witness";
-    public static bool AnyWitness => _active == "any-witness";
-    public static bool SwitchWitnessEarly => _active == "switch-witness-early";
-    public static bool NoBarrier => _active == "no-barrier";
-    public static bool KeepDivergedTail => _active == "keep-diverged-tail";
-    public static bool ForgetPromise => _active == "forget-promise";
-    public static bool TellBeforeSaved => _active == "tell-before-saved";
-    public static bool VoteWithoutMemory => _active == "vote-without-memory";
-    public static bool IgnoreGrant => _active == "ignore-grant";
-    public static bool StaleRead => _active == "stale-read";
-    public static bool ForgetSession => _active == "forget-session";
-    public static bool ForgetEviction => _active == "forget-eviction";
-    public static bool ServeBeforeCatchUp => _active == "serve-before-catch-up";
-    public static bool ShrinkBeforeCommit => _active == "shrink-before-commit";
-    public static bool NaiveVoters => _active == "naive-voters";
-    public static bool OutdatedElectorate => _active == "outdated-electorate";
-    public static bool SettleEarly => _active == "settle-early";
-    public static bool ExpireEarly => _active == "expire-early";
-    public static bool MeetAnyone => _active == "meet-anyone";
-    public static bool HearAnyone => _active == "hear-anyone";
-    public static bool RaiseEarly => _active == "raise-early";
-    public static bool IgnoreSiteGrant => _active == "ignore-site-grant";
-    public static bool ForgetTerm => _active == "forget-term";
-    public static bool DropTail => _active == "drop-tail";
+    private static bool Is(string name) => _active == name;
 #else
-    public static bool NoFencing => false;
-    public static bool OwnStopTimeout => false;
-    public static bool TrustCommitMark => false;
-    public static bool OwnLeaseTerms => false;
-    public static bool ForgetLeaseLimit => false;
-    public static bool FixedLease => false;
-    public static bool TrustRestartedDisk => false;
-    public static bool ConfirmEarly => false;
-    public static bool AnyLogWins => false;
-    public static bool PromoteAnyRun => false;
-    public static bool DiscardContradicted => false;
-    public static bool EmptyMajority => false;
-    public static bool AckBeforeStandby => false;
-    public static bool KeepVersions => false;
-    public static bool ForgetLongerHold => false;
-    public static bool IgnoreWitnessHolds => false;
-    public static bool IgnoreRegisterHolds => false;
-    public static bool TrustFirst => false;
-    public static bool TrustName => false;
-    public static bool TrustNoWitness => false;
-    public static bool AnyWitness => false;
-    public static bool SwitchWitnessEarly => false;
-    public static bool NoBarrier => false;
-    public static bool KeepDivergedTail => false;
-    public static bool ForgetPromise => false;
-    public static bool TellBeforeSaved => false;
-    public static bool VoteWithoutMemory => false;
-    public static bool IgnoreGrant => false;
-    public static bool StaleRead => false;
-    public static bool ForgetSession => false;
-    public static bool ForgetEviction => false;
-    public static bool ServeBeforeCatchUp => false;
-    public static bool ShrinkBeforeCommit => false;
-    public static bool NaiveVoters => false;
-    public static bool OutdatedElectorate => false;
-    public static bool SettleEarly => false;
-    public static bool ExpireEarly => false;
-    public static bool MeetAnyone => false;
-    public static bool HearAnyone => false;
-    public static bool RaiseEarly => false;
-    public static bool IgnoreSiteGrant => false;
-    public static bool ForgetTerm => false;
-    public static bool DropTail => false;
+    private static bool Is(string _) => false;
 #endif
+
+    public static bool NoFencing => Is("no-fencing");
+    public static bool OwnStopTimeout => Is("own-stop-timeout");
+    public static bool TrustCommitMark => Is("trust-commit-mark");
+    public static bool OwnLeaseTerms => Is("own-lease-terms");
+    public static bool ForgetLeaseLimit => Is("forget-lease-limit");
+    public static bool FixedLease => Is("fixed-lease");
+    public static bool TrustRestartedDisk => Is("trust-restarted-disk");
+    public static bool ConfirmEarly => Is("confirm-early");
+    public static bool AnyLogWins => Is("any-log-wins");
+    public static bool PromoteAnyRun => Is("promote-any-run");
+    public static bool DiscardContradicted => Is("discard-contradicted");
+    public static bool EmptyMajority => Is("empty-majority");
+    public static bool AckBeforeStandby => Is("ack-before-standby");
+    public static bool KeepVersions => Is("keep-versions");
+    public static bool ForgetLongerHold => Is("forget-longer-hold");
+    public static bool IgnoreWitnessHolds => Is("ignore-witness-holds");
+    public static bool IgnoreRegisterHolds => Is("ignore-register-holds");
+    public static bool TrustFirst => Is("trust-first");
+    public static bool TrustName => Is("trust-name");
+    public static bool TrustNoWitness => Is("trust-no-witness");
+    public static bool AnyWitness => Is("any-witness");
+    public static bool SwitchWitnessEarly => Is("switch-witness-early");
+    public static bool NoBarrier => Is("no-barrier");
+    public static bool KeepDivergedTail => Is("keep-diverged-tail");
+    public static bool ForgetPromise => Is("forget-promise");
+    public static bool TellBeforeSaved => Is("tell-before-saved");
+    public static bool VoteWithoutMemory => Is("vote-without-memory");
+    public static bool IgnoreGrant => Is("ignore-grant");
+    public static bool StaleRead => Is("stale-read");
+    public static bool ForgetSession => Is("forget-session");
+    public static bool ForgetEviction => Is("forget-eviction");
+    public static bool ServeBeforeCatchUp => Is("serve-before-catch-up");
+    public static bool ShrinkBeforeCommit => Is("shrink-before-commit");
+    public static bool NaiveVoters => Is("naive-voters");
+    public static bool OutdatedElectorate => Is("outdated-electorate");
+    public static bool SettleEarly => Is("settle-early");
+    public static bool ExpireEarly => Is("expire-early");
+    public static bool MeetAnyone => Is("meet-anyone");
+    public static bool HearAnyone => Is("hear-anyone");
+    public static bool RaiseEarly => Is("raise-early");
+    public static bool IgnoreSiteGrant => Is("ignore-site-grant");
+    public static bool ForgetTerm => Is("forget-term");
+    public static bool DropTail => Is("drop-tail");
+    public static bool DuplicateInBatch => Is("duplicate-in-batch");
+    public static bool ReplyBeforeCommit => Is("reply-before-commit");
+    public static bool ForgetContinuation => Is("forget-continuation");
+    public static bool IgnoreOverlay => Is("ignore-overlay");
+    public static bool LogRolledBack => Is("log-rolled-back");
+    public static bool WriteDuringScript => Is("write-during-script");
+    public static bool KeepDeposedScript => Is("keep-deposed-script");
+    public static bool ShortcutWithoutLease => Is("shortcut-without-lease");
+    public static bool ExpireUnstamped => Is("expire-unstamped");
+    public static bool ReadExpired => Is("read-expired");
+    public static bool EditExpired => Is("edit-expired");
+    public static bool FreezeInOutage => Is("freeze-in-outage");
+    public static bool KeepOldClock => Is("keep-old-clock");
+    public static bool TrustOwnWallClock => Is("trust-own-wall-clock");
+    public static bool StampEarliestWall => Is("stamp-earliest-wall");
+    public static bool BridgeLatestWall => Is("bridge-latest-wall");
+    public static bool ExecuteEarly => Is("execute-early");
+    public static bool SilentSnapshot => Is("silent-snapshot");
 }

@@ -44,6 +44,8 @@ public static class ProbeCodec
         };
         if (votes.Reliance is { } reliance)
             wire.RelianceTicks = reliance.Ticks;
+        if (votes.Wall is { } wall)
+            wire.WallMilliseconds = wall.UnixMilliseconds;
         if (votes.AnsweredAt is { } answeredAt)
             wire.AnsweredAtTicks = answeredAt.SinceStart.Ticks;
         foreach (var (partition, epoch, granted) in votes.Answers)
@@ -104,6 +106,7 @@ public static class ProbeCodec
                 )
                 {
                     Run = new(wire.Votes.Run),
+                    Wall = wire.Votes.HasWallMilliseconds ? new WallTime(wire.Votes.WallMilliseconds) : null,
                     Reliance = wire.Votes.HasRelianceTicks ? new TimeSpan(wire.Votes.RelianceTicks) : null,
                     AnsweredAt = wire.Votes.HasAnsweredAtTicks ? At(wire.Votes.AnsweredAtTicks) : null,
                 },

@@ -552,6 +552,7 @@ internal static class Arbitrary
         {
             Reliance = reliance,
             AnsweredAt = answered,
+            Wall = reliance is null ? null : new WallTime(sent.Ticks / 3),
             Run = new(sent.Ticks / 2),
         };
 

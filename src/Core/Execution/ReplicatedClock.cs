@@ -21,14 +21,18 @@ internal sealed class ReplicatedClock
     /// <summary>It continues a primary's clock, as opposed to an old stamp from the log.</summary>
     public bool IsSynchronized { get; private set; }
 
-    public WallClock Wall { get; set; }
+    /// <summary>Null while this node has compared its wall clock with no other.</summary>
+    public WallClock? Wall { get; set; } = default(WallClock);
 
     /// <returns>0 while the clock has not started.</returns>
     public long Read(StoredMap map, Instant now)
     {
         var time = _reading == 0 ? 0 : _reading + (now - _readAt).Ticks;
-        if (!IsSynchronized && map.Time > 0)
-            time = Math.Max(time, now.SinceStart.Ticks + Wall.Low - map.WallOffset - Tolerance);
+        if (!IsSynchronized && map.Time > 0 && Wall is { } wall && !Mutant.FreezeInOutage)
+            time = Math.Max(
+                time,
+                now.SinceStart.Ticks + (Mutant.BridgeLatestWall ? wall.High : wall.Low) - map.WallOffset - Tolerance
+            );
         return Math.Max(map.Time, time / Resolution * Resolution);
     }
 
@@ -43,7 +47,7 @@ internal sealed class ReplicatedClock
             return;
         IsSynchronized = isCurrent || (IsSynchronized && epoch == _epoch);
         // A delayed reading is ignored. Local time is discounted, so that a fast local clock cannot run ahead for good.
-        if (epoch > _epoch || time > _reading + ((now - _readAt).Ticks / 10 * 9))
+        if ((epoch > _epoch && !Mutant.KeepOldClock) || time > _reading + ((now - _readAt).Ticks / 10 * 9))
             (_reading, _readAt, _epoch) = (time, now, epoch);
     }
 
@@ -60,11 +64,15 @@ internal sealed class ReplicatedClock
 
     /// <summary>The <see cref="StoredMap.WallOffset"/> that the next entry must leave behind.</summary>
     public long WallOffset(StoredMap map, long time, Instant now) =>
-        Steady(map, now.SinceStart.Ticks + Wall.High - time);
+        Wall is { } wall
+            ? Steady(map, now.SinceStart.Ticks + (Mutant.StampEarliestWall ? wall.Low : wall.High) - time)
+            : map.WallOffset;
 
     /// <summary>The offset that translates Unix times. Of two clocks that disagree, it uses this node's.</summary>
     public long UnixOffset(StoredMap map, long time, Instant now) =>
-        Steady(map, now.SinceStart.Ticks + Math.Min(Math.Max(Wall.Own, Wall.Low), Wall.High) - time);
+        Wall is { } wall
+            ? Steady(map, now.SinceStart.Ticks + Math.Min(Math.Max(wall.Own, wall.Low), wall.High) - time)
+            : map.WallOffset;
 
     private static long Steady(StoredMap map, long offset) =>
         map.Time > 0 && Math.Abs(offset - map.WallOffset) <= Tolerance

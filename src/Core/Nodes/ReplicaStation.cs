@@ -40,8 +40,7 @@ public sealed class ReplicaStation(
     protected override void Step(ReplicaInput input, List<ReplicaEffect> effects)
     {
         replica.Allowance = board.Allowance;
-        var wall = (host.WallNow.UnixMilliseconds * TimeSpan.TicksPerMillisecond) - host.Now.SinceStart.Ticks;
-        replica.Wall = new(wall, wall, wall);
+        replica.Wall = board.Wall;
         replica.Step(input, host.Now, effects);
         // A write that only waits for the others of its batch shows when that is flushed.
         if (

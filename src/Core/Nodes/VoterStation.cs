@@ -29,6 +29,7 @@ public sealed class VoterStation(Voter voter, IVoterHost host) : Station<VoterIn
 
     protected override void Step(VoterInput input, List<VoterEffect> effects)
     {
+        voter.WallReading = (host.Now, host.WallNow);
         voter.Step(input, host.Now, effects);
         host.Stepped(effects);
     }

@@ -26,7 +26,7 @@ public sealed partial class Replica
         set => _map.Changes = value;
     }
 
-    internal WallClock Wall
+    internal WallClock? Wall
     {
         get => _clock.Wall;
         set => _clock.Wall = value;
@@ -48,15 +48,22 @@ public sealed partial class Replica
     internal StoredMap Entries => _map.Entries;
 
     /// <summary>Every replica reads executed entries.</summary>
-    private bool Executes => _mayExecute || _map.Entries.Time > 0;
+    private bool Executes => _mayExecute || _map.Entries.Time > 0 || Mutant.ExecuteEarly;
+
+    /// <summary>It can neither measure an outage nor stamp a batch yet. The voter sends a flush when it can.</summary>
+    private bool AwaitsWallTime => Wall is null && Executes;
 
     /// <summary>The reading that followers synchronize with; 0 if there is none.</summary>
     private long ClockReading =>
         _clock.IsSynchronized && Role != ReplicaRole.Promoting ? _clock.Read(_map.Entries, Now) : 0;
 
-    /// <summary>Whether entries that no client asked for may be appended.</summary>
+    /// <summary>Whether entries that no client asked for may be appended. They acknowledge nothing, so stamps ignore <c>min-in-sync</c>.</summary>
     private bool MayStamp =>
-        Role == ReplicaRole.Primary && EnoughHold && !_view!.Follows && _site is not { IsActive: false };
+        Role == ReplicaRole.Primary
+        && (Executes || EnoughHold)
+        && !AwaitsWallTime
+        && !_view!.Follows
+        && _site is not { IsActive: false };
 
     private Instant? NextExpiry =>
         !MayStamp || _commit < _log.Last.Sequence || _detached is not null ? null
@@ -78,7 +85,12 @@ public sealed partial class Replica
     /// <summary>One batch is in flight at a time: one write to each disk, one message to each replica. The next one gathers meanwhile.</summary>
     private void AppendUnflushed(Instant now, ICollection<ReplicaEffect> effects)
     {
-        if (_commit < _log.Last.Sequence || Released || _detached is { HasEnded: false })
+        if (
+            _commit < _log.Last.Sequence
+            || Released
+            || AwaitsWallTime
+            || (_detached is { HasEnded: false } && !Mutant.WriteDuringScript)
+        )
             return;
         if (!Executes)
         {
@@ -92,7 +104,7 @@ public sealed partial class Replica
             _unflushed.Enqueue(parcel.Write);
         }
 
-        if (_detached is var (detached, _))
+        if (_detached is (var detached, HasEnded: true))
         {
             _detached = null;
             Hold(
@@ -113,7 +125,9 @@ public sealed partial class Replica
     {
         var expires = MustExpire(now);
         var needsStamp = MayStamp && (_readsAwaitingStamp.Count > 0 || (expires && _map.Entries.Time == 0));
-        if (_map.Entries.Time == 0)
+
+        // Only once, even if the first batch logs nothing: followers may have taken a reading since.
+        if (_map.Entries.Time == 0 && !_clock.IsSynchronized)
             _clock.Lead(Epoch, _map.Entries, now);
         var time = _clock.Read(_map.Entries, now);
         Open(_batch, _map.Entries, time);
@@ -146,7 +160,7 @@ public sealed partial class Replica
             CommandResult? known = null;
             if (write.Session is { } session && !Mutant.ForgetSession)
             {
-                if (!_inBatch.Add((session.Client, session.Request)))
+                if (!_inBatch.Add((session.Client, session.Request)) && !Mutant.DuplicateInBatch)
                     break;
                 known = _sessions.Find(session, write.Command.Fingerprint);
             }
@@ -194,7 +208,9 @@ public sealed partial class Replica
     /// <param name="first">The index of the request's first entry, if it has any.</param>
     private void Hold(ReplicaInput.Write write, RequestOutcome outcome, Batch batch, int first)
     {
-        _inLog.Enqueue((_log.Last.Sequence + batch.Entries.Count, write.Token, outcome));
+        _inLog.Enqueue(
+            (_log.Last.Sequence + (Mutant.ReplyBeforeCommit ? first : batch.Entries.Count), write.Token, outcome)
+        );
         if (!ReferenceEquals(write, _parcel?.Write))
             return;
         if (first < batch.Entries.Count)

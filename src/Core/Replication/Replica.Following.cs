@@ -216,7 +216,8 @@ public sealed partial class Replica
         _log.Reset(snapshot.At, snapshot.Epochs);
         _map = new ReplicatedMap(snapshot.Entries, _map.Now) { Changes = Changes };
         _clock.Reset();
-        Changes?.Reset(snapshot.At);
+        if (!Mutant.SilentSnapshot)
+            Changes?.Reset(snapshot.At);
         _sessions = new SessionTable(_options.SessionCapacity, snapshot.Sessions);
         _commit = snapshot.At.Sequence;
         _verified = 0;

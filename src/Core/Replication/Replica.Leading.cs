@@ -229,6 +229,9 @@ public sealed partial class Replica
     /// <summary>Commits what every replica that counts holds. Older entries commit only behind this epoch's barrier (Raft §5.4.2).</summary>
     private void TryCommit(Instant now, ICollection<ReplicaEffect> effects)
     {
+        if (Role == ReplicaRole.Promoting && AwaitsWallTime)
+            return;
+
         var held = Held();
 
         // A copy begins to lead without a barrier: there may be nothing to commit.

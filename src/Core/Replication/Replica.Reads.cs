@@ -22,7 +22,7 @@ public sealed partial class Replica
             || _site is { IsActive: false }
             || !Executes
             || lease.Epoch != Epoch
-            || !(now < lease.HeldUntil)
+            || !(now < lease.HeldUntil || Mutant.ShortcutWithoutLease)
         )
             return null;
         Now = now;
@@ -41,7 +41,7 @@ public sealed partial class Replica
         else if (_site is { IsActive: false })
             effects.Add(AtOtherSite(TokenOf(input)));
         else if (Role == ReplicaRole.Primary && (HoldsLease(now) || Mutant.StaleRead))
-            Serve(input, isStamped ? _map.Entries.Time : Time, effects);
+            Serve(input, isStamped || Mutant.ReadExpired ? _map.Entries.Time : Time, effects);
         else if (WaitingRequests >= _options.MaxWaiting)
             effects.Add(Overloaded(TokenOf(input)));
         else if (Role == ReplicaRole.Primary)
@@ -68,7 +68,12 @@ public sealed partial class Replica
             _ => time > map.Time && map.EarliestDeadline < time,
         };
 
-        if (dependsOnTime && MayStamp)
+        if (dependsOnTime && !MayStamp)
+        {
+            // This primary is giving up its epoch, and appends nothing more.
+            _parked.Add(input);
+        }
+        else if (dependsOnTime && !Mutant.ExpireUnstamped)
         {
             _readsAwaitingStamp.Enqueue((input, time));
             ScheduleFlush(effects);

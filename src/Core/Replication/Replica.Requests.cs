@@ -201,7 +201,8 @@ public sealed partial class Replica
         _unflushed.Clear();
         _large.Clear();
         _parcel = null;
-        _detached = null;
+        if (!Mutant.KeepDeposedScript)
+            _detached = null;
         _readsAwaitingStamp.Clear();
         _readsWithoutLease.Clear();
         _parked.Clear();

@@ -66,7 +66,7 @@ internal sealed class SessionTable
             // The primary has deduplicated it already.
             if (session is not null)
                 Record(session, executed.RequestFingerprint, Extend(default, executed.Result), entry.Position);
-            else if (executed.Continues is { } request)
+            else if (executed.Continues is { } request && !Mutant.ForgetContinuation)
                 Continue(request, executed.Result);
             if (_replyBytes > MaxReplyBytes)
                 DropOldestReplies();

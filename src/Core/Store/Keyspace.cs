@@ -90,7 +90,12 @@ internal sealed class Keyspace
         }
 
         _undo.RemoveRange(to.Changes, _undo.Count - to.Changes);
-        (_effects.Length, Growth, Allocated, Scripts) = (to.EffectBytes, to.Growth, to.Allocated, to.Scripts);
+        (_effects.Length, Growth, Allocated, Scripts) = (
+            Mutant.LogRolledBack ? _effects.Length : to.EffectBytes,
+            to.Growth,
+            to.Allocated,
+            to.Scripts
+        );
     }
 
     /// <returns>The default if the key is absent or has expired.</returns>
@@ -134,7 +139,7 @@ internal sealed class Keyspace
     {
         var value = Change(
             new(EffectKind.Edit, key, operation, default, type.Tag, arguments.ToArray()),
-            Reclaim(key)
+            Mutant.EditExpired ? Find(key) : Reclaim(key)
         ).Value;
         Allocated += value.Bytes.Length;
         return value;
@@ -180,7 +185,9 @@ internal sealed class Keyspace
     public void SetWallOffset(long offset) => new Effect(EffectKind.WallOffset, Number: offset).WriteTo(_effects);
 
     private Item Lookup(Bytes key) =>
-        _overlay.Count > 0 && _overlay.TryGetValue(key, out var item) ? item : Committed.ItemOf(key);
+        _overlay.Count > 0 && !Mutant.IgnoreOverlay && _overlay.TryGetValue(key, out var item)
+            ? item
+            : Committed.ItemOf(key);
 
     private void Fill(Bytes key, in Value value)
     {

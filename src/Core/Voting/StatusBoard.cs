@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Failover.Core.Execution;
 using Failover.Core.Leases;
 using Failover.Core.Replication;
 
@@ -37,6 +39,7 @@ public sealed class StatusBoard(int partitions)
     private readonly LeaseSlot[] _leases = [.. Enumerable.Range(0, partitions).Select(_ => new LeaseSlot())];
     private long _siteHeldUntil = Instant.Never.SinceStart.Ticks;
     private long _allowance;
+    private volatile StrongBox<WallClock?> _wall = new();
     private volatile int _count = partitions;
     private volatile bool _limitsArePending;
     private volatile string[] _alarms = [];
@@ -80,6 +83,17 @@ public sealed class StatusBoard(int partitions)
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _allowance));
         set => Volatile.Write(ref _allowance, value.Ticks);
+    }
+
+    /// <summary>The result of <see cref="WallClockAgreement"/>; null until there is one.</summary>
+    internal WallClock? Wall
+    {
+        get => _wall.Value;
+        set
+        {
+            if (value != _wall.Value)
+                _wall = new(value);
+        }
     }
 
     /// <summary>The register does not yet record how long this node's application takes to stop, so it must not start.</summary>

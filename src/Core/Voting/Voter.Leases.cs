@@ -92,6 +92,7 @@ public sealed partial class Voter
         {
             Reliance = answer.Reliance,
             AnsweredAt = _now,
+            Wall = WallReading?.Wall,
             Run = _options.Incarnation,
         };
         if (answer.To == _options.Self)

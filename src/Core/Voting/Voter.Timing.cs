@@ -1,6 +1,7 @@
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
+using Failover.Core.Replication;
 using Failover.Core.Views;
 
 namespace Failover.Core.Voting;
@@ -13,10 +14,14 @@ public sealed partial class Voter
 
     private static readonly ProposalId Recording = new(-2);
 
+    private readonly WallClockAgreement _wallClocks;
     private LeaseTerms _terms;
 
     /// <summary>Null while the register cannot record limits.</summary>
     private LimitRecorder? _limits;
+
+    /// <summary>The wall clock, which the owner reads before each step, and an instant before that reading.</summary>
+    internal (Instant NotBefore, WallTime Wall)? WallReading { get; set; }
 
     /// <summary>More often than configured while the register does not permit the configured reliance.</summary>
     private TimeSpan ClaimEvery => _options.Lease.ClaimEvery.AtMost(_terms.Reliance / 2);
@@ -31,7 +36,12 @@ public sealed partial class Voter
             new VoterEffect.Vote(
                 link,
                 sender,
-                new Votes(_options.Self, heartbeat.SentAt, []) { AnsweredAt = _now, Run = _options.Incarnation }
+                new Votes(_options.Self, heartbeat.SentAt, [])
+                {
+                    AnsweredAt = _now,
+                    Wall = WallReading?.Wall,
+                    Run = _options.Incarnation,
+                }
             )
         );
     }
@@ -42,6 +52,24 @@ public sealed partial class Voter
             return;
         peer.Health.RoundTrips.Replied(votes.SentAt, _now);
         CheckClock(peer, votes);
+        if (votes.Wall is not { } wall || votes.Run != peer.Incarnation)
+            return;
+
+        // These votes may grant the first lease, and a primary needs the wall time to serve.
+        _wallClocks.Sample(votes.Voter, wall, votes.SentAt, _now);
+        AgreeOnWallTime();
+    }
+
+    private void AgreeOnWallTime()
+    {
+        if (WallReading is not var (notBefore, wall))
+            return;
+
+        _wallClocks.Sample(_options.Self, wall, notBefore, _now);
+        var wasUnknown = _board.Wall is null;
+        _board.Wall = _wallClocks.Agree(_voters.Voters is [var only] && only == _options.Self, _now);
+        if (wasUnknown && _board.Wall is not null)
+            TellReplicas(_ => ReplicaInput.Flush.Instance);
     }
 
     /// <summary>The farthest live voter counts, not the nearest majority: the lease must not lapse when a near voter fails.</summary>

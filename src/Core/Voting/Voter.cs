@@ -73,6 +73,7 @@ public sealed partial class Voter
         // The configured list founds a formation. Later the voters may be others.
         _voters = recovered.State?.Electorate ?? options.Voters;
         _nextBeat = now;
+        _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
         _itself = new Peer(options.Self, options.Detection);
         // Even an empty memory may be one that was lost just after a lease was granted.
         _grants = new LeaseGrants(options.Lease, now);
@@ -188,6 +189,7 @@ public sealed partial class Voter
     private void Beat()
     {
         AdaptToNetwork();
+        AgreeOnWallTime();
         var report = Report();
         var leads = report.Replicas.Any(r => r.Claims(_options.Detection.HungAfter));
         _nextBeat = _now + (leads ? ClaimEvery : _options.Lease.Interval);

@@ -24,6 +24,9 @@ public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnsw
     /// <summary>On the voter's clock, to compare clock rates.</summary>
     internal Instant? AnsweredAt { get; init; }
 
+    /// <summary>The voter's wall clock when it replied; null from a release that does not send it.</summary>
+    internal WallTime? Wall { get; init; }
+
     /// <summary>The voter's process: each has its own clock.</summary>
     internal Incarnation Run { get; init; }
 }
