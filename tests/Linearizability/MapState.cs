@@ -21,14 +21,15 @@ internal sealed class MapState : IEquatable<MapState>
     public MapState? After(Operation operation, long latest)
     {
         Access.Write?[] values = [.. _values];
-        for (var i = 0; i < _keys.Length; i++)
+        foreach (var key in operation.Accesses.Select(a => a.Key).Distinct())
         {
+            var i = Array.IndexOf(_keys, key);
             var before = values[i];
-            if (!(operation.InvokedAt > before?.ExpiresBy) && TryApply(operation, _keys[i], ref values[i]))
+            if (!(operation.InvokedAt > before?.ExpiresBy) && TryApply(operation, key, ref values[i]))
                 continue;
 
             values[i] = null;
-            if (!(latest >= before?.ExpiresFrom) || !TryApply(operation, _keys[i], ref values[i]))
+            if (!(latest >= before?.ExpiresFrom) || !TryApply(operation, key, ref values[i]))
                 return null;
         }
 

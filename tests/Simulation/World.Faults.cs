@@ -74,6 +74,9 @@ internal sealed partial class World
                 board.HealthAilment = "its check fails";
                 For(machine, Now + until, () => board.HealthAilment = null);
                 break;
+            case FaultKind.WallClockJumps:
+                SetWallClock();
+                break;
             case FaultKind.Storm:
                 StormLoss = 0.3;
                 After(until, () => StormLoss = 0);
@@ -276,6 +279,7 @@ internal sealed partial class World
             return;
         var partition = process.Partitions[fault.Index % process.Partitions.Length];
         partition.Hang(true);
+        _hangs += duration;
         For(machine, Now + duration, () => partition.Hang(false));
     }
 

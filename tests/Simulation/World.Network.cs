@@ -78,6 +78,15 @@ internal sealed partial class World
         return !_healed && _network.Chance(Scenario.Stragglers) ? delay * (100 * _network.Unit()) : delay;
     }
 
-    private void Deliver(Machine to, long run, TimeSpan delay, Action<Process> deliver) =>
-        _queue.Enqueue(new Event(to, run, () => deliver(to.Process!)), ((Now + delay).Ticks, _order++));
+    private void Deliver(Machine to, long run, TimeSpan delay, Action<Process> deliver)
+    {
+        var sentAt = Now;
+        _queue.Enqueue(new Event(to, run, Arrive), ((Now + delay).Ticks, _order++));
+
+        void Arrive()
+        {
+            _longestTransit = _longestTransit.AtLeast(Now - sentAt);
+            deliver(to.Process!);
+        }
+    }
 }

@@ -207,7 +207,7 @@ internal sealed partial class World
                     m.Process!.Partitions[l.Partition.Value].Replica is var replica
                     && replica.Commit == l.Count
                     && replica.Last.Sequence == l.Count
-                    && replica.InspectedNextExpiry is null
+                    && replica.InspectedMap.Mortals == 0
                 )
         );
 
@@ -220,11 +220,13 @@ internal sealed partial class World
                 ledger.SameMap(machine.Process!.Partitions[ledger.Partition.Value]);
         }
 
+        foreach (var client in _clients)
+            client.WriteHistory();
         var explained = History.Where(o => !Ledgers[o.Key[1] - '0'].LostByForce);
         if (Checker.FindViolation(explained) is { } key)
         {
-            foreach (var operation in History.Where(o => Logs && o.Key == key).OrderBy(o => o.InvokedAt))
-                Log(operation.ToString());
+            foreach (var operation in History.Where(o => Logs && o.Key[1] == key[1]).OrderBy(o => o.InvokedAt))
+                Log($"{operation} {string.Join(' ', operation.Accesses)}");
             throw new Violation("linearizability", $"no order explains what clients were told of {key}");
         }
     }

@@ -59,6 +59,7 @@ internal sealed partial class World
                     }
             ),
         ];
+        ExecutionRandom = random.Fork();
         _everyone = [.. Machines, .. Outsiders];
         _cut = new bool[_everyone.Length, _everyone.Length];
         _lastDelivery = new TimeSpan[_everyone.Length, _everyone.Length];
@@ -69,6 +70,9 @@ internal sealed partial class World
     public Scenario Scenario { get; }
 
     public SeededRandom Random { get; }
+
+    /// <summary>For scripts and wall clocks.</summary>
+    public SeededRandom ExecutionRandom { get; }
 
     /// <summary>The formation's.</summary>
     public IReadOnlyList<Machine> Machines { get; }

@@ -1,4 +1,5 @@
 using Failover.Core.Store;
+using Failover.Simulation.Execution;
 using Failover.Simulation.Nodes;
 
 namespace Failover.Simulation.Checks;
@@ -6,22 +7,43 @@ namespace Failover.Simulation.Checks;
 /// <summary>The answers to clients.</summary>
 internal sealed partial class PartitionLedger
 {
-    public void Answered(ReplicaDriver shell, ReplicaInput request, RequestOutcome outcome)
+    private readonly Dictionary<Command, SessionStamp> _sessionOf = new(ReferenceEqualityComparer.Instance);
+
+    public PendingRequest Submitted(ReplicaInput input, Action<RequestOutcome> answered)
+    {
+        if (input is ReplicaInput.Write { Session: { } session } write)
+            _reference.Submitted(_sessionOf[write.Command] = session, write.Command);
+        return new PendingRequest(input, answered, world.Now, _lastAcknowledged);
+    }
+
+    /// <summary>A command's logged result, and when it was committed; null if it never took effect.</summary>
+    public (CommandResult Result, TimeSpan At)? OutcomeOf(Command command) =>
+        _sessionOf.TryGetValue(command, out var session)
+        && _reference.Find(session) is { Result: not CommandResult.SessionExpired } found
+            ? (found.Result, _committedAt.GetValueOrDefault(_committed[(int)found.Sequence - 1].Position, world.Now))
+            : null;
+
+    public void Answered(ReplicaDriver shell, PendingRequest request, RequestOutcome outcome)
     {
         switch (outcome)
         {
+            case RequestOutcome.Written read
+                when request.Input is ReplicaInput.Write { Command: Command.Execute { IsReadOnly: true } pipeline }:
+                MayAnswer(shell, read.Epoch);
+                var (scripts, replies) = (Script.Of(pipeline), Script.Replies(read.Result));
+                OnRead(shell, request, outcome, map => Observes(map, scripts, replies), isDetached: scripts[0].IsSlow);
+                break;
             case RequestOutcome.Written written:
                 MayAnswer(shell, written.Epoch);
-                OnAcknowledged(shell, (ReplicaInput.Write)request, written.Result);
+                OnAcknowledged(shell, (ReplicaInput.Write)request.Input, written.Result);
                 break;
             case RequestOutcome.ReadOne read:
                 MayAnswer(shell, shell.Replica.Epoch);
-                OnRead(shell, ((ReplicaInput.Read)request).Key, read.Value);
+                OnRead(shell, request, outcome, map => Holds(map, ((ReplicaInput.Read)request.Input).Key, read.Value));
                 break;
             case RequestOutcome.ReadMany many:
                 MayAnswer(shell, shell.Replica.Epoch);
-                foreach (var (key, value) in many.Entries)
-                    OnRead(shell, key, value);
+                OnRead(shell, request, outcome, map => many.Entries.All(e => Holds(map, e.Key, e.Value)));
                 break;
         }
     }
@@ -42,11 +64,15 @@ internal sealed partial class PartitionLedger
 
     private void OnAcknowledged(ReplicaDriver shell, ReplicaInput.Write write, CommandResult result)
     {
-        if (_reference.Find(write.Session!) is not { } applied)
-            throw new Violation("acknowledged means committed", $"{shell.Self} acknowledged {write.Command}");
+        // A straggler of a request that the client has long given up, or a retry of one that was forgotten.
         if (result is CommandResult.SessionExpired && _reference.IsRefused(write.Session!))
-            return; // A straggler of a request that the client has long given up, or a retry of one that was forgotten.
-        if (applied.Result != result)
+            return;
+        if (_reference.Find(write.Session!) is not { } applied)
+            throw new Violation(
+                "acknowledged means committed",
+                $"{shell.Self} acknowledged {write.Command} with {result}"
+            );
+        if (applied.Result != result && !AddsOnlyReads(write.Command, applied, result))
             throw new Violation("exactly once", $"{write.Command} gave {applied.Result}, answered {result}");
         if (applied.Sequence > shell.Replica.Commit)
             throw new Violation("acknowledged means committed", $"{shell.Self} acknowledged {write.Command} too soon");
@@ -60,26 +86,66 @@ internal sealed partial class PartitionLedger
         _lastAcknowledged = Math.Max(_lastAcknowledged, applied.Sequence);
     }
 
-    private void OnRead(ReplicaDriver shell, Bytes key, StoredValue? value)
+    /// <summary>The replies after a pipeline's last change are not logged.</summary>
+    private bool AddsOnlyReads(Command command, (CommandResult Result, long Sequence) applied, CommandResult result)
+    {
+        if (command is not Command.Execute pipeline || result is not CommandResult.Reply)
+            return false;
+
+        var (logged, replies) = (Script.Replies(applied.Result), Script.Replies(result));
+        return replies.Take(logged.Length).SequenceEqual(logged)
+            && Observes(
+                _reference.At(applied.Sequence),
+                Script.Of(pipeline)[logged.Length..],
+                replies[logged.Length..]
+            );
+    }
+
+    /// <summary>A read must show a committed map at its committed time: an expiry is state too.</summary>
+    private void OnRead(
+        ReplicaDriver shell,
+        PendingRequest read,
+        RequestOutcome outcome,
+        Func<ModelMap, bool> explains,
+        bool isDetached = false
+    )
     {
         if (shell.Replica.Commit < _lastAcknowledged)
             throw new Violation(
                 "reads are fresh",
                 $"{shell.Self} read at {shell.Replica.Commit} of {_lastAcknowledged}"
             );
-        // A lease that has come back is taken before anything else in a step: reads that waited for it see the map as it was then.
-        var commit = shell.Replica.Commit;
-        while (!Held(commit, key, value))
+
+        // A read that has waited for the lease sees the map as it was when the step began.
+        var oldest = isDetached
+            ? Math.Min(read.Acknowledged, _lastAcknowledged)
+            : Math.Max(shell.CommitBefore, _lastAcknowledged);
+        var rule = "reads are fresh and committed";
+        for (var commit = shell.Replica.Commit; commit >= oldest; commit--)
         {
-            if (--commit < Math.Max(shell.CommitBefore, _lastAcknowledged))
-                throw new Violation("reads are fresh", $"{shell.Self} read {value} for {key}");
+            if (!explains(_reference.At(commit)))
+                continue;
+            if (explains(OnArrival(commit, shell, read)))
+                return;
+            rule = "no key outlives its deadline";
         }
+
+        throw new Violation(rule, $"{shell.Self} answered {read.Input} with {outcome}");
     }
 
-    private bool Held(long commit, Bytes key, StoredValue? value)
+    private static bool Observes(ModelMap map, Script[] scripts, string[] replies)
     {
-        StoredValue? expected = _reference.At(commit).TryGetValue(key, out var stored) ? stored : null;
-        return (value?.Json, value?.Version) == (expected?.Json, expected?.Version) && !(value?.Ttl > expected?.Ttl);
+        var fork = map.Fork(map.Time);
+        return replies.Index().All(reply => fork.Reproduces(scripts[reply.Index], reply.Item))
+            && fork.Changed.Count == 0;
+    }
+
+    private static bool Holds(ModelMap map, Bytes key, StoredValue? value)
+    {
+        var expected = map.Find($"{key}");
+        var longest = expected?.Deadline > 0 ? Math.Max(expected.Deadline - map.Time, TimeSpan.TicksPerMillisecond) : 0;
+        return (value?.Json.ToString(), value?.Version) == (expected?.Text, expected?.Version)
+            && !(value?.Ttl.Ticks > longest);
     }
 
     /// <summary>Whether a write that was acknowledged is in the log where it was.</summary>

@@ -38,8 +38,6 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
 
     public View? NewestView => _newest;
 
-    public ImmutableDictionary<Bytes, StoredValue> Map => _reference.At(Count);
-
     public void ViewChosen(View view, View? previous, ImmutableArray<HistoryEvent> history)
     {
         if (previous == view)
@@ -115,6 +113,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             SnapshotTaken(shell, next);
         foreach (var entry in replica.InspectedApplied)
             Agree(shell, entry);
+        shell.Changes.Compare(_reference);
         shell.SeenCommit = replica.Commit;
     }
 
@@ -142,6 +141,8 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             && entry.Position.Version <= view.Floor.Value
         )
             throw new Violation("a restore raises versions", $"{entry.Position} has version {entry.Position.Version}");
+        if (StampOf(entry) is { } stamp)
+            OnStamp(stamp);
         _committed.Add(entry);
         _committedAt[entry.Position] = world.Now;
         _reference.Apply(entry);
@@ -150,16 +151,19 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     /// <summary>The holder of a lock with a time to live counts on it for so long, by a clock that may run a little slower than the primary's.</summary>
     private void OnExpired(Command.Delete delete)
     {
-        if (!Map.TryGetValue(delete.Key, out var value) || value.Version != delete.IfVersion)
+        if (_reference.At(Count).Find($"{delete.Key}") is not { } value || value.Version != delete.IfVersion)
             return;
         var lived = world.Now - _committedAt[_committed.FindLast(e => e.Position.Version == value.Version).Position];
-        if (lived < value.Ttl * 0.95)
-            throw new Violation("a key lives as long as it was told to", $"{delete.Key}: {lived} of {value.Ttl}");
+        if (lived.Ticks < value.Deadline * 0.95)
+            throw new Violation(
+                "a key lives as long as it was told to",
+                $"{delete.Key}: {lived} of {new TimeSpan(value.Deadline)}"
+            );
         var now = world.Now.Ticks;
         world.History.Add(
             new Operation(world.NextOperation(), OperationKind.CompareAndDelete, $"{delete.Key}", now, now)
             {
-                Expected = $"{value.Json}",
+                Expected = value.Text,
             }
         );
     }
@@ -176,8 +180,12 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     public void SameMap(ReplicaDriver shell)
     {
         var expected = _reference.At(shell.Replica.Commit);
-        var actual = shell.Replica.Committed;
-        if (expected.Count != actual.Count || expected.Any(e => !actual.TryGetValue(e.Key, out var v) || v != e.Value))
+        var actual = shell.Replica.InspectedMap;
+        if (
+            expected.Time != actual.Time
+            || expected.Items.Keys.Count(key => expected.Find(key) is not null) != actual.LiveItems.Count()
+            || actual.Items.Any(item => expected.Items.GetValueOrDefault($"{item.Key}")?.Matches(item) != true)
+        )
             throw new Violation("replicas hold the same map", $"{shell.Self} at {shell.Replica.Commit}");
     }
 
@@ -221,6 +229,8 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         for (var sequence = kept + 1; sequence <= had; sequence++)
             _committed.Add(_everCommitted[new Position(log.Epochs.Last(e => e.First <= sequence).Epoch, sequence)]);
         _reference.Reset(_committed);
+        _stamps.Clear();
+        _stamps.AddRange(_committed.Select(StampOf).OfType<Stamp>());
         _lastAcknowledged = Math.Min(_lastAcknowledged, kept);
         foreach (var (request, sequence) in _acknowledged.ToArray())
         {

@@ -1,4 +1,5 @@
 using Failover.Core.Store;
+using Failover.Simulation.Execution;
 
 namespace Failover.Simulation.Checks;
 
@@ -8,10 +9,10 @@ namespace Failover.Simulation.Checks;
 /// </summary>
 internal sealed class Reference(int sessionCapacity)
 {
-    private readonly List<ImmutableDictionary<Bytes, StoredValue>> _maps =
-    [
-        ImmutableDictionary<Bytes, StoredValue>.Empty,
-    ];
+    private readonly List<ModelMap> _maps = [new(ImmutableDictionary<string, ModelItem>.Empty, 0, 0)];
+
+    /// <summary>Executed entries hold no commands, so the requests are taken from the clients.</summary>
+    private readonly Dictionary<(Bytes Client, long Request), Command> _requests = [];
     private readonly Dictionary<(Bytes Client, long Request), (CommandResult Result, long Sequence)> _results = [];
 
     /// <summary>Every request that was ever carried out, and where.</summary>
@@ -19,18 +20,23 @@ internal sealed class Reference(int sessionCapacity)
     private readonly HashSet<(Bytes Client, long Request)> _refused = [];
     private readonly Dictionary<Bytes, Session> _sessions = [];
 
+    /// <summary>The request of the previous entry, which the next one may continue.</summary>
+    private SessionStamp? _running;
+
     /// <param name="Since">The entry that began it.</param>
     /// <param name="Floor">Sessions that were last used before this may have been forgotten when it began.</param>
     private sealed record Session(long Since, Position Floor, long CompletedBelow, Position LastUsed);
 
-    public ImmutableDictionary<Bytes, StoredValue> At(long sequence) => _maps[(int)sequence];
+    public void Submitted(SessionStamp stamp, Command command) => _requests[(stamp.Client, stamp.Request)] = command;
+
+    public ModelMap At(long sequence) => _maps[(int)sequence];
 
     /// <summary>The result of a request when it was first carried out.</summary>
     public (CommandResult Result, long Sequence)? Find(SessionStamp stamp) =>
         _results.TryGetValue((stamp.Client, stamp.Request), out var found) ? found : null;
 
     /// <summary>Whether a copy of the request had to be refused.</summary>
-    public bool IsRefused(SessionStamp stamp) => _refused.Contains((stamp.Client, stamp.Request));
+    public bool IsRefused(SessionStamp stamp) => _refused.Contains((stamp.Client, stamp.Request)) || MustRefuse(stamp);
 
     public void Reset(IEnumerable<LogEntry> entries)
     {
@@ -45,10 +51,17 @@ internal sealed class Reference(int sessionCapacity)
 
     public void Apply(LogEntry entry)
     {
-        var map = _maps[^1];
-        if (entry.Session is not { } stamp)
+        var (command, session) = entry.Decode();
+        var map = _maps[^1].Fork((command as Command.Effects)?.Time ?? _maps[^1].Time, entry.Position.Version);
+        _running = command is Command.Effects { Continues: not null } ? _running : session;
+        if (command is Command.Effects executed)
         {
-            Carry(entry, ref map);
+            if (_running is not null)
+                Reproduce(entry.Position, executed, _running, map);
+        }
+        else if (session is not { } stamp)
+        {
+            map.Execute(command);
         }
         else if (MustRefuse(stamp))
         {
@@ -57,13 +70,44 @@ internal sealed class Reference(int sessionCapacity)
         }
         else if (!IsAnswered(stamp))
         {
-            if (!_carriedOut.TryAdd((stamp.Client, stamp.Request), entry.Sequence))
-                throw new Violation("exactly once", $"request {stamp.Request} of {stamp.Client} is carried out again");
             Use(stamp, entry.Position);
-            _results.TryAdd((stamp.Client, stamp.Request), (Carry(entry, ref map), entry.Sequence));
+            _results.TryAdd((stamp.Client, stamp.Request), (map.Execute(command), entry.Sequence));
         }
 
         _maps.Add(map);
+    }
+
+    /// <summary>Executes the part of the request that the entry has replies for, and compares them.</summary>
+    private void Reproduce(Position at, Command.Effects entry, SessionStamp stamp, ModelMap map)
+    {
+        var (id, result) = ((stamp.Client, stamp.Request), entry.Result);
+        if (entry.Continues is null)
+            Use(stamp, at);
+
+        if (_requests[id] is Command.Execute pipeline)
+        {
+            var (earlier, replies) = (
+                entry.Continues is null ? [] : Script.Replies(_results[id].Result),
+                Script.Replies(result)
+            );
+            var scripts = Script.Of(pipeline);
+            foreach (var (i, reply) in replies.Index())
+            {
+                if (map.Changed.Count > 0 || !map.Reproduces(scripts[earlier.Length + i], reply))
+                    throw new Violation(
+                        "execution follows the model",
+                        $"{at}: {scripts[earlier.Length + i]} gave {reply}"
+                    );
+            }
+
+            result = new CommandResult.Reply(string.Join('\n', [.. earlier, .. replies, ""]));
+        }
+        else if (map.Execute(_requests[id]) != result)
+        {
+            throw new Violation("execution follows the model", $"{at}: {_requests[id]} gave {result}");
+        }
+
+        _results[id] = (result, at.Sequence);
     }
 
     private bool MustRefuse(SessionStamp stamp) =>
@@ -79,6 +123,9 @@ internal sealed class Reference(int sessionCapacity)
 
     private void Use(SessionStamp stamp, Position at)
     {
+        if (!_carriedOut.TryAdd((stamp.Client, stamp.Request), at.Sequence))
+            throw new Violation("exactly once", $"request {stamp.Request} of {stamp.Client} is executed again");
+
         var session = Remembered(stamp.Client) ?? new Session(at.Sequence, OldestRemembered, 0, at);
         var below = Math.Max(session.CompletedBelow, stamp.CompletedBelow);
         _sessions[stamp.Client] = session with { CompletedBelow = below, LastUsed = at };
@@ -96,48 +143,4 @@ internal sealed class Reference(int sessionCapacity)
         _sessions.Count < sessionCapacity
             ? Position.Zero
             : _sessions.Values.Select(s => s.LastUsed).OrderDescending().ElementAt(sessionCapacity - 1);
-
-    private static CommandResult Carry(LogEntry entry, ref ImmutableDictionary<Bytes, StoredValue> map)
-    {
-        switch (entry.Command)
-        {
-            case Command.Put put:
-                var known = map.TryGetValue(put.Key, out var before);
-                if (put.IfVersion is { } wanted && wanted != (known ? before.Version : 0))
-                    return new CommandResult.VersionMismatch(known ? before.Version : 0);
-                map = map.SetItem(put.Key, new StoredValue(put.Value, entry.Position.Version, put.Ttl));
-                return new CommandResult.Stored(entry.Position.Version, !known);
-            case Command.Delete delete:
-                if (!map.TryGetValue(delete.Key, out var old))
-                    return CommandResult.NotFound.Instance;
-                if (delete.IfVersion is { } version && version != old.Version)
-                    return new CommandResult.VersionMismatch(old.Version);
-                map = map.Remove(delete.Key);
-                return CommandResult.Deleted.Instance;
-            case Command.Add add:
-                var sum =
-                    add.Amount + (map.TryGetValue(add.Key, out var number) ? long.Parse(number.Json.ToString()) : 0);
-                map = map.SetItem(add.Key, new StoredValue($"{sum}", entry.Position.Version));
-                return new CommandResult.Added(sum);
-            case Command.Update update:
-                foreach (var (key, value) in update.Entries)
-                    map = map.SetItem(key, new StoredValue(value, entry.Position.Version));
-                return new CommandResult.Updated(entry.Position.Version, update.Entries.Length);
-            case Command.Transaction transaction:
-                foreach (var (key, needed) in transaction.Expected)
-                {
-                    var actual = map.TryGetValue(key, out var present) ? present.Version : 0;
-                    if (actual != needed)
-                        return new CommandResult.VersionMismatch(actual);
-                }
-
-                foreach (var (key, value, ttl) in transaction.Changes)
-                    map = value is { } set
-                        ? map.SetItem(key, new StoredValue(set, entry.Position.Version, ttl))
-                        : map.Remove(key);
-                return new CommandResult.Updated(entry.Position.Version, transaction.Changes.Length);
-            default:
-                return CommandResult.None.Instance;
-        }
-    }
 }

@@ -11,6 +11,9 @@ internal sealed class RegisterLedger(World world)
     /// <summary>The newest state that a majority has accepted.</summary>
     public FormationState? Newest { get; private set; }
 
+    /// <summary>The nodes that have been the only voter at some time.</summary>
+    public HashSet<NodeId> SoleVoters { get; } = [];
+
     public void Persisted(NodeId voter, AcceptorState state)
     {
         if (state.AcceptedAt == Ballot.None || state.AcceptedAt != state.Promised || state.State is not { } accepted)
@@ -62,6 +65,8 @@ internal sealed class RegisterLedger(World world)
                 $"level {state.Level} chosen, which {machine.Name} does not speak"
             );
         Newest = state;
+        if (state.Voters is [var sole])
+            SoleVoters.Add(sole);
         if (world.Logs)
             world.Log(
                 $"chosen: {state.Version} by [{string.Join(", ", state.Voters)}] and [{string.Join(", ", state.Former)}] {string.Join("; ", state.Views.Select(v => $"p{v.Key} {v.Value}"))}"

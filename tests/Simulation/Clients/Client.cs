@@ -1,6 +1,7 @@
 using Failover.Core.Routing;
 using Failover.Core.Store;
 using Failover.Linearizability;
+using Failover.Simulation.Execution;
 using Failover.Simulation.Nodes;
 
 namespace Failover.Simulation.Clients;
@@ -9,7 +10,7 @@ namespace Failover.Simulation.Clients;
 /// Asks one thing after the other, of any node. One with a session asks the replicas themselves, again and again, until it is answered or
 /// gives up. One without leaves that to the node's router.
 /// </summary>
-internal sealed class Client(World world, int number, SeededRandom random)
+internal sealed partial class Client(World world, int number, SeededRandom random)
 {
     private const int Keys = 3;
     private readonly TimeSpan _patience = TimeSpan.FromSeconds(2) + (world.Scenario.Latency * 8);
@@ -60,7 +61,12 @@ internal sealed class Client(World world, int number, SeededRandom random)
         var partition = new PartitionId(random.Below(world.Scenario.Partitions));
         var key = KeyOf(partition, random.Below(Keys));
         _lastRequest++;
-        var request = new Request(partition, NewCommand(partition, key), key, _lastRequest, world.Now)
+        Ask(partition, NewPipeline(partition) ?? NewCommand(partition, key), key);
+    }
+
+    private void Ask(PartitionId partition, Command? command, string key)
+    {
+        var request = new Request(partition, command, key, _lastRequest, world.Now)
         {
             Saw = _saw.GetValueOrDefault(key),
             Since = LastHeardOf(partition),
@@ -168,7 +174,7 @@ internal sealed class Client(World world, int number, SeededRandom random)
                         ? new ReplicaInput.Write(
                             token,
                             command,
-                            new(_name, request.Number, request.Number, request.Since)
+                            command.IsRead ? null : new(_name, request.Number, request.Number, request.Since)
                         )
                         : new ReplicaInput.Read(token, request.Key),
                 Reply
@@ -189,9 +195,9 @@ internal sealed class Client(World world, int number, SeededRandom random)
                     break;
                 }
 
-                Acknowledged++;
+                Acknowledged += request.Command is { IsRead: false } ? 1 : 0;
                 Record(request, written.Result);
-                Finish();
+                SubmitRest(request, written.Result);
                 break;
             case RequestOutcome.ReadOne read:
                 _favourite = from;
@@ -213,6 +219,23 @@ internal sealed class Client(World world, int number, SeededRandom random)
             default:
                 AskElsewhere(request);
                 break;
+        }
+    }
+
+    /// <summary>A pipeline may be answered in part.</summary>
+    private void SubmitRest(Request request, CommandResult result)
+    {
+        if (
+            request.Command is Command.Execute pipeline
+            && Script.Of(pipeline)[Script.Replies(result).Length..] is [_, ..] rest
+        )
+        {
+            _lastRequest++;
+            Ask(request.Partition, Script.Pipeline(rest), request.Key);
+        }
+        else
+        {
+            Finish();
         }
     }
 
@@ -248,60 +271,5 @@ internal sealed class Client(World world, int number, SeededRandom random)
         _current = null;
         _attempt++;
         world.After(_thinks * (2 * random.Unit()), AskNext);
-    }
-
-    /// <param name="result">Null: nobody knows.</param>
-    private void Record(Request request, CommandResult? result)
-    {
-        long? returned = result is null ? null : world.Now.Ticks;
-        Operation Of(OperationKind kind, Bytes key) =>
-            new(world.NextOperation(), kind, $"{key}", request.AskedAt.Ticks, returned);
-        switch (request.Command)
-        {
-            case Command.Put put:
-                world.History.Add(
-                    Of(put.IfVersion is null ? OperationKind.Write : OperationKind.CompareAndSet, put.Key) with
-                    {
-                        Value = $"{put.Value}",
-                        Expected = request.Saw?.Json.ToString(),
-                        Succeeded = result is CommandResult.Stored,
-                    }
-                );
-                if (result is CommandResult.Stored stored)
-                    _saw[$"{put.Key}"] = new StoredValue(put.Value, stored.Version);
-                break;
-            case Command.Delete delete:
-                world.History.Add(
-                    Of(
-                        delete.IfVersion is null ? OperationKind.Delete : OperationKind.CompareAndDelete,
-                        delete.Key
-                    ) with
-                    {
-                        Expected = request.Saw?.Json.ToString(),
-                        Succeeded = result is CommandResult.Deleted,
-                    }
-                );
-                if (result is not null)
-                    _saw.Remove($"{delete.Key}");
-                break;
-            case Command.Update update:
-                foreach (var (key, value) in update.Entries)
-                    world.History.Add(Of(OperationKind.Write, key) with { Value = $"{value}" });
-                break;
-            case Command.Transaction { Changes: [var first, var second] }:
-                world.History.Add(
-                    Of(OperationKind.CompareAndSet, first.Key) with
-                    {
-                        Value = $"{first.Value}",
-                        Expected = request.Saw?.Json.ToString(),
-                        Succeeded = result is CommandResult.Updated,
-                    }
-                );
-                if (result is not CommandResult.VersionMismatch)
-                    world.History.Add(Of(OperationKind.Write, second.Key) with { Value = second.Value?.ToString() });
-                if (result is CommandResult.Updated done)
-                    _saw[$"{first.Key}"] = new StoredValue(first.Value!.Value, done.Version);
-                break;
-        }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class ClientErrand(
     string key,
     TimeSpan patience,
     Action<RoutedAnswer> answered
-) : Errand(command is null ? ErrandKind.Read : ErrandKind.Write, partition, patience)
+) : Errand(command is null or { IsRead: true } ? ErrandKind.Read : ErrandKind.Write, partition, patience)
 {
     public Action<RoutedAnswer> Answered => answered;
 

@@ -7,7 +7,7 @@ public sealed partial class Replica
 
     internal Position InspectedPersisted => _persisted;
 
-    internal Instant? InspectedNextExpiry => _map.NextExpiry;
+    internal Store.StoredMap InspectedMap => _map.Entries;
 
     /// <summary>The entries that the last step applied.</summary>
     internal List<LogEntry> InspectedApplied { get; } = [];

@@ -1,10 +1,19 @@
+using System.Runtime.CompilerServices;
+
 namespace Failover.Simulation.Nodes;
 
 /// <summary>The one timer of a state machine: rings when its next deadline has come.</summary>
-internal sealed class Alarm(World world, Machine machine, Action rings)
+internal sealed class Alarm(
+    World world,
+    Machine machine,
+    Action rings,
+    [CallerArgumentExpression(nameof(rings))] string owner = ""
+)
 {
     private Instant? _armed;
     private long _generation;
+    private TimeSpan _rangAt;
+    private int _repeats;
 
     public void Rearm(Instant? next)
     {
@@ -22,6 +31,12 @@ internal sealed class Alarm(World world, Machine machine, Action rings)
                 if (generation != _generation)
                     return;
                 _armed = null;
+                (_repeats, _rangAt) = (_rangAt == world.Now ? _repeats + 1 : 0, world.Now);
+                if (_repeats > 10_000)
+                    throw new Violation(
+                        "no spinning",
+                        $"{machine.Name} keeps the deadline {at} at {machine.Clock}: {owner}"
+                    );
                 rings();
             }
         );

@@ -28,6 +28,9 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
 
     public bool Paused { get; set; }
 
+    /// <summary>How far its wall clock is ahead of true time.</summary>
+    public TimeSpan WallError { get; set; }
+
     /// <summary>The messages that came while the process was stopped, in order.</summary>
     public Queue<Action> Backlog { get; } = new();
 

@@ -106,7 +106,8 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
 
     public TimeSpan Patience { get; } = TimeSpan.FromSeconds(2);
 
-    public WallTime WallNow => new((long)_world.Now.TotalMilliseconds);
+    public WallTime WallNow =>
+        new((long)(TimeSpan.FromDays(20_000) + _world.Now + _machine.WallError).TotalMilliseconds);
 
     public void Start()
     {

@@ -1,5 +1,6 @@
 using Failover.Core.Voting;
 using Failover.Simulation.Checks;
+using Failover.Simulation.Execution;
 
 namespace Failover.Simulation.Nodes;
 
@@ -17,10 +18,13 @@ internal sealed class ReplicaDriver : IReplicaHost
 
     /// <summary>Inputs that came while the replica hung.</summary>
     private readonly Queue<ReplicaInput> _held = new();
-    private readonly Dictionary<RequestToken, (ReplicaInput Request, Action<RequestOutcome> Answered)> _requests = [];
+    private readonly Dictionary<RequestToken, PendingRequest> _requests = [];
     private bool _hangs;
     private Instant _syncingSince;
     private long _lastToken;
+
+    /// <summary>The end of the log after the previous step.</summary>
+    private long _logged;
 
     public ReplicaDriver(World world, Process process, PartitionId id, SimulatedLog log)
     {
@@ -50,12 +54,16 @@ internal sealed class ReplicaDriver : IReplicaHost
             process.Board.LeaseOf(id),
             process.Now
         );
+        replica.Executor = new ScriptExecutor(world.ExecutionRandom);
+        replica.Changes = Changes = new ChangeRecorder(replica);
         _station = new ReplicaStation(replica, id, process.Board, Settings.Detection.HungAfter / 3, this);
         _station.Begin();
         SeenCommit = Replica.Commit;
     }
 
     public PartitionId Id { get; }
+
+    public ChangeRecorder Changes { get; }
 
     public ReplicaId Self { get; }
 
@@ -92,8 +100,18 @@ internal sealed class ReplicaDriver : IReplicaHost
     {
         var token = new RequestToken(++_lastToken);
         var input = request(token);
-        _requests.Add(token, (input, answered));
-        Tell(input);
+        _requests.Add(token, Ledger.Submitted(input, answered));
+
+        // Half of the reads try the shortcut of a client that is connected to the primary.
+        if (
+            input is ReplicaInput.Write { Command.IsRead: true } read
+            && !_hangs
+            && token.Value % 2 == 0
+            && Replica.TryRead(read.Command, Now) is { } outcome
+        )
+            Perform(new ReplicaEffect.Answer(token, outcome));
+        else
+            Tell(input);
     }
 
     public void Hang(bool hangs)
@@ -120,8 +138,12 @@ internal sealed class ReplicaDriver : IReplicaHost
     public void Stepped(List<ReplicaEffect> effects)
     {
         _world.Trace(Replica.Last.Sequence, Replica.Commit);
+        while (_logged < Replica.Last.Sequence && Replica.View?.Primary == Self)
+            Ledger.Executed(new Position(Replica.Epoch, ++_logged), _world.Now);
+        _logged = Replica.Last.Sequence;
         if (!_machine.IsOutsider)
             Ledger.Observe(this, effects);
+        Changes.EndStep();
         CommitBefore = Replica.Commit - Replica.InspectedApplied.Count;
         (InSyncBefore, _inSync) = (_inSync, Replica.View?.InSync.Length ?? 0);
         Replica.InspectedApplied.Clear();
@@ -142,8 +164,11 @@ internal sealed class ReplicaDriver : IReplicaHost
             case ReplicaEffect.Answer answer:
                 if (!_requests.Remove(answer.Token, out var request))
                     throw new Violation("one answer per request", $"{answer} at {Self.Node}");
-                Ledger.Answered(this, request.Request, answer.Outcome);
+                Ledger.Answered(this, request, answer.Outcome);
                 request.Answered(answer.Outcome);
+                break;
+            case ReplicaEffect.RunDetached detached:
+                RunDetached(detached.Request);
                 break;
             case ReplicaEffect.ScheduleFlush:
                 _world.For(
@@ -156,6 +181,23 @@ internal sealed class ReplicaDriver : IReplicaHost
 
         if (_world.Logs && effect is ReplicaEffect.Became or ReplicaEffect.Noted or ReplicaEffect.Answer)
             _world.Log($"    {Self.Node} p{Id} {effect}");
+    }
+
+    /// <summary>It executes late, so that it would see any change that leaked into its copy of the map.</summary>
+    private void RunDetached(DetachedRequest request)
+    {
+        var startedAt = _world.Now;
+        _world.For(
+            _machine,
+            startedAt + TimeSpan.FromMilliseconds(Math.Pow(10, _world.ExecutionRandom.Between(0, 2.5))),
+            () =>
+            {
+                request.Run(new ScriptExecutor(_world.ExecutionRandom, isDetached: true));
+                if (request.Batch.Entries is [var first, ..])
+                    Ledger.Detached(first.Position.Epoch, request.Batch.Keys.Now, startedAt);
+                Tell(new ReplicaInput.DetachedEnded(request));
+            }
+        );
     }
 
     private void Sync()

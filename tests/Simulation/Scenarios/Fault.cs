@@ -85,6 +85,9 @@ internal enum FaultKind
 
     /// <summary>An import raises the epochs.</summary>
     Restore,
+
+    /// <summary>The unreliable wall clock is set.</summary>
+    WallClockJumps,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

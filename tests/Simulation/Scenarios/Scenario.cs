@@ -75,7 +75,9 @@ internal sealed partial record Scenario
         };
         if (scenario.OneStaysDead)
             scenario = scenario with { MinInSync = 1 };
-        return WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })));
+        return WithExecution(
+            WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })))
+        );
     }
 
     private static List<Fault> PlanFaults(Scenario scenario, SeededRandom random)

@@ -1,9 +1,12 @@
 using Failover.Core.Detection;
 using Failover.Core.Leases;
+using Failover.Core.Membership;
 using Failover.Core.Sites;
 using Failover.Core.Store;
 using Failover.Core.Voting;
 using Failover.Monitor.Policy;
+using Failover.Simulation.Checks;
+using Failover.Simulation.Execution;
 using Failover.Simulation.Nodes;
 
 namespace Failover.Simulation.Sites;
@@ -33,6 +36,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     private DeciderStation _monitor = null!;
     private SiteNode[] _nodes = [];
     private StatusBoard _board = null!;
+    private ChangeRecorder? _changes;
     private bool _isCopying;
     private long _ids;
 
@@ -42,6 +46,9 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     public long Run { get; private set; }
 
     public bool IsUp { get; private set; }
+
+    /// <summary>Its process cannot read executed entries.</summary>
+    public bool IsOlderRelease { get; private set; }
 
     public SiteMachine Other { get; set; } = null!;
 
@@ -77,6 +84,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     {
         (IsUp, Run, _startedAt) = (true, Run + 1, world.Now);
         _clockStart = TimeSpan.FromHours(world.Random.Below(1_000));
+        IsOlderRelease = world.IsUpgrade && Run == 1;
         _requests.Clear();
         _isCopying = false;
         _board = new StatusBoard(1) { SiteHeldUntil = null };
@@ -89,6 +97,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 Self = _node,
                 Incarnation = new Incarnation(Run),
                 Voters = new Electorate([_node], []),
+                Speaks = IsOlderRelease ? new LevelRange(Level.Unnamed, Level.Measured) : LevelRange.Own,
                 Lease = new LeaseOptions { Interval = SitesWorld.BeatEvery },
             },
             _board,
@@ -109,6 +118,8 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             replay.Entries,
             _board.LeaseOf(P0)
         );
+        replica.Executor = new ScriptExecutor(world.ExecutionRandom);
+        replica.Changes = _changes = new ChangeRecorder(replica);
         _replica = new ReplicaStation(replica, P0, _board, SitesWorld.BeatEvery, this);
         _replica.Begin();
         _voter = new VoterStation(voter, this);
@@ -253,7 +264,13 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     public void Perform(PolicyEffect effect, DeciderStation from) => world.Log($"{name} decides: {effect}");
 
-    public void Stepped(List<ReplicaEffect> effects) => Replica.InspectedApplied.Clear();
+    public void Stepped(List<ReplicaEffect> effects)
+    {
+        Replica.InspectedApplied.Clear();
+        _changes?.EndStep();
+        if (Replica.InspectedMap.Time > 0 && (IsOlderRelease || Other.IsOlderRelease))
+            throw new Violation("nobody is left behind", $"{this} has executed entries");
+    }
 
     public void Perform(ReplicaEffect effect)
     {
@@ -266,6 +283,21 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             case ReplicaEffect.Answer answer:
                 if (_requests.Remove(answer.Token, out var answered))
                     answered(answer.Outcome);
+                break;
+            case ReplicaEffect.Serving when Replica.View is { Follows: false }:
+                world.Promotions++;
+                break;
+            case ReplicaEffect.RunDetached { Request: var request }:
+                var run = Run;
+                request.Run(new ScriptExecutor(world.ExecutionRandom, isDetached: true));
+                world.At(
+                    TimeSpan.FromMilliseconds(world.ExecutionRandom.Below(300)),
+                    () =>
+                    {
+                        if (IsUp && run == Run)
+                            Tell(new ReplicaInput.DetachedEnded(request));
+                    }
+                );
                 break;
             case ReplicaEffect.ScheduleFlush:
                 Tell(ReplicaInput.Flush.Instance);

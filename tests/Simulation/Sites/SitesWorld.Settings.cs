@@ -96,7 +96,7 @@ internal sealed partial class SitesWorld
     private void CorrectSettings()
     {
         _isCorrected = true;
-        foreach (var site in Sites.Where(s => s.IsUp && HasMixedSettings))
+        foreach (var site in Sites.Where(s => s.IsUp && (HasMixedSettings || s.IsOlderRelease)))
             site.Crash();
     }
 }

@@ -1,5 +1,6 @@
 using Failover.Core.Sites;
 using Failover.Core.Store;
+using Failover.Core.Store.Hashes;
 
 namespace Failover.Simulation.Sites;
 
@@ -25,6 +26,7 @@ internal sealed partial class SitesWorld
         (Scenario, _log) = (scenario, log);
         Random = new SeededRandom(scenario.Seed + 1);
         SettingsRandom = new SeededRandom(scenario.Seed * 0xC4CEB9FE1A85EC53);
+        ExecutionRandom = new SeededRandom(scenario.Seed * 0x8CB92BA72F3D8DD7);
         HasMixedSettings = SettingsRandom.Chance(0.6);
         _mixesWitnesses = SettingsRandom.Chance(0.5);
         _a = new SiteMachine(this, "a", scenario.RateOfA);
@@ -54,6 +56,7 @@ internal sealed partial class SitesWorld
         foreach (var (at, fault, duration) in HasMixedSettings ? PlanIsolations() : Scenario.Faults)
             At(at, () => Strike(fault, duration));
         At(TimeSpan.FromSeconds(1), Write);
+        At(TimeSpan.FromSeconds(1), RunScripts);
         PlanRestartsAndRestores();
         RunUntil(SitesScenario.FaultsEnd + TimeSpan.FromSeconds(10));
         _cuts.Clear();
@@ -249,9 +252,11 @@ internal sealed partial class SitesWorld
             throw new Violation("one site is active in the end", $"{_a} {_b}");
         if (active.Replica.View!.IsBelowFloor || SiteState.TermOf(active.Replica.Epoch) != active.State!.Site!.Term)
             throw new Violation("a restore reaches its epoch in a new term", $"{active}");
+        if (!active.State.Executes)
+            throw new Violation("both sites reach the newest level", $"{active}");
         var (map, copy) = (active.Replica.Committed, active.Other.Replica.Committed);
         // The clients go on writing: the copy may be a moment behind.
-        if (copy.Count < map.Count - 50 || copy.Any(e => !map.TryGetValue(e.Key, out var value) || value != e.Value))
+        if (copy.Count < map.Count - 50 || copy.Items.Any(item => !IsCopyOf(map, item)))
             throw new Violation("the other site follows", $"{copy.Count} of {map.Count} keys");
         var kept = Sites.SelectMany(s => s.Tails).SelectMany(KeysOf).ToHashSet();
         foreach (var (key, (version, session)) in _acknowledged)
@@ -269,8 +274,22 @@ internal sealed partial class SitesWorld
         }
     }
 
+    /// <summary>Only two kinds of keys ever change: leases expire, and their hash grows.</summary>
+    private static bool IsCopyOf(StoredMap map, Item item) =>
+        item.Value.Type == DataType.Hash
+            ? HashType.Fields(item.Value).All(field => HashType.Find(map.ItemOf(item.Key).Value, field.Name) == field)
+            : item.IsExpiredAt(map.Time) || map.ItemOf(item.Key) == item;
+
     private static IEnumerable<Bytes> KeysOf(Tail tail) =>
-        tail.Written.Select(e => e.Key).Concat(tail.Entries.Select(e => ((Command.Put)e.Command).Key));
+        tail
+            .Written.Select(e => e.Key)
+            .Concat(
+                tail.Entries.SelectMany(e =>
+                    e.Command is Command.Effects executed
+                        ? Effect.ReadAll(executed.Changes).Select(effect => effect.Key)
+                        : [((Command.Put)e.Command).Key]
+                )
+            );
 
     /// <summary>Whatever site carried it out: who asks again gets the first answer.</summary>
     private static void Retry(SiteMachine active, string key, long version, SessionStamp session) =>

@@ -1,0 +1,26 @@
+namespace Failover.Simulation;
+
+/// <summary>Wall clock faults, and the conditions that limit the replicated clock's accuracy.</summary>
+internal sealed partial class World
+{
+    public bool AWallClockWasWrong { get; private set; }
+
+    /// <summary>A sole voter serves without a second clock to compare with.</summary>
+    public bool WrongClockVotedAlone =>
+        AWallClockWasWrong && Register.SoleVoters.Contains(Machines[Scenario.BadClock].Name);
+
+    /// <summary>The longest that a message has taken so far, including its wait at a frozen receiver.</summary>
+    public TimeSpan LongestDelay => _longestTransit + _hangs;
+
+    private TimeSpan _longestTransit;
+    private TimeSpan _hangs;
+
+    /// <summary>By 10 ms to four months, in either direction, or back to the true time.</summary>
+    private void SetWallClock()
+    {
+        AWallClockWasWrong = true;
+        Machines[Scenario.BadClock].WallError = TimeSpan.FromMilliseconds(
+            Math.Pow(10, ExecutionRandom.Between(1, 10)) * ExecutionRandom.Pick([-1, -1, 0, 1, 1])
+        );
+    }
+}
