@@ -99,6 +99,11 @@ public sealed class RestoreTests
         Assert.Equal(deadline, (await redis.KeyExpireTimeAsync("a"))!.Value, TimeSpan.FromMilliseconds(200));
         Assert.Equal(raw, (byte[]?)await redis.StringGetAsync(raw));
         Assert.Equal(RedisType.Hash, await redis.KeyTypeAsync("old"));
+        foreach (var node in formation.Nodes)
+        {
+            var read = await formation.Http.GetFromJsonAsync<JsonElement>($"{node.Http}/kv-store/v1/kv/a");
+            Assert.Equal(fields.Length, read.GetProperty("value").GetPropertyCount());
+        }
     }
 
     /// <summary>The version and epoch of a write to each of two partitions.</summary>

@@ -9,6 +9,8 @@ namespace Failover.Core.Replication;
 /// </remarks>
 public sealed partial class Replica
 {
+    private const int MaxRenderedBytes = 256 * 1024;
+
     private readonly List<ReplicaInput> _readsWithoutLease = [];
     private readonly Queue<(ReplicaInput Read, long Time)> _readsAwaitingStamp = new();
 
@@ -56,7 +58,7 @@ public sealed partial class Replica
         var outcome = input switch
         {
             ReplicaInput.Write request => Execute(request.Command, time),
-            ReplicaInput.Read read => new RequestOutcome.ReadOne(Find(read.Key, time)),
+            ReplicaInput.Read read => ReadKey(read.Key, time),
             _ => new RequestOutcome.ReadMany(map.At(time)),
         };
         var dependsOnTime = input switch
@@ -93,6 +95,23 @@ public sealed partial class Replica
         Open(_batch, _map.Entries, time);
         Executor?.BeginTurn();
         return _batch.Run(read, session: null, Executor);
+    }
+
+    /// <summary>
+    /// A large collection is returned as a map with one key, which travels in parts and is rendered as JSON by the caller,
+    /// off the event loop. The empty key is exempt, because health probes read it.
+    /// </summary>
+    internal RequestOutcome ReadKey(Bytes key, long time)
+    {
+        if (
+            time == 0
+            || key.Length == 0
+            || _map.Entries.ItemOf(key) is not { Value.Collection.Size: > MaxRenderedBytes } item
+        )
+            return new RequestOutcome.ReadOne(Find(key, time));
+        var single = new StoredMap { Time = time };
+        single.Set(item);
+        return new RequestOutcome.ReadMany(single);
     }
 
     private StoredValue? Find(Bytes key, long time) =>

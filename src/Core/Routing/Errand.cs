@@ -51,6 +51,9 @@ public abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan pa
     /// <summary>The parts of a map that have arrived.</summary>
     internal List<RouterInput.PartCame> Parts => field ??= [];
 
+    /// <summary>A read of one key has turned out to need parts.</summary>
+    internal bool IsLarge { get; set; }
+
     internal bool MayBeRepeated => Kind != ErrandKind.Switchover;
 
     /// <summary>Whether a switchover is done, although the former primary's answer is still under way or will never come.</summary>

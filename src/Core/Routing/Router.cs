@@ -143,7 +143,7 @@ public sealed class Router(
     /// </summary>
     private void Renumber(Errand errand)
     {
-        if (errand.Kind != ErrandKind.Map)
+        if (errand.Kind != ErrandKind.Map && !errand.IsLarge)
             return;
         _errands.Remove(errand.Id);
         errand.Id = ++_ids;
@@ -155,6 +155,15 @@ public sealed class Router(
     {
         if (!_errands.TryGetValue(part.Id, out var errand) || errand.Asked is not { } asked)
             return;
+
+        // Earlier attempts at a read share its ID, so their parts could mix. It starts over under a new one.
+        if (errand is { Kind: ErrandKind.Read, IsLarge: false })
+        {
+            errand.IsLarge = true;
+            Send(errand, now, effects);
+            return;
+        }
+
         errand.Asked = asked with { At = now };
         errand.Parts.Add(part);
         if (part.IsLast)

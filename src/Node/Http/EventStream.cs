@@ -133,5 +133,5 @@ internal sealed class EventStream(
         Text(output, "\n\n");
     }
 
-    public static void Text(PipeWriter output, string text) => Encoding.UTF8.GetBytes(text, output);
+    private static void Text(PipeWriter output, string text) => Encoding.UTF8.GetBytes(text, output);
 }

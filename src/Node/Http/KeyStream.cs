@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using System.Text.Json;
 using Failover.Node.Feed;
 using Failover.Node.Routing;
@@ -47,17 +46,13 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings, WatchR
         // After a gap, a prefix watch ends: released clients detect missed deletions only when they reconnect.
         do
         {
-            await Send(context, watcher.Read(after, progress ?? heartbeat, ending), progress is not null, ending);
+            var events = watcher.Read(after, progress ?? heartbeat, ending);
+            await Send(context, events.SelectMany(next => Format(next, progress is not null)), ending);
             after = null;
         } while (!filter.IsPrefix);
     }
 
-    private static async Task Send(
-        HttpContext context,
-        IAsyncEnumerable<FeedEvent> source,
-        bool sendsProgress,
-        CancellationToken ending
-    )
+    private static async Task Send(HttpContext context, IAsyncEnumerable<Bytes> source, CancellationToken ending)
     {
         var output = context.Response.BodyWriter;
         await using var events = source.GetAsyncEnumerator(ending);
@@ -79,41 +74,44 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings, WatchR
             if (!await next)
                 return;
             ending.ThrowIfCancellationRequested();
-            Format(output, events.Current, sendsProgress);
+            output.Write(events.Current.Span);
         }
     }
 
-    private static void Format(PipeWriter output, FeedEvent next, bool sendsProgress)
+    /// <summary>Yields a value in slices, so that a stalled connection buffers no copy of it.</summary>
+    private static IEnumerable<Bytes> Format(FeedEvent next, bool sendsProgress)
     {
-        if (next is FeedEvent.Change change)
-            Format(output, change);
+        if (next is FeedEvent.Change changed)
+        {
+            yield return $"event: key\ndata: {{\"key\":\"{Escape($"{changed.Key}")}\",\"value\":";
+            var json = (changed.Value?.ToJson() ?? Null).Memory;
+            for (var at = 0; at < json.Length; at += FlushBytes)
+                yield return OneLine(json.Slice(at, Math.Min(FlushBytes, json.Length - at)));
+        }
 
         // Notices omit the optional space after "data:". Released clients take every line with that space for a key.
         var text = next switch
         {
+            FeedEvent.Change change =>
+                $",\"version\":{change.Version}{(change.Expired ? ",\"expired\":true" : "")}}}\n",
             FeedEvent.Complete => "event: complete\ndata: {}\n",
             FeedEvent.Gap gap => $"event: gap\ndata:{{\"reason\":\"{gap.Reason}\",\"detail\":\"{gap.Detail}\"}}\nid:\n",
-            FeedEvent.Unavailable fault =>
-                $"event: unavailable\ndata:{{\"detail\":\"{JsonEncodedText.Encode(fault.Detail, Documents.Writing.Encoder)}\"}}\n",
+            FeedEvent.Unavailable fault => $"event: unavailable\ndata:{{\"detail\":\"{Escape(fault.Detail)}\"}}\n",
             FeedEvent.Available => "event: available\ndata:{}\n",
-            FeedEvent.Progress => sendsProgress ? "event: progress\ndata:{}\n" : ": still here\n",
-            _ => "",
+            _ => sendsProgress ? "event: progress\ndata:{}\n" : ": still here\n",
         };
-        EventStream.Text(output, next.Id is null ? $"{text}\n" : $"{text}id: {next.Id}\n\n");
+        yield return next.Id is null ? $"{text}\n" : $"{text}id: {next.Id}\n\n";
     }
 
-    private static void Format(PipeWriter output, FeedEvent.Change change)
-    {
-        var document = new KeyValue($"{change.Key}", (change.Value?.ToJson() ?? Null).Memory, change.Version);
-        var json = JsonSerializer.SerializeToUtf8Bytes(document, Documents.Relaxed.KeyValue).AsSpan();
+    private static JsonEncodedText Escape(string text) => JsonEncodedText.Encode(text, Documents.Writing.Encoder);
 
-        // The actor client can store JSON with line breaks between its tokens.
-        json.Replace((byte)'\n', (byte)' ');
-        json.Replace((byte)'\r', (byte)' ');
-        output.Write("event: key\ndata: "u8);
-        output.Write(json[..^1]);
-        output.Write(change.Expired ? ",\"expired\":true}\n"u8 : "}\n"u8);
-    }
+    /// <summary>The actor client can store JSON with line breaks between its tokens.</summary>
+    private static Bytes OneLine(ReadOnlyMemory<byte> json) =>
+        new(
+            json.Span.ContainsAny("\r\n"u8)
+                ? Array.ConvertAll(json.ToArray(), b => (char)b is '\r' or '\n' ? (byte)' ' : b)
+                : json
+        );
 
     private static FeedPosition? PositionOf(HttpRequest request) =>
         request.Headers[PositionHeader].ToString() is { Length: > 0 } id

@@ -59,7 +59,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
-        Receive<Request.Peek>(m => Sender.Tell(new Answer(m.Id, new RequestOutcome.ReadOne(Current().Find(m.Key)))));
+        Receive<Request.Peek>(m => Reply(Sender, m.Id, _replica.ReadKey(m.Key, Current().Time)));
         Receive<Request.ReadMap>(m => Drive(new ReplicaInput.ReadAll(TokenFor(m))));
         Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
         Receive<Request.Switchover>(m => Drive(Asked(m)));
@@ -239,10 +239,15 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             return;
         if (!asker.IsProbe)
             Measure(outcome, _setup.Clock.Now - asker.Since);
+        Reply(asker.Actor, asker.Id, outcome);
+    }
+
+    private static void Reply(IActorRef receiver, long id, RequestOutcome outcome)
+    {
         if (outcome is RequestOutcome.ReadMany all)
-            SendMap(asker.Actor, asker.Id, all.Entries);
+            SendMap(receiver, id, all.Entries);
         else
-            asker.Actor.Tell(new Answer(asker.Id, outcome));
+            receiver.Tell(new Answer(id, outcome));
     }
 
     private void Measure(RequestOutcome outcome, TimeSpan time)

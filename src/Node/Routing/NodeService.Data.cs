@@ -103,6 +103,7 @@ internal sealed partial class NodeService
         return answer switch
         {
             { Value: RequestOutcome.ReadOne one } => one.Value,
+            { Value: RequestOutcome.ReadMany large } => large.Entries.Find(key),
             { Refusal: { } refusal } => refusal,
             _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
         };

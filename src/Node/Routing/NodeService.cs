@@ -78,6 +78,10 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         var answer = await (
             cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer
         ).ConfigureAwait(false);
+
+        // A read completes on the event loop, which must not join or render a large value.
+        if (answer is RoutedAnswer.Map or RoutedAnswer.Outcome { Value: RequestOutcome.ReadMany })
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         return answer switch
         {
             RoutedAnswer.Outcome { Value: RequestOutcome.Refused refused } => new Refusal(
