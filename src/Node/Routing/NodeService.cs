@@ -79,7 +79,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
             cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer
         ).ConfigureAwait(false);
 
-        // A read completes on the event loop, which must not join or render a large value.
+        // A read may complete on the event loop, which must not join or render a large value.
         if (answer is RoutedAnswer.Map or RoutedAnswer.Outcome { Value: RequestOutcome.ReadMany })
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         return answer switch
