@@ -31,6 +31,7 @@ public sealed class SeedTests
     [InlineData(96)] // A snapshot for the data a node had lost took acknowledged entries from the data it has.
     [InlineData(196)] // A write admitted with enough in sync was acknowledged with fewer after the set had shrunk.
     [InlineData(347)] // Refused failovers were proposed again at once and kept everybody else from the register.
+    [InlineData(1592)] // A node that stayed out kept a past deadline, and was woken without pause.
     [InlineData(4205)] // Two of four voters took a successor's view, the other two kept granting the old primary its lease.
     [InlineData(4595)] // A replica whose node had come back with other data had a deadline that nothing could meet.
     [InlineData(29011)] // A primary died before it announced that a standby was in sync, and no survivor read the register.

@@ -95,7 +95,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
     {
         get
         {
-            Instant? next = TakesPart ? null : _asksUntil;
+            Instant? next = TakesPart || StaysOut ? null : _asksUntil;
             foreach (var contact in _contacts.Values)
                 next = Instant.Earliest(next, contact.GreetAt);
             return Instant.Earliest(next, NextForgotten);

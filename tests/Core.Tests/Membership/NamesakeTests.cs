@@ -97,6 +97,17 @@ public sealed class NamesakeTests : DoorkeeperStories
     }
 
     [Fact]
+    public void A_node_that_stays_out_does_not_spin_on_a_past_deadline()
+    {
+        GivenStarted(Formation);
+        Greets(Process(B), InUse);
+
+        After(60_000);
+
+        Assert.True(Door.NextDeadline > Now);
+    }
+
+    [Fact]
     public void A_node_that_others_listen_to_goes_on_although_somebody_takes_another_one_for_it()
     {
         GivenMember();
