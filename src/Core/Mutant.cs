@@ -56,7 +56,7 @@ internal static class Mutant
         "forget-continuation",
         "ignore-overlay",
         "log-rolled-back",
-        "write-during-script",
+        "detach-early",
         "keep-deposed-script",
         "shortcut-without-lease",
         "expire-unstamped",
@@ -140,7 +140,7 @@ internal static class Mutant
     public static bool ForgetContinuation => Is("forget-continuation");
     public static bool IgnoreOverlay => Is("ignore-overlay");
     public static bool LogRolledBack => Is("log-rolled-back");
-    public static bool WriteDuringScript => Is("write-during-script");
+    public static bool DetachEarly => Is("detach-early");
     public static bool KeepDeposedScript => Is("keep-deposed-script");
     public static bool ShortcutWithoutLease => Is("shortcut-without-lease");
     public static bool ExpireUnstamped => Is("expire-unstamped");

@@ -49,7 +49,7 @@ public sealed class MutantTests
     [InlineData("forget-continuation", 1)]
     [InlineData("ignore-overlay", 1)]
     [InlineData("log-rolled-back", 1)]
-    [InlineData("write-during-script", 1)]
+    [InlineData("detach-early", 1)]
     [InlineData("keep-deposed-script", 1)]
     [InlineData("shortcut-without-lease", 1)]
     [InlineData("expire-unstamped", 1)]

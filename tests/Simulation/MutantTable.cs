@@ -55,7 +55,7 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
         new("forget-continuation", "a retry gets only the first reply of its pipeline", "3"),
         new("ignore-overlay", "a command does not see earlier changes of its batch", "1"),
         new("log-rolled-back", "the effects of a rolled back script are logged", "7"),
-        new("write-during-script", "other writes run while a slow script does", "1"),
+        new("detach-early", "a slow script starts before the earlier writes are committed", "1"),
         new("keep-deposed-script", "a deposed primary keeps its slow script", "1, 2"),
         new("shortcut-without-lease", "the fast read path ignores the lease", "1 (reads)"),
         new("expire-unstamped", "a read hides an expired key before that time is committed", "1 (reads)"),
@@ -71,12 +71,12 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
     ];
 
     /// <returns>Whether each was caught.</returns>
-    public bool Print(TextWriter to)
+    public bool Print(TextWriter to, string[] only)
     {
         to.WriteLine("| mutant | the mistake | promise | first seed | caught as |");
         to.WriteLine("|---|---|---|---|---|");
         var all = true;
-        foreach (var mistake in Mistakes)
+        foreach (var mistake in Mistakes.Where(m => only is [] || only.Contains(m.Name)))
         {
             var (seeds, rule) = SeedsUntil(mistake.Name, from);
             all &= rule is not null;

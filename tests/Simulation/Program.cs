@@ -7,6 +7,7 @@ ulong from = 1;
 var seeds = 1_000;
 ulong? replay = null;
 string? mutant = null;
+List<string> named = [];
 var table = false;
 var sites = false;
 for (var i = 0; i < args.Length; i++)
@@ -24,7 +25,7 @@ for (var i = 0; i < args.Length; i++)
             replay = ulong.Parse(Next(), System.Globalization.CultureInfo.InvariantCulture);
             break;
         case "--mutant":
-            mutant = Next();
+            named.Add(mutant = Next());
             break;
         case "--mutants":
             table = true;
@@ -51,7 +52,7 @@ if (mutant is not null && !mutants.Contains(mutant))
 }
 
 if (table)
-    return new MutantTable(from, seeds).Print(Console.Out) ? 0 : 1;
+    return new MutantTable(from, seeds).Print(Console.Out, [.. named]) ? 0 : 1;
 if (replay is { } seed)
     return sites ? SitesCampaign.Replay(seed, mutant) : Campaign.Replay(seed, mutant);
 var watch = Stopwatch.StartNew();

@@ -85,12 +85,7 @@ public sealed partial class Replica
     /// <summary>One batch is in flight at a time: one write to each disk, one message to each replica. The next one gathers meanwhile.</summary>
     private void AppendUnflushed(Instant now, ICollection<ReplicaEffect> effects)
     {
-        if (
-            _commit < _log.Last.Sequence
-            || Released
-            || AwaitsWallTime
-            || (_detached is { HasEnded: false } && !Mutant.WriteDuringScript)
-        )
+        if (_commit < _log.Last.Sequence || Released || AwaitsWallTime || _detached is { HasEnded: false })
             return;
         if (!Executes)
         {
@@ -134,7 +129,7 @@ public sealed partial class Replica
         var slow = ExecuteQueued();
 
         // A slow request runs once the log is committed. Expiries wait for it, or a steady stream of them would starve it.
-        if (slow is not null && _batch.Entries.Count == 0)
+        if (slow is not null && (_batch.Entries.Count == 0 || Mutant.DetachEarly))
         {
             _detached = (Detach(slow, time, effects), false);
         }
