@@ -47,7 +47,10 @@ internal sealed class ReplicatedClock
             return;
         IsSynchronized = isCurrent || (IsSynchronized && epoch == _epoch);
         // A delayed reading is ignored. Local time is discounted, so that a fast local clock cannot run ahead for good.
-        if ((epoch > _epoch && !Mutant.KeepOldClock) || time > _reading + ((now - _readAt).Ticks / 10 * 9))
+        if (
+            (epoch > _epoch && !(Mutant.KeepOldClock && _reading > 0))
+            || time > _reading + ((now - _readAt).Ticks / 10 * 9)
+        )
             (_reading, _readAt, _epoch) = (time, now, epoch);
     }
 

@@ -111,6 +111,17 @@ public sealed class ClockTests : ExecutionStories
     }
 
     [Fact]
+    public void A_wall_clock_that_was_behind_before_an_outage_does_not_lengthen_it()
+    {
+        GivenExecuting();
+        Replica.Wall = new WallClock(Own: -Day, Low: -Day, High: 0);
+
+        Restarts(Logged(Submits(Lock)), default(WallClock));
+
+        Assert.Equal(Ms(10_000), Remaining);
+    }
+
+    [Fact]
     public void A_restarted_primary_waits_for_the_wall_time()
     {
         var entries = GivenLocked();

@@ -36,6 +36,16 @@ internal sealed partial record Scenario
                         Ms(20)
                     ))
             );
+        if (scenario is { Nodes: 3, Durable: true } && scenario.Seed % 20 == 10)
+            faults.AddRange(OutageWithTwoClocks(scenario));
         return scenario with { Faults = [.. faults.OrderBy(f => f.At)] };
     }
+
+    /// <summary>The last stamps before a full outage are made while nobody can outvote the wrong clock.</summary>
+    private static Fault[] OutageWithTwoClocks(Scenario scenario) =>
+        [
+            new(TimeSpan.Zero, FaultKind.WallClockJumps, Aim.Node, 0, TimeSpan.Zero),
+            new(Ms(500), FaultKind.Crash, Aim.Node, scenario.BadClock + 1, scenario.FaultsFor - Ms(800)),
+            new(scenario.FaultsFor - Ms(300), FaultKind.CrashAll, Aim.Node, 0, Ms(200)),
+        ];
 }
