@@ -51,7 +51,7 @@ public static class FailoverExtensions
         services.AddSingleton<HttpAddress>().AddSingleton<FailoverMetrics>().AddSingleton<NodeHost>();
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<PrimaryServices>().AddSingleton<IReplicatedMap, InProcessMap>();
-        services.AddSingleton<RedisCommands>().AddSingleton<RedisConnections>();
+        services.AddSingleton<RedisConnections>(provider => provider.GetRequiredService<NodeHost>().Redis);
         services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
         services.AddOptions<KestrelServerOptions>().Configure<HttpAddress>((server, address) => address.Listen(server));
         // A log that nobody reads must not hold up the node: what does not fit is left out, and counted.

@@ -76,7 +76,9 @@ internal sealed class DeskActor : ReceiveActor
     private async Task<RequestOutcome> Outcome(Request request) =>
         request switch
         {
-            Request.Write m => Outcome(
+            // Clients of the desk are not authenticated, and scripts must not be open to them.
+Request.Write { Command: Command.Execute or Command.Effects or Command.ListKeys or Command.Import } => new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
+Request.Write m => Outcome(
                 await _service.Write(m.Command, Stamp(m.Session), Patience, default).ConfigureAwait(false),
                 done => new RequestOutcome.Written(done!.Result, done.Epoch)
             ),

@@ -1,3 +1,5 @@
+using Failover.Node.Redis;
+using Failover.Redis.Server;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -42,6 +44,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly LogPositions _positions;
     private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly Knowledge _knowledge = new();
+private readonly LocalRoutes _local = new();
     private readonly PeerDirectory _directory;
     private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
     private readonly ActorLoop _loop;
@@ -105,7 +108,7 @@ internal sealed partial class NodeActors : IDisposable
         _standIn = StartMonitoring();
         _router = StartVital(
             Props
-                .Create(() => new RouterActor(settings.Node, disk.Incarnation, _directory, _clock, _positions.Of))
+                .Create(() => new RouterActor(settings.Node, disk.Incarnation, _directory, _clock, _positions.Of, _local))
                 .WithDispatcher(LoopDispatcher.Data),
             ActorNames.Router
         );
@@ -121,6 +124,8 @@ internal sealed partial class NodeActors : IDisposable
     public SiteService? Sites { get; }
 
     public NodeObserver Observer { get; }
+
+public PubSub PubSub { get; } = new();
 
     public TailFiles Tails => _tails;
 
@@ -142,7 +147,7 @@ internal sealed partial class NodeActors : IDisposable
             ReplicaPatience: TimeSpan.FromSeconds(2)
         )
         {
-            HasLease = _services.HasLease,
+            HasLease = _services.HasLease, Local = _local,
         };
 
     private SiteService StartSite(SiteSettings site)
@@ -260,7 +265,7 @@ internal sealed partial class NodeActors : IDisposable
             _tails
         )
         {
-            SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
+            Local = _local, Limits = RedisConnections.LimitsOf(_settings), Subscribers = PubSub.Count, SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
         };
         // The first heartbeat names every replica of this node, or a formation would be founded without it.

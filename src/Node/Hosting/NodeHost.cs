@@ -1,3 +1,5 @@
+using Failover.Redis.Execution;
+using Failover.Node.Redis;
 using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
@@ -37,7 +39,9 @@ internal sealed partial class NodeHost(
     private Task<Done>? _stopping;
     private object? _stoppingGate;
 
-    public INodeService Service => _service ?? throw new InvalidOperationException("The node has not started yet.");
+    public RedisConnections Redis { get => field ?? throw new InvalidOperationException("The node has not started yet."); private set; }
+
+public INodeService Service => _service ?? throw new InvalidOperationException("The node has not started yet.");
 
     public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
 
@@ -61,13 +65,16 @@ internal sealed partial class NodeHost(
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
         if (settings.HugePages)
             HugePages.Start();
-        _system = StartSystem();
+        if (settings.HasData && settings.Redis.Port > 0) _ = Task.Run(new RedisExecutor(RedisConnections.LimitsOf(settings)) { IsDetached = true }.WarmUp, cancellationToken);
+_system = StartSystem();
         Rehearsal.Play(_system);
         _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers);
         foreach (var actor in services.GetServices<PrimaryActorType>())
             _actors.StartProxy(actor);
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites };
-        _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
+        Redis = new RedisConnections(_service, settings, NodeVersion.Text, _actors.PubSub, LoopDispatcher.LoopOf(_system, LoopDispatcher.Data));
+if (settings.Redis.Port > 0) _system.ActorOf(PeerMessages.Connect(_system, _service, _actors.PubSub), PeerMessages.Name);
+_system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
@@ -82,9 +89,7 @@ internal sealed partial class NodeHost(
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         LogListens(http.Url);
-        // Before its first client, too, the other nodes ask who listens here. Each PUBSUB would wait for that answer in vain.
-        if (settings.Redis.Port > 0)
-            services.GetRequiredService<Redis.RedisCommands>();
+        
         await _actors!.Introduce(http.Url, cancellationToken);
     }
 

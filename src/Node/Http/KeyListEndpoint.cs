@@ -32,29 +32,18 @@ internal static class KeyListEndpoint
         var partitions = (await node.CountPartitions(timeout, context.RequestAborted)).OrProblem();
         var (partition, from) = ((int)(after >> 32 ?? 0), (uint)(after ?? 0));
         var keys = new List<string>();
-        for (var pages = 0; partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)
+        for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)
         {
-            var page = await Read(wanted - keys.Count);
+            var page = (await node.ListKeys(new PartitionId(partition), new(0, from, wanted - keys.Count), stale: false, timeout)).OrProblem();
             keys.AddRange(
-                page.Keys.Where(key => key.AsSpan().StartsWith(start.Span)).Select(key => $"{new Bytes(key)}")
+                page.Keys.Where(key => key.Span.StartsWith(start.Span)).Select(key => key.ToString())
             );
             (partition, from) = page.Next > 0 ? (partition, page.Next) : (partition + 1, 0);
         }
 
-        var next = partition < partitions ? ((ulong)partition << 32) + from : (ulong?)null;
+        var next = (uint)partition < partitions ? ((ulong)partition << 32) + from : (ulong?)null;
         return new KeysDocument(keys, next?.ToString(CultureInfo.InvariantCulture));
 
-        async Task<NamedKeyPage> Read(int count)
-        {
-            var question = NamedKeyPage.Question(0, partition, partitions, from, count);
-            var answer = (await node.Read(question, stale: false, timeout, context.RequestAborted)).OrProblem();
-            return NamedKeyPage.Of(answer, 0)
-                ?? NamedKeyPage.Of(
-                    (await node.ReadAll("primary", timeout, context.RequestAborted)).OrProblem(),
-                    0,
-                    partition,
-                    partitions
-                );
-        }
+        
     }
 }

@@ -1,3 +1,5 @@
+using Failover.Redis.Server;
+using Failover.Redis.Protocol;
 using System.Text;
 using Failover.Node.Routing;
 
@@ -5,7 +7,7 @@ namespace Failover.Node.Redis;
 
 /// <summary>Tells clients that were made for Redis Sentinel where the primary of partition 0 is, and when that changes.</summary>
 /// <remarks>They know it as <c>failover.service.name</c>, and by no other name: news would not reach a client that asks for another one.</remarks>
-internal sealed class SentinelCommands(INodeService node, string service, PubSub news)
+internal sealed class SentinelCommands(INodeService node, string service, PubSub pubSub)
 {
     private static readonly byte[] Switch = "+switch-master"u8.ToArray();
 
@@ -16,15 +18,12 @@ internal sealed class SentinelCommands(INodeService node, string service, PubSub
     private Uri? _primary;
 
     /// <returns>Null if it is no such command.</returns>
-    public Reply? Run(string name, byte[][] args) =>
-        (name, args) switch
-        {
-            ("SENTINEL", [var what, .. var rest]) => Ask(RedisValue.ToWord(what), rest),
-            _ => null,
-        };
+    public Reply? Run(string name, byte[][] args) {
+if (name is "SUBSCRIBE" or "PSUBSCRIBE") Follow();
+return name == "SENTINEL" ? Ask(Words.ToWord(args[0]), args[1..]) : null; }
 
     /// <summary>From now on those who listen are told of a new primary.</summary>
-    public void Follow()
+    private void Follow()
     {
         lock (_gate)
         {
@@ -47,7 +46,7 @@ internal sealed class SentinelCommands(INodeService node, string service, PubSub
                 return;
             var text = string.Join(' ', [service, .. AddressOf(_primary ?? now), .. AddressOf(now)]);
             _primary = now;
-            news.Deliver(Switch, Encoding.UTF8.GetBytes(text));
+            pubSub.Deliver(Switch, Encoding.UTF8.GetBytes(text));
         }
     }
 

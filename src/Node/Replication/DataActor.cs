@@ -1,3 +1,4 @@
+using Failover.Redis.Commands;
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Nodes;
@@ -15,7 +16,7 @@ namespace Failover.Node.Replication;
 /// The host of one <see cref="Replica"/>: requests, other replicas' messages, the storage's answers and views in; log writes,
 /// messages and answers out.
 /// </summary>
-internal sealed class DataActor : ReceiveActor, IReplicaHost
+internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 {
     private readonly DataSetup _setup;
     private readonly ReplicaStation _station;
@@ -50,12 +51,13 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             _replica.LastApplied,
             key => _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
         );
-        _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
+        _replica.Executor = _executor = NewExecutor(isDetached: false);
+_station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
         // The hot path first: the types are tried in this order.
         Receive<ReplicaEnvelope>(m => Drive(new ReplicaInput.Received(m.From, m.Message)));
-        Receive<Request.Write>(m => Drive(new ReplicaInput.Write(TokenFor(m), m.Command, m.Session, m.Term)));
+        Receive<Request.Write>(OnWrite);
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
@@ -63,7 +65,9 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         Receive<Request.ReadMap>(m => Drive(new ReplicaInput.ReadAll(TokenFor(m))));
         Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
         Receive<Request.Switchover>(m => Drive(Asked(m)));
-        Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new RequestCollector())).Forward(m));
+        Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
+Receive<ReplySent>(OnReplySent);
+Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<MemoryShare>(OnMemoryShare);
         Receive<ListItems>(m =>
@@ -71,7 +75,8 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         );
     }
 
-    private readonly record struct Asker(IActorRef Actor, long Id, Instant Since, bool IsProbe);
+    /// <param name="Actor">Null for this node's router.</param>
+private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, bool IsProbe, bool IsRead);
 
     private sealed record ListItems(Bytes? Key);
 
@@ -87,11 +92,11 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
 
     public TimeSpan DiskSilentFor => _store?.SyncingFor ?? TimeSpan.Zero;
 
-    protected override void PreStart() => _station.Begin();
+    protected override void PreStart() { _station.Begin(); _setup.Local.Replicas[_setup.Options.Partition.Value] = this; }
 
     protected override void PostStop()
     {
-        _wakeUp.At(null);
+        _setup.Local.Replicas[_setup.Options.Partition.Value] = null; _wakeUp.At(null);
         _station.End();
         _store?.Dispose();
     }
@@ -116,10 +121,10 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     private RequestToken TokenFor(Request request) =>
         TokenFor(Sender, request.Id, request is Request.Read { IsProbe: true });
 
-    private RequestToken TokenFor(IActorRef asker, long id, bool isProbe = false)
+    private RequestToken TokenFor(IActorRef? asker, long id, bool isProbe = false, bool isRead = false)
     {
         var token = new RequestToken(++_tokens);
-        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe));
+        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead));
         return token;
     }
 
@@ -178,7 +183,8 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             case ReplicaEffect.Answer answer:
                 Answer(answer.Token, answer.Outcome);
                 break;
-            case ReplicaEffect.ScheduleFlush:
+            case ReplicaEffect.RunDetached detached: RunDetached(detached.Request); break;
+case ReplicaEffect.ScheduleFlush:
                 _self.Tell(ReplicaInput.Flush.Instance);
                 break;
             case ReplicaEffect.TruncateAfter truncate:
@@ -230,20 +236,23 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     {
         var message = $"{_setup.Options.Self.Node} {what}";
         _log.Info("{0}", message);
-        Context.System.EventStream.Publish(new Happening("role", message));
+        _context.System.EventStream.Publish(new Happening("role", message));
     }
 
     private void Answer(RequestToken token, RequestOutcome outcome)
     {
         if (!_askers.Remove(token, out var asker))
             return;
-        if (!asker.IsProbe)
+        if (asker.IsRead && outcome is RequestOutcome.Written) _setup.Metrics.Read(Now - asker.Since, "linearizable");
+else if (!asker.IsProbe)
             Measure(outcome, _setup.Clock.Now - asker.Since);
         Reply(asker.Actor, asker.Id, outcome);
     }
 
-    private static void Reply(IActorRef receiver, long id, RequestOutcome outcome)
-    {
+    private void Reply(IActorRef? receiver, long id, RequestOutcome outcome) {
+if (receiver is null) _setup.Local.Router?.Tell(new RouterInput.Answered(id, outcome));
+else if (outcome is RequestOutcome.Written { Result: CommandResult.Reply { Bytes: var reply } } && PartSender.IsLargeReply(reply.Length)) SendLargeReply(receiver, id, reply);
+else
         if (outcome is RequestOutcome.ReadMany all)
             SendMap(receiver, id, all.Entries);
         else
@@ -271,12 +280,12 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     }
 
     /// <summary>On this node any thread may read it as it is; another one gets it in parts.</summary>
-    private static void SendMap(IActorRef receiver, long id, Core.Store.StoredMap map)
+    private void SendMap(IActorRef receiver, long id, Core.Store.StoredMap map)
     {
         if (receiver.Path.Address.HasLocalScope)
             receiver.Tell(new Answer(id, new RequestOutcome.ReadMany(map)));
         else
-            Context.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
+            _context.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
     }
 
     /// <summary>A start reads all of the log since the last snapshot, and a snapshot writes the whole map: the smaller it is, the sooner.</summary>
@@ -325,5 +334,12 @@ internal sealed record DataSetup(
     /// <summary>How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</summary>
     public TimeSpan SignOfLifeEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
+    public LocalRoutes Local { get; init; } = new();
+
+public required RedisLimits Limits { get; init; }
+
+/// <summary>Counts a channel's subscribers, for <c>PUBLISH</c> in scripts.</summary>
+public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
+
+public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
 }

@@ -30,7 +30,21 @@ internal interface INodeService
     /// <summary>The formation's partition count. A node that has never joined waits until it learns it.</summary>
     Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from this node's own replica.</summary>
+    /// <summary>0 until the node has joined.</summary>
+int KnownPartitions { get; }
+
+/// <inheritdoc cref="Core.Views.FormationState.Executes"/>
+bool Executes { get; }
+
+/// <summary>On the event loop only. Null unless this node is the primary and can reply at once.</summary>
+Bytes? TryRead(PartitionId partition, Command.Execute read);
+
+/// <summary>Like <see cref="Write"/>, for a command with an encoded reply. The callback runs on the event loop.</summary>
+void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done);
+
+Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, bool stale, TimeSpan timeout);
+
+/// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from this node's own replica.</summary>
     Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>The whole map as one replica holds it.</summary>

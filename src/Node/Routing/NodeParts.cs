@@ -1,3 +1,4 @@
+using Failover.Node.Replication;
 using Akka.Actor;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -27,7 +28,9 @@ internal sealed record NodeParts(
     TimeSpan ReplicaPatience
 )
 {
-    /// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
+    public LocalRoutes Local { get; init; } = new();
+
+/// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
     public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;
 }
 

@@ -78,11 +78,9 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         var answer = await (
             cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer
         ).ConfigureAwait(false);
+        return Translate(answer, submission.Partition); }
 
-        // A read may complete on the event loop, which must not join or render a large value.
-        if (answer is RoutedAnswer.Map or RoutedAnswer.Outcome { Value: RequestOutcome.ReadMany })
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return answer switch
+private ServiceAnswer<RequestOutcome> Translate(RoutedAnswer answer, PartitionId partition) { return answer switch
         {
             RoutedAnswer.Outcome { Value: RequestOutcome.Refused refused } => new Refusal(
                 ReasonFor(refused.Kind),
@@ -95,7 +93,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
             RoutedAnswer.Map map => new RequestOutcome.ReadMany(map.Join()),
             RoutedAnswer.TimedOut late => new Refusal(
                 RefusalReason.NoPrimary,
-                LostData.Of(parts, submission.Partition) ?? late.Why
+                LostData.Of(parts, partition) ?? late.Why
             ),
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled answer: {answer}"),
         };

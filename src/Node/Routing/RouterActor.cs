@@ -13,6 +13,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     private readonly PeerDirectory _directory;
     private readonly MonotonicClock _clock;
     private readonly WakeUp _wakeUp;
+private readonly IActorContext _context = Context;
+private readonly NodeId _node;
+private readonly LocalRoutes _local;
 
     /// <param name="self">This node.</param>
     /// <param name="incarnation">The run of its process.</param>
@@ -24,17 +27,14 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         Incarnation incarnation,
         PeerDirectory directory,
         MonotonicClock clock,
-        Func<PartitionId, Position?> reached
-    )
-    {
-        (_directory, _clock) = (directory, clock);
+        Func<PartitionId, Position?> reached, LocalRoutes local) { (_node, _directory, _clock, _local) = (self, directory, clock, local);
         var router = new Router(self, incarnation, node => directory.Find(node) is not null, reached);
-        _router = new RouterStation(router, this);
+        local.Router = _router = new RouterStation(router, this);
         _wakeUp = new WakeUp(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
 
         Receive<Answer>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
-        Receive<Submission>(m => _router.Tell(new RouterInput.Submitted(m)));
-        Receive<MapPart>(OnMapPart);
+        Receive<RoutedRequest>(m => _router.Tell(new RouterInput.Submitted(m)));
+        Receive<RequestPart>(OnReplyPart); Receive<MapPart>(OnMapPart);
         Receive<RouterInput>(_router.Tell);
     }
 
@@ -49,12 +49,20 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _wakeUp.At(null);
+        _local.Router = null; _wakeUp.At(null);
         foreach (var errand in _router.Router.Errands.ToArray())
-            ((Submission)errand).End(new RoutedAnswer.TimedOut("this node is stopping"));
+            ((RoutedRequest)errand).End(new RoutedAnswer.TimedOut("this node is stopping"));
     }
 
-    private void OnMapPart(MapPart part)
+    private void OnReplyPart(RequestPart part)
+{
+if (part.Content.Length < part.Length) { Context.ActorOf(Props.Create<PartCollector>(true)).Forward(part); return; }
+
+Sender.Tell(new NextPart(part.Id));
+Self.Tell(PartCollector.Reply(part.Id, part.Content));
+}
+
+private void OnMapPart(MapPart part)
     {
         // Nobody waits for the rest of a map that was asked for anew.
         if (!part.Final && _router.Router.Awaits(part.Id))
@@ -67,26 +75,21 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         switch (effect)
         {
             case RouterEffect.Ask ask:
-                if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica)
-                    Bring(((Submission)ask.Errand).Request, ask.Errand.Size, replica);
+                var request = ((RoutedRequest)ask.Errand).NextAttempt();
+if (ask.Node == _node && request is Request.Write write && _local.Replicas[request.Partition.Value] is { } local) local.Submit(write);
+else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica) Send(request, ask.Errand.Size, replica);
                 break;
             case RouterEffect.End end:
-                ((Submission)end.Errand).End(end.Answer);
+                ((RoutedRequest)end.Errand).End(end.Answer);
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
         }
     }
 
-    private static void Bring(Request request, int size, IActorRef replica)
-    {
-        if (
-            RequestSender.IsFor(size)
-            && !replica.Path.Address.HasLocalScope
-            && Passport.Of(Context.System).Level >= Level.Named
-        )
-            Context.ActorOf(RequestSender.Props(replica, request));
-        else
-            replica.Tell(request);
+    private void Send(Request request, int size, IActorRef replica)
+{
+if (PartSender.IsLargeRequest(size) && !replica.Path.Address.HasLocalScope && Passport.Of(_context.System).Level >= Level.Named) _context.ActorOf(PartSender.ForRequest(replica, request));
+else replica.Tell(request, _context.Self);
     }
 }

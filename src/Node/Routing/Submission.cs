@@ -1,27 +1,23 @@
 namespace Failover.Node.Routing;
 
-/// <summary>A request of this node's own callers, and where its answer goes.</summary>
-/// <remarks>
-/// The answer goes on where it is awaited: a caller from the thread pool there, and one from the router's own thread on that, in the same
-/// turn.
-/// </remarks>
-/// <param name="request">Says what is asked, with the number and the session that the errand has by then.</param>
-internal sealed class Submission(
-    ErrandKind kind,
-    PartitionId partition,
-    TimeSpan patience,
-    Func<Errand, Request> request
-) : Errand(kind, partition, patience)
+/// <summary>A request that entered at this node, while its router handles it.</summary>
+internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, TimeSpan timeout) : Errand(kind, partition, timeout)
 {
-    private readonly TaskCompletionSource<RoutedAnswer> _answer = new(
-        Thread.CurrentThread.IsThreadPoolThread
-            ? TaskCreationOptions.RunContinuationsAsynchronously
-            : TaskCreationOptions.None
-    );
+    /// <summary>The message to send, with the current number and session.</summary>
+    public abstract Request NextAttempt();
+
+    /// <summary>Called once, on the event loop.</summary>
+    public abstract void End(RoutedAnswer answer);
+}
+
+/// <summary>A request whose caller awaits the answer, and continues on the thread pool.</summary>
+internal sealed class Submission(ErrandKind kind, PartitionId partition, TimeSpan patience, Func<Errand, Request> request) : RoutedRequest(kind, partition, patience)
+{
+    private readonly TaskCompletionSource<RoutedAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Task<RoutedAnswer> Answer => _answer.Task;
 
-    public Request Request => request(this);
+    public override Request NextAttempt() => request(this);
 
-    public void End(RoutedAnswer answer) => _answer.TrySetResult(answer);
+    public override void End(RoutedAnswer answer) => _answer.TrySetResult(answer);
 }

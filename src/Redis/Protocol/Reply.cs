@@ -68,7 +68,16 @@ internal sealed class Reply
     /// <summary>Several replies to one request.</summary>
     public static Reply Several(IReadOnlyCollection<Reply> items) => new('\0', items: items);
 
-    /// <summary>A reply that the primary has already encoded.</summary>
+    /// <summary>An array of bulk strings, encoded at once: an object per element would survive garbage collections.</summary>
+public static Reply Strings(IReadOnlyCollection<Bytes> items)
+{
+var buffer = new PackedBuffer();
+buffer.Advance(Header(buffer.GetSpan(MaxFraming), '*', items.Count));
+foreach (var item in items) Bulk(item).WriteTo(buffer, isResp3: false);
+return Encoded(new Bytes(buffer.Written));
+}
+
+/// <summary>A reply that the primary has already encoded.</summary>
     public static Reply Encoded(Bytes resp) => new('\0', resp);
 
     public void WriteTo(IBufferWriter<byte> output, bool isResp3)

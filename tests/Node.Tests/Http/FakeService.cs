@@ -78,9 +78,29 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public void Put(string key, string json) => _map.Apply(new Command.Put(key, json));
+    /// <summary>When set, replaces the single map for reads and writes, and executes Redis commands.</summary>
+public Redis.FakePrimaries? Primaries { get; init; }
 
-    public StoredValue? Find(string key) => _map.Find(key);
+public ActorLoop? Loop { get; init; }
+public int KnownPartitions => Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
+public bool Executes => Primaries is not null;
+
+public void Put(string key, string json) => Apply(new Command.Put(key, json));
+
+public StoredValue? Find(Bytes key) { lock (_gate) return Primaries is null ? _map.Find(key) : Primaries.Find(key); }
+
+/// <summary>This node is the primary of partition 0.</summary>
+public Bytes? TryRead(PartitionId partition, Command.Execute read) => Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
+
+public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done) =>
+Loop!.Post(() => done(Refusal is { } refusal ? refusal : Run(partition, command)));
+
+public async Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, bool stale, TimeSpan timeout) =>
+Executes ? KeyPage.Decode(Run(partition, request)) : await Node.Routing.Legacy.NamedPages.Read(this, partition, request, timeout);
+
+private Bytes Run(PartitionId partition, Command command) => ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;
+
+private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(command) : Primaries.Write(command);
 
     public Task<ServiceAnswer<WriteDone>> Write(
         Command command,
@@ -97,8 +117,7 @@ internal sealed class FakeService : INodeService
         BeforeWrite?.Invoke();
         lock (_gate)
         {
-            var result = _map.Apply(command);
-            return Task.FromResult<ServiceAnswer<WriteDone>>(new WriteDone(result, new Epoch(3)));
+            return Task.FromResult<ServiceAnswer<WriteDone>>(Apply(command) is { } result ? new WriteDone(result, new Epoch(3)) : new Refusal(RefusalReason.Conflict, "several partitions"));
         }
     }
 
@@ -127,7 +146,7 @@ internal sealed class FakeService : INodeService
         }
         return Refusal is { } refusal
             ? new ServiceAnswer<StoredValue?>(null, refusal)
-            : new ServiceAnswer<StoredValue?>(_map.Find(key), null);
+            : new ServiceAnswer<StoredValue?>(Find(key), null);
     }
 
     public Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation)
@@ -164,7 +183,7 @@ internal sealed class FakeService : INodeService
     public void Tell(Core.Voting.NodeFigures figures) { }
 
     public Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
-        Task.FromResult<ServiceAnswer<int>>(Math.Max(1, Current.Partitions.Length));
+        Task.FromResult<ServiceAnswer<int>>(KnownPartitions);
 
     public IDisposable Observe(Action<NodeEvent> observer)
     {

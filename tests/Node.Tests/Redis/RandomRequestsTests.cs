@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Failover.Node.Redis;
+using Failover.Redis.Execution;
 using static Failover.Node.Tests.Redis.RedisConversation;
 
 namespace Failover.Node.Tests.Redis;

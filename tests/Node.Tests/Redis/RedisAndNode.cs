@@ -1,12 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Failover.Node.Redis;
-using Failover.Node.Tests.Configuration;
-using Failover.Node.Tests.Http;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Tests.Redis;
 
@@ -14,24 +7,13 @@ namespace Failover.Node.Tests.Redis;
 public sealed class RedisAndNode : IAsyncLifetime, IDisposable
 {
     private RealRedis? _redis;
-    private WebApplication? _node;
+    private TestServer? _node;
 
     private UnixDomainSocketEndPoint Redis => _redis!.Address;
 
-    private IPEndPoint Node => new(IPAddress.Loopback, new Uri(_node!.Urls.Single()).Port);
+    private EndPoint Node => _node!.EndPoint;
 
-    public async Task InitializeAsync()
-    {
-        if (!RealRedis.IsInstalled)
-            return;
-        _redis = new RealRedis();
-        var settings = SettingsTests.Read();
-        var connections = new RedisConnections(new RedisCommands(new FakeService(), settings), settings);
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(s => s.Listen(IPAddress.Loopback, 0, on => on.Run(connections.Serve)));
-        _node = builder.Build();
-        await _node.StartAsync();
+public Task InitializeAsync() { if (RealRedis.IsInstalled) (_redis, _node) = (new RealRedis(), new TestServer()); return Task.CompletedTask;
     }
 
     /// <returns>A new connection to each, both emptied.</returns>
@@ -44,10 +26,7 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
         return (redis, node);
     }
 
-    public async Task DisposeAsync()
-    {
-        if (_node is not null)
-            await _node.DisposeAsync();
+    public Task DisposeAsync() { _node?.Dispose(); return Task.CompletedTask;
     }
 
     public void Dispose() => _redis?.Dispose();

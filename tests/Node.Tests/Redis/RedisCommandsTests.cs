@@ -1,16 +1,20 @@
-using System.Buffers;
-using System.Text;
 using Failover.Core.Store;
-using Failover.Node.Redis;
-using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
 
 namespace Failover.Node.Tests.Redis;
 
-public sealed class RedisCommandsTests
+public sealed class ExecutedCommandsTests() : RedisCommandsTests(partitions: 1);
+
+/// <summary>Behaviour that is the same whether the primary executes commands or the client's node does.</summary>
+public abstract class RedisCommandsTests(int partitions) : IDisposable
 {
-    private readonly FakeService _node = new();
-    private readonly RedisClient _client = new() { IsKnown = true, Id = 0 };
+    private protected TestServer Server { get; } = new(partitions);
+
+    public void Dispose()
+    {
+        Server.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData("SET n 5|INCR n|DECRBY n 10|GET n", "+OK|:6|:-4|$2|-4")]
@@ -81,196 +85,116 @@ public sealed class RedisCommandsTests
     )]
     [InlineData(
         "GET a|HELLO 3|GET a|WATCH a|SET a 1|MULTI|EXEC",
-        "$-1|%7|$6|server|$5|redis|$7|version|$5|7.2.0|$5|proto|:3|$2|id|:0|$4|mode|$10|standalone|$4|role|$6|master|$7|modules|*0|_|+OK|+OK|+OK|_"
+        "$-1|%7|$6|server|$5|redis|$7|version|$5|7.2.0|$5|proto|:3|$2|id|:1|$4|mode|$10|standalone|$4|role|$6|master|$7|modules|*0|_|+OK|+OK|+OK|_"
     )]
     [InlineData("WAIT 1 0|CONFIG GET app*|CLIENT SETNAME me|CLIENT GETNAME", ":1|*2|$10|appendonly|$3|yes|+OK|$2|me")]
-    public async Task Answers_are_those_of_Redis(string requests, string answers) =>
-        Assert.Equal(answers, await Run(requests));
+    public void Answers_are_those_of_Redis(string requests, string answers) => Assert.Equal(answers, Run(requests));
 
     [Fact]
-    public async Task Clients_of_Sentinel_find_the_primary_and_while_it_is_gone_this_node()
+    public void Clients_of_Sentinel_find_the_primary_and_while_it_is_gone_this_node()
     {
-        _node.Current = Formations.Standby();
-        Assert.Equal("*2|$9|127.0.0.1|$4|6382", await Run("SENTINEL get-master-addr-by-name data"));
+        Server.Node.Current = Formations.Standby();
+        Assert.Equal("*2|$9|127.0.0.1|$4|6382", Run("SENTINEL get-master-addr-by-name data"));
 
-        var nodes = _node.Current.Nodes;
-        _node.Current = _node.Current with { Nodes = nodes.SetItem(2, nodes[2] with { Reachability = "unreachable" }) };
-        Assert.Equal("*2|$9|127.0.0.1|$4|6381", await Run("SENTINEL get-master-addr-by-name data"));
+        var nodes = Server.Node.Current.Nodes;
+        Server.Node.Current = Server.Node.Current with
+        {
+            Nodes = nodes.SetItem(2, nodes[2] with { Reachability = "unreachable" }),
+        };
+        Assert.Equal("*2|$9|127.0.0.1|$4|6381", Run("SENTINEL get-master-addr-by-name data"));
         // News of a new primary would not reach a client that knows it by another name.
-        Assert.Equal("*-1", await Run("SENTINEL get-master-addr-by-name other"));
+        Assert.Equal("*-1", Run("SENTINEL get-master-addr-by-name other"));
     }
 
     [Theory]
     [InlineData("SENTINEL masters|INFO", "redis_mode:sentinel")]
     [InlineData("CLIENT ID|SENTINEL masters|INFO", "redis_mode:standalone")]
-    public async Task A_node_is_a_Sentinel_for_those_who_ask_nothing_else_first(string requests, string mode) =>
-        Assert.Contains(mode, await Run(requests), StringComparison.Ordinal);
+    public void A_node_is_a_Sentinel_for_those_who_ask_nothing_else_first(string requests, string mode) =>
+        Assert.Contains(mode, Run(requests), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_client_without_the_token_learns_and_changes_nothing()
+    public void A_client_without_the_token_learns_and_changes_nothing()
     {
-        _client.IsKnown = false;
+        using var server = new TestServer(token: "secret");
 
         Assert.Equal(
             "-NOAUTH Authentication required.|-WRONGPASS invalid username-password pair or user is disabled.|+OK|$-1",
-            await Run("GET a|AUTH wrong|AUTH secret|GET a", "secret")
+            server.Run("GET a|AUTH wrong|AUTH secret|GET a")
         );
     }
 
     [Fact]
-    public async Task Without_a_primary_clients_are_told_to_try_again_unless_that_might_do_it_twice()
+    public void Without_a_primary_clients_are_told_to_try_again_unless_that_might_do_it_twice()
     {
-        _node.Refusal = new Refusal(RefusalReason.NoPrimary, "no primary could answer");
+        Server.Node.Refusal = new Refusal(RefusalReason.NoPrimary, "no primary could answer");
 
-        Assert.Equal("-TRYAGAIN no primary could answer|-ERR no primary could answer", await Run("GET a|SET a x"));
+        Assert.Equal("-TRYAGAIN no primary could answer|-ERR no primary could answer", Run("GET a|SET a x"));
     }
 
     [Fact]
-    public async Task Changes_by_another_client_meanwhile_are_not_lost()
+    public void A_hash_is_an_object_over_HTTP_and_an_object_of_HTTP_stays_the_text_that_it_is()
     {
-        // Between the two that this one does.
-        _node.BeforeWrite = () =>
-        {
-            _node.BeforeWrite = null;
-            _node.Put("n", "\"10\"");
-        };
-
-        Assert.Equal(":3|$3|10!", await Run("APPEND n !|GET n"));
-    }
-
-    [Fact]
-    public async Task A_counter_is_written_once_however_often_others_change_it()
-    {
-        var writes = 0;
-        _node.BeforeWrite = () =>
-        {
-            Assert.Equal(1, ++writes);
-            _node.Put("n", "10");
-        };
-
-        Assert.Equal(":11", await Run("INCR n"));
-    }
-
-    [Fact]
-    public async Task A_hash_is_an_object_over_HTTP_and_an_object_of_HTTP_stays_the_text_that_it_is()
-    {
-        await Run("HSET h color green size 5");
-        Assert.Equal("{ \t \"color\":\"green\",\"size\":\"5\"}", _node.Find("h")?.Json);
+        Run("HSET h color green size 5");
+        Assert.Equal("{ \t \"color\":\"green\",\"size\":\"5\"}", Server.Node.Find("h")?.Json);
 
         // As somebody may have typed it at the console.
-        _node.Put("o", "{ \"color\":\"red\",\"size\":5}");
+        Server.Node.Put("o", "{ \"color\":\"red\",\"size\":5}");
         Assert.Equal(
             "$25|{ \"color\":\"red\",\"size\":5}|+string|$3|red|$1|5",
-            await Run("GET o|TYPE o|HGET o color|HGET o size")
+            Run("GET o|TYPE o|HGET o color|HGET o size")
         );
-        Assert.Equal(":1|+hash|*3|$3|red|$1|5|$1|x", await Run("HSET o more x|TYPE o|HMGET o color size more"));
+        Assert.Equal(":1|+hash|*3|$3|red|$1|5|$1|x", Run("HSET o more x|TYPE o|HMGET o color size more"));
     }
 
     [Fact]
-    public async Task A_database_is_read_page_by_page_and_nothing_in_it_is_missed()
+    public void A_database_is_read_page_by_page_and_nothing_in_it_is_missed()
     {
         const int keys = 3000;
         for (var i = 0; i < keys; i++)
-            _node.Put($"key-{i}", "1");
-        _node.Put("db4\u001fother", "1");
+            Server.Node.Put($"key-{i}", "1");
+        Server.Node.Put("db4\u001fother", "1");
 
         var (seen, pages, cursor) = (new HashSet<string>(), 0, "0");
         do
         {
-            var page = (await Run($"SCAN {cursor} COUNT 100")).Split('|');
+            var page = Run($"SCAN {cursor} COUNT 100").Split('|');
             cursor = page[2];
             var found = page.Where(line => line.StartsWith("key-", StringComparison.Ordinal)).ToArray();
             Assert.InRange(found.Length, 1, 200);
             Assert.All(found, key => Assert.True(seen.Add(key)));
             // What comes and goes meanwhile changes nothing for the others.
-            await Run($"SET new-{pages++} 1");
+            Run($"SET new-{pages++} 1");
         } while (cursor != "0");
 
         Assert.Equal(keys, seen.Count);
         Assert.InRange(pages, 15, 40);
-        Assert.Equal($":{keys + pages}|+OK|*1|$5|other", await Run("DBSIZE|SELECT 4|KEYS *"));
+        Assert.Equal($":{keys + pages}|+OK|*1|$5|other", Run("DBSIZE|SELECT 4|KEYS *"));
     }
 
     [Fact]
-    public async Task Keys_are_any_bytes()
+    public void Keys_are_any_bytes()
     {
-        var commands = new RedisCommands(_node, SettingsTests.Read());
-        byte[] key = [0xAC, 0xED, 0, 5];
+        const string key = "\u00ac\u00ed\0\u0005";
         foreach (var database in "03")
         {
-            await Run($"SELECT {database}");
-            await commands.Run(["SET"u8.ToArray(), key, "x"u8.ToArray()], _client);
-            await commands.Run(["APPEND"u8.ToArray(), key, "y"u8.ToArray()], _client);
-            foreach (
-                var request in (byte[][][])
-                    [
-                        ["KEYS"u8.ToArray(), "*"u8.ToArray()],
-                        ["SCAN"u8.ToArray(), "0"u8.ToArray()],
-                    ]
-            )
-            {
-                var answer = new ArrayBufferWriter<byte>();
-                (await commands.Run(request, _client)).WriteTo(answer, false);
-                Assert.True(answer.WrittenSpan.IndexOf([.. "\r\n$4\r\n"u8, .. key]) > 0);
-            }
+            Run($"SELECT {database}");
+            Server.Client.Ask("SET", key, "x");
+            Server.Client.Ask("APPEND", key, "y");
+            Assert.Equal($"*1|$4|{key}|*2|$1|0|*1|$4|{key}", Run("KEYS *|SCAN 0"));
         }
 
-        Assert.Equal("\"xy\"", _node.Find("\u001fbase64 rO0ABQ==")?.Json);
-        Assert.Equal("+OK|:0", await Run("FLUSHDB|DBSIZE"));
-        Assert.Equal("+OK|:1|+none", await Run("SELECT 0|DBSIZE|TYPE x"));
-    }
-
-    [Theory]
-    [InlineData("SET a 1 EX 9|APPEND a 2", true)]
-    [InlineData("SET a 1 EX 9|SET a 2 KEEPTTL", true)]
-    [InlineData("SET a 1 EX 9|MULTI|INCR a|APPEND a 1|EXEC", true)]
-    [InlineData("HSET a f 1|EXPIRE a 9|HINCRBY a f 1", true)]
-    [InlineData("SET a 1 EX 9|MULTI|INCR a|EXPIRE a 8|INCR a|EXEC", false)]
-    [InlineData("SET b 1 EX 9|MULTI|INCR b|RENAME b a|EXEC", false)]
-    [InlineData("SET b 1 EX 9|COPY b a", false)]
-    public async Task A_change_lets_the_time_to_live_go_on_unless_it_sets_one(string requests, bool goesOn)
-    {
-        await Run(requests);
-
-        var ttl = _node.LastCommand switch
-        {
-            Command.Put put => put.Ttl,
-            Command.Transaction transaction => transaction.Changes.Single(change => change.Key == "a").Ttl,
-            var other => throw new InvalidOperationException($"{other}"),
-        };
-        Assert.InRange(ttl.TotalSeconds, 7, 9.001);
-        Assert.Equal(goesOn, TimeToLive.GoesOn(ttl));
+        Assert.Equal("\"xy\"", Server.Node.Find("\u001fbase64 rO0ABQ==")?.Json);
+        Assert.Equal("+OK|:0", Run("FLUSHDB|DBSIZE"));
+        Assert.Equal("+OK|:1|+none", Run("SELECT 0|DBSIZE|TYPE x"));
     }
 
     [Fact]
-    public async Task A_primary_of_an_older_release_names_all_keys_at_once()
-    {
-        _node.Put("a", "1");
-        // It takes the name of a page for a key.
-        _node.Put(KeyList.Ask(0, 0, 0, "0"), "1");
-
-        Assert.Equal(":2", await Run("DBSIZE"));
-        Assert.Equal("a", (await Run("KEYS a")).Split('|')[^1]);
-    }
-
-    [Fact]
-    public async Task More_keys_than_an_update_over_HTTP_may_have_are_set_and_deleted_at_once()
+    public void More_keys_than_an_update_over_HTTP_may_have_are_set_and_deleted_at_once()
     {
         var keys = string.Join(' ', Enumerable.Range(0, 1500).Select(i => $"key-{i}"));
 
-        Assert.Equal("+OK|:1500", await Run($"MSET {keys.Replace(" ", " 1 ", StringComparison.Ordinal)} 1|DEL {keys}"));
+        Assert.Equal("+OK|:1500", Run($"MSET {keys.Replace(" ", " 1 ", StringComparison.Ordinal)} 1|DEL {keys}"));
     }
 
-    private async Task<string> Run(string requests, string token = "")
-    {
-        var commands = new RedisCommands(_node, SettingsTests.Read($"failover.http.auth-token=\"{token}\""));
-        var answers = new ArrayBufferWriter<byte>();
-        foreach (var request in requests.Split('|'))
-        {
-            var answer = await commands.Run([.. request.Split(' ').Select(Encoding.UTF8.GetBytes)], _client);
-            answer.WriteTo(answers, _client.SpeaksResp3);
-        }
-
-        return Encoding.UTF8.GetString(answers.WrittenSpan).TrimEnd().Replace("\r\n", "|", StringComparison.Ordinal);
-    }
+    private protected string Run(string requests) => Server.Run(requests);
 }

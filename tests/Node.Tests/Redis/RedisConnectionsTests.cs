@@ -20,33 +20,27 @@ public sealed class RedisOnLoopTests() : RedisConnectionsTests(isOnLoop: true);
 public sealed class RedisOnPoolTests() : RedisConnectionsTests(isOnLoop: false);
 
 /// <summary>What clients send and get, byte by byte, over real connections.</summary>
-public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime
+public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly FakeLogCollector _log = new();
-    private readonly FakeService _node = new();
+    private readonly TestServer _redis = new();
     private WebApplication _server = null!;
 
-    private sealed class OnLoop : IConnectionListenerFactory, IDisposable
-    {
-        private readonly ActorLoop _loop = new("clients", _ => { });
+    private sealed class OnLoop(ActorLoop loop) : IConnectionListenerFactory {
+public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) => ValueTask.FromResult<IConnectionListener>(new LoopListener((IPEndPoint)endpoint, loop)); }
 
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>
-            ValueTask.FromResult<IConnectionListener>(new LoopListener((IPEndPoint)endpoint, _loop));
-
-        public void Dispose() => _loop.Dispose();
-    }
+public void Dispose() { _redis.Dispose(); GC.SuppressFinalize(this); }
 
     public async Task InitializeAsync()
     {
-        var settings = SettingsTests.Read();
-        var connections = new RedisConnections(new RedisCommands(_node, settings), settings);
+        var connections = _redis.Connections;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(new FakeLoggerProvider(_log)).SetMinimumLevel(LogLevel.Error);
         builder.WebHost.ConfigureKestrel(s => s.Listen(IPAddress.Loopback, 0, on => on.Run(connections.Serve)));
         if (isOnLoop)
-            builder.Services.AddSingleton<IConnectionListenerFactory, OnLoop>();
+            builder.Services.AddSingleton<IConnectionListenerFactory>(new OnLoop(_redis.Loop));
         _server = builder.Build();
         await _server.StartAsync();
     }
@@ -56,7 +50,8 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime
     [Theory]
     [InlineData("SET a 1~SET a 2~GET a~GET b~SET b 3~GET b~QUIT~", "+OK~+OK~$1~2~$-1~+OK~$1~3~+OK~")]
     [InlineData("*2~$3~GET~$1~a~*1~$x~PING~", "$-1~-ERR Protocol error: invalid bulk length~")]
-    [InlineData("*1~$2147483647~", "-ERR Protocol error: invalid bulk length~")]
+    [InlineData("SET a 1~QUIT~SET a 2~", "+OK~+OK~")]
+[InlineData("*1~$2147483647~", "-ERR Protocol error: invalid bulk length~")]
     [InlineData("*2147483648~", "-ERR Protocol error: invalid multibulk length~")]
     [InlineData(
         "SET a \"b \\x41\\n\"~GET 'a'~GET \"a~",
@@ -86,8 +81,8 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime
         while (await reader.ReadLineAsync().WaitAsync(Patience) is not ("subscribe" or "psubscribe")) { }
         while (await reader.ReadLineAsync().WaitAsync(Patience) != ":1") { }
 
-        _node.Current = Formations.Standby();
-        _node.Raise(new NodeEvent("view", default, _node.Self, "app2 is primary"));
+        _redis.Node.Current = Formations.Standby();
+        _redis.Node.Raise(new NodeEvent("view", default, _redis.Node.Self, "app2 is primary"));
 
         Assert.Equal(kind, await reader.ReadLineAsync().WaitAsync(Patience));
         while (await reader.ReadLineAsync().WaitAsync(Patience) != channel) { }
@@ -116,7 +111,7 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime
     {
         const int answers = 200;
         var value = new string('v', 100_000);
-        _node.Put("large", $"\"{value}\"");
+        _redis.Node.Put("large", $"\"{value}\"");
         using var client = await Connect(string.Concat(Enumerable.Repeat("GET large~", answers)) + "QUIT~");
 
         using var reader = new StreamReader(new NetworkStream(client));

@@ -25,15 +25,16 @@ internal sealed class RedisConversation : IDisposable
     public static string Tell(string what, string expected, string actual) =>
         $"{Show(what)}\n  Redis: {Show(expected)}\n  here:  {Show(actual)}";
 
-    public static async Task<RedisConversation> With(System.Net.EndPoint server)
+    public static Task<RedisConversation> With(System.Net.EndPoint server) => Task.Run(() => Open(server));
+
+public static RedisConversation Open(System.Net.EndPoint server)
     {
         var socket = new Socket(
             server.AddressFamily,
             SocketType.Stream,
             server is UnixDomainSocketEndPoint ? ProtocolType.Unspecified : ProtocolType.Tcp
         );
-        await socket.ConnectAsync(server);
-        socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;
+        socket.Connect(server); socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
         return new RedisConversation(socket);
     }
 

@@ -13,7 +13,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     /// <param name="requests">The last one is answered differently.</param>
     [RealRedisTheory]
     [InlineData("over HTTP no address names it", "SET '' x", "+OK", "-ERR the key is empty")]
-    [InlineData("fields are text over HTTP", "HSET h \u00ff x", ":1", "-ERR a hash's field must be valid UTF-8")]
     [InlineData(
         "a transaction is one write, and these look at all keys",
         "MULTI|DBSIZE|SET a 1|EXEC",
@@ -26,12 +25,7 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         ":0",
         "-ERR This Redis command is not allowed from script"
     )]
-    [InlineData(
-        "each run has libraries of its own",
-        "EVAL 'return (pcall(function() redis.mine = 1 end))' 0",
-        "$-1",
-        ":1"
-    )]
+    
     [InlineData(
         "scripts have no struct and no coroutine",
         "EVAL \"return type(rawget(_G, 'struct'))\" 0",

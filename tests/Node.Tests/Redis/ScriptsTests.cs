@@ -1,43 +1,36 @@
-using System.Buffers;
-using System.Text;
-using Failover.Node.Redis;
-using Failover.Node.Tests.Configuration;
-using Failover.Node.Tests.Http;
 
 namespace Failover.Node.Tests.Redis;
 
-public sealed class ScriptsTests
+public sealed class ScriptsTests : IDisposable
 {
     private const string Free =
         "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
 
-    private readonly FakeService _node = new();
-    private readonly RedisClient _client = new() { IsKnown = true };
-    private readonly RedisCommands _commands;
+    private readonly TestServer _server = new();
 
-    public ScriptsTests() => _commands = new(_node, SettingsTests.Read());
+public void Dispose() => _server.Dispose();
 
     [Fact]
-    public async Task A_lock_is_freed_by_who_has_it_and_by_nobody_else()
+    public void A_lock_is_freed_by_who_has_it_and_by_nobody_else()
     {
-        await Run("SET", "lock", "mine", "NX", "PX", "30000");
+        Run("SET", "lock", "mine", "NX", "PX", "30000");
 
-        Assert.Equal(":0", await Run("EVAL", Free, "1", "lock", "yours"));
-        Assert.Equal(":1", await Run("EVAL", Free, "1", "lock", "mine"));
-        Assert.Equal("$-1", await Run("GET", "lock"));
+        Assert.Equal(":0", Run("EVAL", Free, "1", "lock", "yours"));
+        Assert.Equal(":1", Run("EVAL", Free, "1", "lock", "mine"));
+        Assert.Equal("$-1", Run("GET", "lock"));
     }
 
     [Fact]
-    public async Task A_script_is_known_by_its_hash()
+    public void A_script_is_known_by_its_hash()
     {
         const string hash = "2f31ba2bb6d6a0f42cc159d2e2dad55440778de3";
 
-        Assert.Equal("-NOSCRIPT No matching script. Please use EVAL.", await Run("EVALSHA", hash, "0"));
-        Assert.Equal($"$40|{hash}", await Run("SCRIPT", "LOAD", "return 'hi'"));
-        Assert.Equal("$2|hi", await Run("EVALSHA", hash.ToUpperInvariant(), "0"));
-        Assert.Equal("*2|:1|:0", await Run("SCRIPT", "EXISTS", hash, "x"));
-        Assert.Equal("+OK", await Run("SCRIPT", "FLUSH"));
-        Assert.Equal("*1|:0", await Run("SCRIPT", "EXISTS", hash));
+        Assert.Equal("-NOSCRIPT No matching script. Please use EVAL.", Run("EVALSHA", hash, "0"));
+        Assert.Equal($"$40|{hash}", Run("SCRIPT", "LOAD", "return 'hi'"));
+        Assert.Equal("$2|hi", Run("EVALSHA", hash.ToUpperInvariant(), "0"));
+        Assert.Equal("*2|:1|:0", Run("SCRIPT", "EXISTS", hash, "x"));
+        Assert.Equal("+OK", Run("SCRIPT", "FLUSH"));
+        Assert.Equal("*1|:0", Run("SCRIPT", "EXISTS", hash));
     }
 
     [Theory]
@@ -71,8 +64,8 @@ public sealed class ScriptsTests
         "return rawget(_G, 'dofile') == nil and rawget(_G, 'loadfile') == nil and rawget(_G, 'io') == nil and rawget(_G, 'os') == nil and rawget(_G, 'require') == nil",
         ":1"
     )]
-    public async Task Values_are_those_of_Redis(string script, string answer) =>
-        Assert.Equal(answer, await Run("EVAL", script, "1", "k", "a"));
+    public void Values_are_those_of_Redis(string script, string answer) =>
+        Assert.Equal(answer, Run("EVAL", script, "1", "k", "a"));
 
     [Theory]
     [InlineData("redis.call('set', 'k', 1) error('no')", "no")]
@@ -88,42 +81,22 @@ public sealed class ScriptsTests
         "C stack overflow"
     )]
     [InlineData("this is no Lua", "Error compiling script")]
-    public async Task A_script_that_fails_changes_nothing(string script, string error)
+    public void A_script_that_fails_changes_nothing(string script, string error)
     {
-        var answer = await Run("EVAL", script, "0");
+        var answer = Run("EVAL", script, "0");
 
         Assert.StartsWith("-ERR ", answer, StringComparison.Ordinal);
         Assert.Contains(error, answer, StringComparison.Ordinal);
-        Assert.Equal("$-1", await Run("GET", "k"));
+        Assert.Equal("$-1", Run("GET", "k"));
     }
 
     [Fact]
-    public async Task A_script_that_is_no_Lua_is_refused_when_it_is_loaded() =>
+    public void A_script_that_is_no_Lua_is_refused_when_it_is_loaded() =>
         Assert.StartsWith(
             "-ERR Error compiling script",
-            await Run("SCRIPT", "LOAD", "return 1+"),
+            Run("SCRIPT", "LOAD", "return 1+"),
             StringComparison.Ordinal
         );
 
-    [Fact]
-    public async Task A_script_reads_all_keys_as_of_one_moment()
-    {
-        await Run("MSET", "a", "1", "b", "1");
-        // After the script has read both, and before it answers.
-        _node.BeforeWrite = () =>
-        {
-            _node.BeforeWrite = null;
-            _node.Put("a", "\"2\"");
-            _node.Put("b", "\"2\"");
-        };
-
-        Assert.Equal("$2|22", await Run("EVAL", "return redis.call('get', 'a') .. redis.call('get', 'b')", "0"));
-    }
-
-    private async Task<string> Run(params string[] words)
-    {
-        var answer = new ArrayBufferWriter<byte>();
-        (await _commands.Run([.. words.Select(Encoding.UTF8.GetBytes)], _client)).WriteTo(answer, isResp3: false);
-        return Encoding.UTF8.GetString(answer.WrittenSpan).TrimEnd().Replace("\r\n", "|", StringComparison.Ordinal);
-    }
+    private string Run(params string[] words) => _server.Client.Ask(words);
 }

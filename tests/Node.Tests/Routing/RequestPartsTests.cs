@@ -3,6 +3,7 @@ using Akka.TestKit.Xunit2;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Messages;
+using Failover.Node.Replication;
 
 namespace Failover.Node.Tests.Routing;
 
@@ -48,7 +49,7 @@ public sealed class RequestPartsTests : TestKit
         {
             Receive<RequestPart>(part =>
             {
-                Context.ActorOf(Props.Create(() => new RequestCollector())).Forward(part);
+                Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(part);
                 Become(() => ReceiveAny(listener.Forward));
             });
         }
@@ -59,7 +60,7 @@ public sealed class RequestPartsTests : TestKit
     {
         public Sends(IActorRef to, Request request, IActorRef listener)
         {
-            Context.ActorOf(RequestSender.Props(to, request));
+            Context.ActorOf(PartSender.ForRequest(to, request));
             ReceiveAny(listener.Forward);
         }
     }

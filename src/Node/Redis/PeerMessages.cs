@@ -1,0 +1,106 @@
+using Failover.Node.Routing;
+using Failover.Redis.Server;
+using Failover.Redis.Protocol;
+using System.Buffers;
+using System.Buffers.Binary;
+using Akka.Actor;
+
+namespace Failover.Node.Redis;
+
+/// <summary>Takes what clients publish at the other nodes, and tells them who listens at this one.</summary>
+/// <remarks>
+/// A message is bytes, which every release can send. At a node of a release without this actor it ends nowhere, and nobody there has
+/// subscribed to anything. A question is a request as clients write it: its first bytes would be the length of a channel that is longer
+/// than any message.
+/// </remarks>
+internal sealed class PeerMessages : ReceiveActor
+{
+    public const string Name = "redis-news";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    public PeerMessages(PubSub pubSub)
+    {
+        Receive<byte[]>(
+            message =>
+            {
+                var channel = BinaryPrimitives.ReadInt32LittleEndian(message);
+                pubSub.Deliver(message[4..(4 + channel)], message[(4 + channel)..]);
+            },
+            message =>
+                message.Length >= 4
+                && BinaryPrimitives.ReadInt32LittleEndian(message) is var channel
+                && channel >= 0
+                && channel <= message.Length - 4
+        );
+        Receive<byte[]>(
+            question => Sender.Tell(Pack(pubSub.Answer(Unpack(question)))),
+            message => message is [(byte)'*', ..]
+        );
+    }
+
+    /// <summary>Connects this node's subscriptions to those of the others.</summary>
+public static Props Connect(ActorSystem system, INodeService node, PubSub pubSub)
+{
+var provider = ((ExtendedActorSystem)system).Provider;
+// Scripts publish on the event loop, where listing the members each time would cost too much.
+var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
+pubSub.TellOthers = (channel, text) =>
+{
+if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
+(peers, listedAt) = ([.. Others(onlyReachable: false)], TimeProvider.System.GetTimestamp());
+var message = Pack(channel, text);
+foreach (var peer in peers) peer.Tell(message, ActorRefs.NoSender);
+};
+pubSub.AskOthers = question => Ask(Others(onlyReachable: true), question);
+return Props.Create(() => new PeerMessages(pubSub));
+
+IEnumerable<IActorRef> Others(bool onlyReachable) =>
+from other in node.Current.Nodes
+where other.Node != node.Self && other is { Redis: not null, Address: not null }
+where !onlyReachable || other.Reachability == "reachable"
+select provider.ResolveActorRef($"{other.Address}/user/{Name}");
+}
+
+private static byte[] Pack(byte[] channel, byte[] text)
+    {
+        var message = new byte[4 + channel.Length + text.Length];
+        BinaryPrimitives.WriteInt32LittleEndian(message, channel.Length);
+        channel.CopyTo(message, 4);
+        text.CopyTo(message, 4 + channel.Length);
+        return message;
+    }
+
+    /// <returns>The answers that came in time.</returns>
+    public static async Task<byte[][][]> Ask(IEnumerable<IActorRef> nodes, byte[][] question)
+    {
+        var answers = await Task.WhenAll(nodes.Select(node => Ask(node, Pack(question))));
+        return [.. answers.OfType<byte[][]>()];
+    }
+
+    private static async Task<byte[][]?> Ask(IActorRef node, byte[] question)
+    {
+        try
+        {
+            return Unpack(await node.Ask<byte[]>(question, Patience));
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private static byte[] Pack(byte[][] words)
+    {
+        var message = new ArrayBufferWriter<byte>();
+        Reply.Array([.. words.Select(Reply.Bulk)]).WriteTo(message, isResp3: false);
+        return message.WrittenSpan.ToArray();
+    }
+
+    private static byte[][] Unpack(byte[] message)
+    {
+        var parser = new RequestParser(long.MaxValue);
+parser.Append(message);
+return parser.TryTake(isAuthenticated: true, out var words) ? Failover.Redis.Server.Dispatcher.Copy(words) : [];
+    }
+}

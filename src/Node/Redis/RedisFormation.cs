@@ -1,0 +1,42 @@
+using Failover.Node.Routing;
+using Failover.Redis.Protocol;
+using Failover.Redis.Routing;
+
+namespace Failover.Node.Redis;
+
+/// <summary>Gives the Redis server this node's router, and translates refusals into Redis' error codes.</summary>
+internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFormation
+{
+    public int Partitions => node.KnownPartitions;
+    public bool Executes => node.Executes;
+    public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
+
+    public Task<int> CountPartitions() => OrError(node.CountPartitions(timeout, default));
+
+    public Bytes? TryRead(int partition, Bytes payload) => node.TryRead(new PartitionId(partition), new Command.Execute(payload, IsReadOnly: true));
+
+    public void Submit(int partition, Command.Execute request, Action<Bytes, Failure?> done) =>
+        node.Execute(new PartitionId(partition), request, timeout, answer => done(answer.Value, answer.Refusal is { } refusal ? FailureOf(refusal) : null));
+
+    public Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale) => OrError(node.ListKeys(new PartitionId(partition), request, isStale, timeout));
+
+    public Task<StoredValue?> Read(Bytes key) => OrError(node.Read(key, stale: false, timeout, default));
+
+    public async Task<CommandResult> Write(Command command) => (await OrError(node.Write(command, session: null, timeout, default), writes: true)).Result;
+
+    private static async Task<T> OrError<T>(Task<ServiceAnswer<T>> request, bool writes = false)
+    {
+        var (value, refusal) = await request;
+        return refusal is null ? value! : throw new ErrorReplyException(FailureOf(refusal).Error(writes));
+    }
+
+    private static Failure FailureOf(Refusal refusal) =>
+        new(refusal.Reason switch
+        {
+            RefusalReason.NotEnoughReplicas => "NOREPLICAS",
+            RefusalReason.Conflict => "CROSSSLOT",
+            RefusalReason.StandbySite => "READONLY",
+            RefusalReason.Full => "OOM",
+            _ => "ERR",
+        }, refusal.Detail);
+}

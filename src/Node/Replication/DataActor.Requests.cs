@@ -1,0 +1,100 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Redis.Execution;
+
+namespace Failover.Node.Replication;
+
+/// <summary>Hosts command execution: direct calls, worker threads, and flow control of replies to other nodes.</summary>
+internal sealed partial class DataActor
+{
+    /// <summary>Routers repeat a request after this time, so an older copy need not be kept.</summary>
+    private static readonly TimeSpan RepeatedAfter = TimeSpan.FromSeconds(1);
+
+    private readonly IActorContext _context = Context;
+    private readonly RedisExecutor _executor;
+    private readonly Dictionary<Address, ReplyWindow> _windows = [];
+    private Task _slowReads = Task.CompletedTask;
+
+    /// <summary>The large replies that one node has not confirmed yet, and its requests that wait for them.</summary>
+    private sealed class ReplyWindow
+    {
+        public long Bytes { get; set; }
+        public bool IsFull => Bytes >= 8 << 20;
+        public Queue<(IActorRef Sender, Request.Write Request, Instant At)> Waiting { get; } = new();
+    }
+
+    private sealed record ReplySent(ReplyWindow Window, int Bytes);
+
+    /// <summary>A request from this node's router, which gets the answer through <see cref="LocalRoutes"/>.</summary>
+    public void Submit(Request.Write request) => Submit(request, sender: null);
+
+    /// <inheritdoc cref="Replica.TryRead"/>
+    public RequestOutcome? TryRead(Command read)
+    {
+        var start = Now;
+        _executor.Partitions = _setup.Board.Count;
+        var outcome = _replica.TryRead(read, start);
+        if (outcome is not null)
+            _setup.Metrics.Read(Now - start, "linearizable");
+        return outcome;
+    }
+
+    private RedisExecutor NewExecutor(bool isDetached) =>
+        new(_setup.Limits) { Partition = _setup.Options.Partition.Value, Partitions = _setup.Board.Count, IsDetached = isDetached, Subscribers = _setup.Subscribers };
+
+    private void Submit(Request.Write request, IActorRef? sender)
+    {
+        _executor.Partitions = _setup.Board.Count;
+        Drive(new ReplicaInput.Write(TokenFor(sender, request.Id, isRead: request.Command.IsRead), request.Command, request.Session, request.Term));
+    }
+
+    private void OnWrite(Request.Write request)
+    {
+        if (request.Command is not Command.Execute || !_windows.TryGetValue(Sender.Path.Address, out var window) || !window.IsFull)
+        {
+            Submit(request, Sender);
+            return;
+        }
+
+        while (window.Waiting.TryPeek(out var oldest) && Now - oldest.At > RepeatedAfter)
+            window.Waiting.Dequeue();
+        window.Waiting.Enqueue((Sender, request, Now));
+    }
+
+    private void SendLargeReply(IActorRef receiver, long id, Bytes reply)
+    {
+        if (!_windows.TryGetValue(receiver.Path.Address, out var window))
+            _windows[receiver.Path.Address] = window = new ReplyWindow();
+        window.Bytes += reply.Length;
+        _context.WatchWith(_context.ActorOf(PartSender.ForReply(receiver, id, reply)), new ReplySent(window, reply.Length));
+    }
+
+    private void OnReplySent(ReplySent sent)
+    {
+        sent.Window.Bytes -= sent.Bytes;
+        while (!sent.Window.IsFull && sent.Window.Waiting.TryDequeue(out var next))
+            Submit(next.Request, next.Sender);
+    }
+
+    /// <summary>Each runs on a thread of its own, so that it cannot starve the pool. Reads take turns; a replica has one write at a time.</summary>
+    private void RunDetached(DetachedRequest request)
+    {
+        var (isRead, queuedAt) = (request.Request.Command.IsRead, Now);
+        var task = (isRead ? _slowReads : Task.CompletedTask).ContinueWith(
+            _ =>
+            {
+                try
+                {
+                    if (!isRead || Now - queuedAt < RepeatedAfter)
+                        request.Run(NewExecutor(isDetached: true));
+                }
+                finally
+                {
+                    _self.Tell(new ReplicaInput.DetachedEnded(request));
+                }
+            },
+            CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+        if (isRead)
+            _slowReads = task;
+    }
+}

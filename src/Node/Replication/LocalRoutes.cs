@@ -1,0 +1,13 @@
+using Failover.Core.Nodes;
+
+namespace Failover.Node.Replication;
+
+/// <summary>
+/// The router, the replicas and the Redis connections share one thread, so they call each other directly. Only that thread
+/// uses this. An entry is null while its actor is not running, and then the caller sends a message.
+/// </summary>
+internal sealed class LocalRoutes
+{
+    public DataActor?[] Replicas { get; } = new DataActor?[NodeSettings.MostPartitions];
+    public RouterStation? Router { get; set; }
+}

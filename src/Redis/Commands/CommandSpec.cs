@@ -1,0 +1,50 @@
+namespace Failover.Redis.Commands;
+
+/// <summary>Executes a command at the primary. If it throws <see cref="ErrorReplyException"/>, its changes are rolled back.</summary>
+/// <param name="args">Without the command's name.</param>
+internal delegate Reply Handler(Context context, ReadOnlySpan<Bytes> args);
+
+[Flags]
+internal enum Traits
+{
+    None = 0,
+
+    /// <summary>Its first argument is a key, which routes it.</summary>
+    Key = 1,
+    Writes = 2,
+    WritesKey = Key | Writes,
+
+    /// <summary>All its arguments are keys, and each partition can answer for its own.</summary>
+    Splits = 4,
+    RunsScript = 8,
+    NotInScripts = 16,
+
+    /// <summary>In a transaction, the client's node executes it after the commit.</summary>
+    AfterCommit = 32,
+}
+
+/// <param name="Arity">The number of words, including the name; negative for a minimum.</param>
+/// <param name="Handler">Null if only the client's node executes it.</param>
+internal sealed record CommandSpec(string Name, int Arity, Traits Traits = Traits.AfterCommit, Handler? Handler = null)
+{
+    /// <summary>Arities, by name.</summary>
+    public Dictionary<string, int>? Subcommands { get; init; }
+
+    public bool Has(Traits any) => (Traits & any) != 0;
+}
+
+/// <param name="MemoryBytes">The node's memory, of which replies, scripts and client buffers get fixed shares.</param>
+internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyBytes, long MemoryBytes)
+{
+    public long ReplyBytes => Math.Min(512L << 20, MemoryBytes / 16);
+    public long ScriptBytes => Math.Min(256L << 20, MemoryBytes / 16);
+    public long ClientBytes => Math.Min(2L << 30, MemoryBytes / 8);
+
+    /// <summary>A key of one of the databases, as the map names it.</summary>
+    public Bytes KeyIn(int database, Bytes key) =>
+        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty")
+        : key.Length > KeyBytes ? throw new ErrorReplyException("ERR the key is too long (failover.limits.key)")
+        : Qualify(database, key);
+
+    public static Bytes Qualify(int database, Bytes key) => database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
+}

@@ -1,0 +1,105 @@
+namespace Failover.Redis.Commands;
+
+/// <summary>The environment of the commands of one unit: a command, a transaction or a script.</summary>
+internal abstract class Context(RedisLimits limits)
+{
+    /// <summary>A unit that handles more elements moves to a worker thread.</summary>
+    private const int MaxInlineWork = 2_000;
+
+    private long _work;
+private long _replyBytes;
+
+    public RedisLimits Limits => limits;
+    public Keyspace Keys { get; private set; } = new();
+    public int Database { get; set; }
+    public int Partition { get; init; }
+    public int Partitions { get; set; } = 1;
+
+    /// <summary>It runs on a worker thread, so nothing is too slow.</summary>
+    public bool IsDetached { get; init; }
+
+    /// <summary>The command is part of a transaction or a script.</summary>
+    public bool IsNested { get; protected set; }
+
+    /// <summary>Set when the keys are fetched from their primaries instead of being local.</summary>
+    public IRemoteKeys? Remote { get; set; }
+
+    /// <summary>Alternating channels and messages, which the client's node publishes after the commit.</summary>
+    public List<Bytes> Published { get; } = [];
+
+    public long PublishedBytes { get; set; }
+
+/// <summary>Counts a channel's subscribers on this node.</summary>
+    public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
+
+    public long UnixTicks => Keys.Now + Keys.UnixOffset;
+
+    /// <summary>Validates a key, and returns its name in the map.</summary>
+    public Bytes Key(Bytes key) => Own(limits.KeyIn(Database, key));
+
+    public Item Find(Bytes key) => FindQualified(limits.KeyIn(Database, key));
+
+    public Item FindQualified(Bytes name)
+    {
+        if (Remote is not null && !Keys.Changed.ContainsKey(name))
+            Remote.Load(name);
+        return Keys.Find(Own(name));
+    }
+
+    public Bytes Checked(Bytes value) => value.Length <= limits.ValueBytes ? value : throw new ErrorReplyException("ERR the value is too large (failover.limits.value)");
+
+    /// <summary>Accounts for an element of an aggregate reply while it is built: reading a JSON value copies it.</summary>
+public Reply Counted(Reply element) => (_replyBytes += element.Size) <= limits.ReplyBytes ? element : throw ReplyTooLarge;
+
+/// <summary>Announces work on this many elements, before doing it.</summary>
+    public void Spend(long elements)
+    {
+        if ((_work += elements) > MaxInlineWork && !IsDetached)
+            throw new TooSlowException();
+    }
+
+    /// <summary>The selected database's matching keys, including the unit's own changes.</summary>
+    public List<Bytes> Matching(Glob pattern)
+    {
+        if (Partitions > 1)
+            throw new OtherPartitionException(-1);
+        Spend(((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count) * (1L + (pattern.Pattern.Length / 32)));
+        var prefix = KeyList.PrefixOf(Database).Length;
+        var keys = Keys.ItemsIn(Database).Select(item => new Bytes(item.Key.Memory[prefix..])).Where(key => pattern.Matches(key.Span));
+        return [.. Remote is null ? keys : keys.Union(Remote.List(Database, pattern).Where(key => !Keys.Changed.ContainsKey(Key(key))))];
+    }
+
+    public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args);
+
+    protected ErrorReplyException ReplyTooLarge => new($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
+
+protected void BeginCommand(int words) { _replyBytes = 0; Spend(words / 2); }
+
+protected void Begin(Keyspace keys)
+    {
+        (Keys, _work, IsNested) = (keys, 0, false);
+        Published.Clear(); PublishedBytes = 0;
+    }
+
+    private Bytes Own(Bytes name) => HashSlot.PartitionOf(name, Partitions).Value is var owner && owner == Partition ? name : throw new OtherPartitionException(owner);
+}
+
+internal interface IRemoteKeys
+{
+    /// <summary>Seeds random numbers, so that a repeated run asks for the same keys.</summary>
+    int Seed { get; }
+
+    /// <summary>Puts a key into the committed map, or notes that the unit must run again with it.</summary>
+    void Load(Bytes name);
+
+    IEnumerable<Bytes> List(int database, Glob pattern);
+}
+
+/// <summary>The unit must run on a worker thread.</summary>
+internal sealed class TooSlowException : Exception;
+
+/// <param name="partition">The key's partition; -1 if the unit needs all of them.</param>
+internal sealed class OtherPartitionException(int partition) : Exception
+{
+    public int Partition => partition;
+}

@@ -1,0 +1,225 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Failover.Core.Execution;
+using Failover.Redis.Commands;
+using Failover.Redis.Scripting;
+
+namespace Failover.Redis.Execution;
+
+/// <summary>Executes Redis commands, transactions and scripts at a partition's primary.</summary>
+internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExecutor, IScriptHost
+{
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan InlineScriptLimit = TimeSpan.FromMilliseconds(7);
+    private static readonly TimeSpan ScriptLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>All partitions on the event loop share one engine, and so its compiled scripts.</summary>
+    [ThreadStatic]
+    private static ScriptEngine? _engine;
+
+    private static readonly ConcurrentQueue<ScriptEngine> IdleEngines = new();
+
+    private readonly Bytes[] _words = new Bytes[32];
+    private long _turnStart;
+    private bool _isReadOnly;
+
+    /// <summary>Fails a whole unit. A script cannot catch it.</summary>
+    private sealed class AbortException(string error) : Exception(error);
+
+    private readonly record struct Rented(ScriptEngine Engine, bool IsPooled) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (IsPooled && IdleEngines.Count < 4)
+                IdleEngines.Enqueue(Engine);
+        }
+    }
+
+    public bool IsTurnOver => IsDetached || Stopwatch.GetElapsedTime(_turnStart) > Turn;
+
+    int IScriptHost.Seed => Remote?.Seed ?? Random.Shared.Next();
+
+    public void BeginTurn() => _turnStart = Stopwatch.GetTimestamp();
+
+    public UnitOutcome Execute(ref PackedReader payload, bool isReadOnly, Keyspace keys, PackedBuffer replies)
+    {
+        Begin(keys);
+        _isReadOnly = isReadOnly;
+        var (start, written) = (keys.Save(), replies.Length);
+        try
+        {
+            var unit = Unit.Read(ref payload);
+            Database = unit.Database;
+            var reply = Run(unit.Kind, ref payload);
+            if (keys.Overflows)
+                throw new AbortException(
+                    $"OOM the data takes {keys.Committed.Size >> 20} MiB of memory, which is all that it may take"
+                );
+            var size = Bounded(reply.Size + PublishedBytes);
+            Spend(size >> 12);
+            replies.GetSpan((int)size);
+            UnitReply.Write(replies, UnitStatus.Done, reply, unit.IsResp3, CollectionsMarshal.AsSpan(Published));
+            return UnitOutcome.Done;
+        }
+        catch (Exception failure)
+        {
+            // Nothing has reached the committed map, so even a bug costs only this unit. Failing the replica instead would
+            // send the same request on to each successor.
+            keys.Rollback(start);
+            replies.Length = written;
+            if (failure is TooSlowException)
+                return UnitOutcome.TooSlow;
+            if (failure is OtherPartitionException other)
+                UnitReply.Write(replies, UnitStatus.OtherPartition, Reply.Integer(other.Partition), false, []);
+            else
+                UnitReply.Write(
+                    replies,
+                    UnitStatus.Done,
+                    Reply.Error(
+                        failure is AbortException or ErrorReplyException
+                            ? failure.Message
+                            : $"ERR internal error: {failure.GetType().Name}: {failure.Message}"
+                    ),
+                    false,
+                    []
+                );
+            return UnitOutcome.Last;
+        }
+    }
+
+    public override Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args)
+    {
+        var database = Database;
+        IsNested = true;
+        var limit = IsDetached ? ScriptLimit : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
+        using var rented = Rent();
+        var reply = limit > TimeSpan.Zero ? rented.Engine.Run(source, keys, args, this, limit) : null;
+        Database = database;
+        return reply
+            ?? throw (
+                IsDetached
+                    ? new ErrorReplyException($"ERR the script takes longer than {ScriptLimit.TotalSeconds} s")
+                    : new TooSlowException()
+            );
+    }
+
+    /// <exception cref="ErrorReplyException">It has a syntax error.</exception>
+    public void Compile(Bytes source)
+    {
+        using var rented = Rent();
+        rented.Engine.Check(source);
+    }
+
+    Reply IScriptHost.Call(ReadOnlySpan<Bytes> words) =>
+        CommandTable.Find(words[0]) is not { } spec
+        || (words.Length > 1 && spec.Subcommands?.ContainsKey(words[1].ToString().ToUpperInvariant()) == false)
+            ? Reply.Error("ERR Unknown Redis command called from script")
+        : !CommandTable.Allows(spec.Arity, words.Length)
+            ? Reply.Error("ERR Wrong number of args calling Redis command from script")
+        : spec.Handler is null || spec.Has(Traits.NotInScripts)
+            ? Reply.Error("ERR This Redis command is not allowed from script")
+        : Run(spec, words);
+
+    /// <summary>Compiles the common paths, which would otherwise delay the first requests after a promotion.</summary>
+    public void WarmUp()
+    {
+        var (units, keys) = (new PackedBuffer(), new Keyspace());
+        foreach (
+            var request in (string[])
+                ["SET|s|1|PX|9000", "GET|s", "HSET|h|f|v", "EVAL|return redis.call('incr', KEYS[1])|1|s"]
+        )
+            new Unit(UnitKind.Command).WriteTo(units, [.. request.Split('|')]);
+        var payload = new PackedReader(units.Written);
+        while (
+            !payload.IsAtEnd && Execute(ref payload, isReadOnly: false, keys, new PackedBuffer()) == UnitOutcome.Done
+        ) { }
+    }
+
+    private Reply Run(UnitKind kind, ref PackedReader payload)
+    {
+        var words = Unit.ReadWords(ref payload, _words);
+        switch (kind)
+        {
+            case UnitKind.Command when !words.IsEmpty:
+                return Run(CommandTable.Resolve(words), words);
+            case UnitKind.Transaction when words.Length % 2 == 0:
+                return Transact(words, ref payload);
+            case UnitKind.Version when words is [var key]:
+                return Reply.Integer(FindQualified(key).Version);
+            case UnitKind.FindScript when words is [var digest]:
+                return Reply.BulkOrNull(ServerCommands.Source(Keys, digest));
+            case UnitKind.AddScript when words is [var digest, var source]:
+                RequireWritable();
+                Keys.AddScript(digest, source);
+                return Reply.Ok;
+            case UnitKind.ClearScripts:
+                RequireWritable();
+                Keys.ClearScripts();
+                return Reply.Ok;
+            default:
+                throw new InvalidDataException($"a malformed unit of kind {kind}");
+        }
+    }
+
+    private Reply Transact(ReadOnlySpan<Bytes> watched, ref PackedReader payload)
+    {
+        IsNested = true;
+        var isValid = true;
+        for (var i = 0; i < watched.Length; i += 2)
+            isValid &= FindQualified(watched[i]).Version == watched[i + 1].ToNumber();
+        var (replies, size) = (new List<Reply>(), 0L);
+        while (Unit.ReadWords(ref payload, _words) is { IsEmpty: false } words)
+        {
+            if (!isValid)
+                continue;
+            replies.Add(Run(CommandTable.Resolve(words), words));
+            size = Bounded(size + replies[^1].Size);
+        }
+
+        return isValid ? Reply.Array(replies) : Reply.NullArray;
+    }
+
+    /// <summary>A command that fails changes nothing. The rest of its transaction continues, as in Redis.</summary>
+    private Reply Run(CommandSpec spec, ReadOnlySpan<Bytes> words)
+    {
+        if (spec.Has(Traits.Writes))
+            RequireWritable();
+        BeginCommand(words.Length);
+        var (start, published, database) = (Keys.Save(), Published.Count, Database);
+        try
+        {
+            var reply = (spec.Handler ?? throw Errors.Syntax)(this, words[1..]);
+            // An entry must fit into one message to the followers.
+            if (Keys.Effects.Length > Limits.BodyBytes / 2 * 3 || Keys.Allocated + PublishedBytes > Limits.ScriptBytes)
+                throw new AbortException(Errors.TooMuch.Message);
+            return reply;
+        }
+        catch (ErrorReplyException error)
+        {
+            Keys.Rollback(start);
+            Published.RemoveRange(published, Published.Count - published);
+            Database = database;
+            // Throwing costs about as much as this many elements.
+            Spend(20);
+            return Reply.Error(error.Message);
+        }
+    }
+
+    private Rented Rent() =>
+        new(
+            !IsDetached ? _engine ??= new(Limits.ScriptBytes)
+                : IdleEngines.TryDequeue(out var idle) ? idle
+                : new(Limits.ScriptBytes),
+            IsDetached
+        );
+
+    private long Bounded(long replyBytes) => replyBytes <= Limits.ReplyBytes ? replyBytes : throw ReplyTooLarge;
+
+    /// <summary>A pipeline that was refused for lack of replicas is sent again as read-only, so that its reads succeed.</summary>
+    private void RequireWritable()
+    {
+        if (_isReadOnly)
+            throw new AbortException("NOREPLICAS fewer replicas are in sync than min-in-sync requires");
+    }
+}

@@ -1,0 +1,102 @@
+using Failover.Redis.Commands;
+
+namespace Failover.Redis.Keys;
+
+/// <summary>Commands for keys of any type.</summary>
+internal static class KeyCommands
+{
+    public static readonly CommandSpec[] All =
+    [
+        new("EXISTS", -2, Traits.Key | Traits.Splits, Exists),
+        new("TOUCH", -2, Traits.Key | Traits.Splits, Exists),
+        new("DEL", -2, Traits.WritesKey, Delete),
+        new("UNLINK", -2, Traits.WritesKey, Delete),
+        new("TYPE", 2, Traits.Key, (c, a) => Reply.Simple(TypeOf(c.Find(a[0])))),
+        new("RENAME", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: true)),
+        new("RENAMENX", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: false)),
+        new("COPY", -3, Traits.WritesKey, Copy),
+        // These handlers serve transactions and scripts. Sent alone, the commands are paged by the client's node.
+        new("KEYS", 2, Traits.None, (c, a) => Reply.Array([.. c.Matching(new Glob(a[0])).Select(Reply.Bulk)])),
+        new("SCAN", -2, Traits.AfterCommit, Scan),
+        new("FLUSHDB", -1, Traits.Writes, (c, a) => Flush(c, Flushed(a, c.Database))),
+        new("FLUSHALL", -1, Traits.Writes, (c, a) => Flush(c, Flushed(a, null))),
+    ];
+
+    /// <summary>The databases that <c>FLUSHDB</c> empties, or <c>FLUSHALL</c> if none is given.</summary>
+    public static IEnumerable<int> Flushed(ReadOnlySpan<Bytes> args, int? database) =>
+        !IsFlushMode(args) ? throw Errors.Syntax : database is { } one ? [one] : Enumerable.Range(0, KeyList.Databases);
+
+    public static bool IsFlushMode(ReadOnlySpan<Bytes> args) => args.IsEmpty || (args is [var mode] && (mode.Is("SYNC"u8) || mode.Is("ASYNC"u8)));
+
+    private static string TypeOf(in Item item) => item.Exists ? item.Value.Type.Name : "none";
+
+    private static Reply Exists(Context context, ReadOnlySpan<Bytes> keys)
+    {
+        var count = 0;
+        foreach (var key in keys)
+            count += context.Find(key).Exists ? 1 : 0;
+        return Reply.Integer(count);
+    }
+
+    private static Reply Delete(Context context, ReadOnlySpan<Bytes> keys)
+    {
+        var count = 0;
+        foreach (var key in keys)
+            count += context.Find(key) is { Exists: true } item && context.Keys.Delete(item.Key) ? 1 : 0;
+        return Reply.Integer(count);
+    }
+
+    private static Reply Rename(Context context, Bytes from, Bytes to, bool replaces)
+    {
+        if (context.Find(from) is not { Exists: true } item)
+            throw new ErrorReplyException("ERR no such key");
+        if (!replaces && context.Find(to).Exists)
+            return Reply.Flag(false);
+        if (from != to)
+        {
+            context.Keys.Copy(item, context.Key(to));
+            context.Keys.Delete(item.Key);
+        }
+
+        return replaces ? Reply.Ok : Reply.Flag(true);
+    }
+
+    private static Reply Copy(Context context, ReadOnlySpan<Bytes> args)
+    {
+        var (database, replaces) = (context.Database, false);
+        for (var i = 2; i < args.Length; i++)
+        {
+            if (args[i].Is("REPLACE"u8)) replaces = true;
+            else if (args[i].Is("DB"u8) && i + 1 < args.Length) database = args[++i].ToDatabase();
+            else throw Errors.Syntax;
+        }
+
+        if (database == context.Database && args[0] == args[1])
+            throw new ErrorReplyException("ERR source and destination objects are the same");
+        var (item, to) = (context.Find(args[0]), context.Limits.KeyIn(database, args[1]));
+        if (!item.Exists || (context.FindQualified(to).Exists && !replaces))
+            return Reply.Flag(false);
+        context.Keys.Copy(item, to);
+        return Reply.Flag(true);
+    }
+
+    private static Reply Scan(Context context, ReadOnlySpan<Bytes> args)
+    {
+        ScanOptions.ToCursor(args[0]);
+        var options = ScanOptions.Parse(args[1..], hasType: true);
+        return ScanOptions.Page(0, context.Matching(options.Pattern).Where(key => options.Type is null || TypeOf(context.Find(key)) == options.Type).Select(Reply.Bulk));
+    }
+
+    private static Reply Flush(Context context, IEnumerable<int> databases)
+    {
+        var selected = context.Database;
+        foreach (var database in databases)
+        {
+            context.Database = database;
+            Delete(context, [.. context.Matching(Glob.Any)]);
+        }
+
+        context.Database = selected;
+        return Reply.Ok;
+    }
+}

@@ -1,0 +1,146 @@
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+using Failover.Redis.Routing;
+
+namespace Failover.Redis.Legacy;
+
+/// <summary>
+/// Executes a unit on the client's node, against copies of the keys that it reads, and commits it with a version check. This
+/// serves formations below protocol level 3, and units that no single partition can execute.
+/// </summary>
+internal sealed class OptimisticExecution(IFormation formation, RedisExecutor executor, TimeProvider time) : IRemoteKeys
+{
+    /// <summary>After this many runs, keys are fetched on demand: each one may depend on the one before.</summary>
+    private const int SpeculativeRuns = 6;
+
+    private readonly Dictionary<Bytes, StoredValue?> _read = [];
+    private readonly HashSet<Bytes> _missing = [];
+    private readonly Dictionary<(int Database, Glob Pattern), List<Bytes>?> _listed = [];
+    private readonly Keyspace _keys = new();
+    private readonly int _firstSeed = Random.Shared.Next();
+    private StoredMap _map = new();
+    private int _seed;
+    private int _runs;
+
+    int IRemoteKeys.Seed => _seed++;
+
+    /// <param name="findScript">Fetches the source of a digest.</param>
+    public async Task<UnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)
+    {
+        var (header, commands) = Parse(unit);
+        // Of many clients that increment one counter, only one would pass the version check.
+        if (header.Kind == UnitKind.Command && AmountOf(commands[0]) is { } amount
+            && await formation.Write(new Command.Add(executor.Limits.KeyIn(header.Database, commands[0][1]), amount)) is CommandResult.Added added)
+            return UnitReply.Of(Reply.Integer(added.Sum));
+
+        var scripts = new StoredMap();
+        foreach (var command in commands)
+        {
+            if (command is [var name, var digest, ..] && name.Is("EVALSHA"u8) && await findScript(digest) is { } source)
+                scripts.AddScript(ServerCommands.Normalize(digest), source);
+        }
+
+        executor.Remote = this;
+        for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < TimeSpan.FromSeconds(30); )
+        {
+            (_map, _runs) = (scripts.Copy(), 0);
+            _read.Clear();
+            _listed.Clear();
+            UnitReply reply;
+            do
+            {
+                reply = await Task.Run(() => Attempt(unit));
+            } while (await FetchMissing());
+
+            // A transaction without changes still proves that the reads belong to one moment.
+            var isDone = _keys.Changed.Count == 0 && (_read.Count < 2 || !executor.IsNested);
+            if (isDone || await formation.Write(await Task.Run(Changes)) is not CommandResult.VersionMismatch)
+                return reply;
+        }
+
+        throw new ErrorReplyException("TRYAGAIN other clients keep changing these keys");
+    }
+
+    void IRemoteKeys.Load(Bytes name)
+    {
+        if (_read.ContainsKey(name))
+            return;
+        if (_runs <= SpeculativeRuns)
+            _missing.Add(name);
+        else
+            Keep(name, formation.Read(name).GetAwaiter().GetResult());
+    }
+
+    IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) => _listed.TryAdd((database, pattern), null) ? [] : _listed[(database, pattern)] ?? [];
+
+    private static (Unit Header, List<Bytes[]> Commands) Parse(Bytes unit)
+    {
+        var reader = new PackedReader(unit.Memory);
+        var (header, commands) = (Unit.Read(ref reader), new List<Bytes[]>());
+        while (!reader.IsAtEnd)
+            commands.Add([.. Unit.ReadWords(ref reader, [])]);
+        return (header, commands);
+    }
+
+    private static long? AmountOf(Bytes[] command) =>
+        CommandTable.Find(command[0])?.Name switch
+        {
+            "INCR" => 1,
+            "DECR" => -1,
+            "INCRBY" => command[2].ToNumber(),
+            "DECRBY" when command[2].ToNumber() is not long.MinValue and var amount => -amount,
+            _ => null,
+        };
+
+    private UnitReply Attempt(Bytes unit)
+    {
+        (_seed, _runs) = (_firstSeed, _runs + 1);
+        _keys.Open(_map, now: 0);
+        _keys.UnixOffset = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks;
+        var payload = new PackedReader(unit.Memory);
+        var replies = new PackedBuffer();
+        executor.Execute(ref payload, isReadOnly: false, _keys, replies);
+        ReadOnlyMemory<byte> written = replies.Written;
+        return UnitReply.Take(ref written);
+    }
+
+    private async Task<bool> FetchMissing()
+    {
+        var searches = _listed.Where(search => search.Value is null).Select(search => search.Key).ToArray();
+        foreach (var search in searches)
+            _listed[search] = await formation.Matching(search.Database, search.Pattern, executor.Limits.ReplyBytes);
+        var chunks = _missing.Chunk(256).ToArray();
+        _missing.Clear();
+        foreach (var keys in chunks)
+        {
+            var values = await Task.WhenAll(keys.Select(formation.Read)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            foreach (var (key, value) in keys.Zip(values))
+                Keep(key, value);
+        }
+
+        return searches.Length + chunks.Length > 0;
+    }
+
+    private void Keep(Bytes key, StoredValue? value)
+    {
+        _read[key] = value;
+        if (value is { } found)
+            _map.Set(key, found);
+    }
+
+    private Command Changes()
+    {
+        ImmutableArray<KeyChange> changes = [.. _keys.Changed.Select(change => Change(change.Key, change.Value))];
+        if (changes.Sum(change => change.Key.Length + (change.Value?.Length ?? 0L)) > executor.Limits.BodyBytes)
+            throw Errors.TooMuch;
+        return new Command.Transaction([.. _read.Select(read => KeyValuePair.Create(read.Key, read.Value?.Version ?? 0))], changes);
+    }
+
+    private KeyChange Change(Bytes key, Item item)
+    {
+        if (!item.Exists)
+            return new KeyChange(key, null);
+        var ttl = new TimeSpan(item.Deadline);
+        return new KeyChange(key, item.Value.ToJson(), ttl == _read.GetValueOrDefault(key)?.Ttl ? TimeToLive.GoingOn(ttl) : TimeToLive.Anew(ttl));
+    }
+}

@@ -1,0 +1,37 @@
+namespace Failover.Redis.Routing;
+
+/// <summary>The partitions, as the Redis server reaches them. A task fails with <see cref="ErrorReplyException"/> if none answers.</summary>
+internal interface IFormation
+{
+    /// <summary>0 until the node has joined.</summary>
+    int Partitions { get; }
+
+    /// <summary>False while older nodes are members.</summary>
+    bool Executes { get; }
+
+    /// <summary>The fewest in-sync standbys of any partition.</summary>
+    int Standbys { get; }
+
+    /// <summary>Waits until the node has joined.</summary>
+    Task<int> CountPartitions();
+
+    /// <summary>On the event loop: executes a read at once, if this node is the primary and nothing needs waiting.</summary>
+    Bytes? TryRead(int partition, Bytes payload);
+
+    /// <summary>On any thread: sends units to the primary, across failovers. The callback runs on the event loop.</summary>
+    /// <param name="done">Receives the replies to at least one unit, or a failure.</param>
+    void Submit(int partition, Command.Execute request, Action<Bytes, Failure?> done);
+
+    Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale = false);
+
+    Task<StoredValue?> Read(Bytes key);
+
+    Task<CommandResult> Write(Command command);
+}
+
+/// <summary>Why a request has no replies.</summary>
+/// <param name="Code">Never <c>TRYAGAIN</c>: some clients retry on that, and the write may have been executed.</param>
+internal sealed record Failure(string Code, string Detail)
+{
+    public string Error(bool writes) => $"{(writes ? Code : "TRYAGAIN")} {Detail}";
+}

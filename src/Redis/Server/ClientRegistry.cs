@@ -1,0 +1,35 @@
+namespace Failover.Redis.Server;
+
+/// <summary>This node's connections, and the memory that they hold together. The event loop writes; any thread reads the counters.</summary>
+internal sealed class ClientRegistry(long maxBytes)
+{
+    private readonly HashSet<RedisConnection> _connections = [];
+
+    public int Connected => _connections.Count;
+    public long Accepted { get; private set; }
+    public long Evicted { get; private set; }
+    public long Requests { get; set; }
+    public long Held { get; set; }
+
+    public void Add(RedisConnection connection)
+    {
+        _connections.Add(connection);
+        Accepted++;
+    }
+
+    public void Remove(RedisConnection connection)
+    {
+        if (_connections.Remove(connection))
+            Held -= connection.Held;
+    }
+
+    /// <summary>Over the limit, the client that holds the most must leave, as with Redis' <c>maxmemory-clients</c>.</summary>
+    public void Enforce()
+    {
+        while (Held > maxBytes && _connections.MaxBy(connection => connection.Held) is { } largest)
+        {
+            Evicted++;
+            largest.Evict($"ERR client buffers exceed {maxBytes >> 20} MiB on this node, and this client holds the most: read replies sooner. Later requests were not executed");
+        }
+    }
+}

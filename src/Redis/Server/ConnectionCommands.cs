@@ -1,0 +1,153 @@
+using Failover.Redis.Execution;
+using Failover.Redis.Routing;
+
+
+namespace Failover.Redis.Server;
+
+/// <summary>The handshake, and commands about the connection or the server.</summary>
+internal sealed class ConnectionCommands(IFormation formation, RedisOptions options, ServerInfo info) {
+
+    /// <returns>Null if it is no such command.</returns>
+    public async Task<Reply?> Run(string name, byte[][] args, RedisClient client)
+    {
+        switch (name, args)
+        {
+            case ("PING", [] or [_]) when client is { IsSubscribed: true, SpeaksResp3: false }:
+                // A subscriber takes lists only.
+                return Reply.Array(Reply.Bulk("pong"), args is [var said] ? Reply.Bulk(said) : Reply.Bulk(""));
+            case ("PING", []):
+                return Reply.Simple("PONG");
+            case ("PING" or "ECHO", [var text]):
+                return Reply.Bulk(text);
+            case ("QUIT", _):
+                client.IsLeaving = true;
+                return Reply.Ok;
+            case ("RESET", []):
+                client.Transaction.Reset();
+                (client.Name, client.Database, client.SpeaksResp3) = ("", 0, false);
+                client.IsAuthenticated = options.IsPassword is null;
+                return Reply.Simple("RESET");
+            case ("AUTH", [var password]):
+                return options.IsPassword is not null
+                    ? Authenticate(client, password)
+                    : Reply.Error(
+                        "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
+                    );
+            case ("AUTH", [_, var password]):
+                return Authenticate(client, password);
+            case ("AUTH", _):
+                throw Errors.Syntax;
+            case ("HELLO", _):
+                return Hello(args, client);
+            case ("CLIENT", [var what, ..]):
+                return Client(what, args[1..], client);
+            case ("CONFIG", [var what, ..]):
+                return info.Config(what, args[1..]);
+            case ("COMMAND", [var what]) when Words.ToWord(what) == "COUNT":
+                return Reply.Integer(CommandTable.Names.Count);
+            case ("COMMAND", _):
+                // Clients use it only for completion hints.
+                return Reply.Array();
+            case ("ROLE", []):
+                return Reply.Array(Reply.Bulk(ServerInfo.Role), Reply.Integer(0), Reply.Array());
+            case ("INFO", _):
+                return Reply.Verbatim(await info.Describe([.. args.Select(Words.ToWord)], client));
+            case ("WAIT", [var replicas, var timeout]):
+                Words.ToNumber(replicas);
+                if (Words.TryNumber(timeout) is null)
+                    throw new ErrorReplyException("ERR timeout is not an integer or out of range");
+                if (Words.ToNumber(timeout) < 0)
+                    throw new ErrorReplyException("ERR timeout is negative");
+                // Every write that was answered is on all replicas in sync.
+                return Reply.Integer(formation.Standbys);
+            default:
+                return null;
+        }
+    }
+
+    private Reply Hello(byte[][] args, RedisClient client)
+    {
+        var version = client.SpeaksResp3 ? 3L : 2;
+        if (args is [var wanted, ..])
+            version =
+                Words.TryNumber(wanted)
+                ?? throw new ErrorReplyException("ERR Protocol version is not an integer or out of range");
+        if (version is not (2 or 3))
+            return Reply.Error("NOPROTO unsupported protocol version");
+        var name = client.Name;
+        for (var i = 1; i < args.Length; i++)
+        {
+            switch (Words.ToWord(args[i]))
+            {
+                case "AUTH" when i + 2 < args.Length:
+                    if (Authenticate(client, args[i + 2]) is { IsError: true } refused)
+                        return refused;
+                    i += 2;
+                    break;
+                case "SETNAME" when i + 1 < args.Length:
+                    name = ToName(args[++i]);
+                    break;
+                default:
+                    return Reply.Error($"ERR Syntax error in HELLO option '{Encoding.UTF8.GetString(args[i])}'");
+            }
+        }
+
+        if (!client.IsAuthenticated)
+            return Reply.Error(
+                "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
+            );
+        client.Name = name;
+        client.SpeaksResp3 = version == 3;
+        return Reply.Map(
+            Reply.Bulk("server"),
+            Reply.Bulk("redis"),
+            Reply.Bulk("version"),
+            Reply.Bulk(RedisVersion.Text),
+            Reply.Bulk("proto"),
+            Reply.Integer(version),
+            Reply.Bulk("id"),
+            Reply.Integer(client.Id),
+            Reply.Bulk("mode"),
+            Reply.Bulk(ServerInfo.ModeFor(client)),
+            Reply.Bulk("role"),
+            Reply.Bulk(ServerInfo.Role),
+            Reply.Bulk("modules"),
+            Reply.Array()
+        );
+    }
+
+    private static Reply? Client(byte[] subcommand, byte[][] args, RedisClient client)
+    {
+        switch (Words.ToWord(subcommand), args)
+        {
+            case ("SETNAME", [var name]):
+                client.Name = ToName(name);
+                return Reply.Ok;
+            case ("GETNAME", []):
+                return client.Name.Length > 0 ? Reply.Bulk(client.Name) : Reply.Null;
+            case ("ID", []):
+                return Reply.Integer(client.Id);
+            // Keys are never evicted, and access times are not tracked.
+            case ("SETINFO", [_, _]):
+            case ("NO-EVICT" or "NO-TOUCH", [var way]) when Words.ToWord(way) is "ON" or "OFF":
+                return Reply.Ok;
+            case ("NO-EVICT" or "NO-TOUCH", [_]):
+                throw Errors.Syntax;
+            default:
+                return null;
+        }
+    }
+
+    private static string ToName(byte[] name) =>
+        name.Any(letter => letter is < (byte)'!' or > (byte)'~')
+            ? throw new ErrorReplyException("ERR Client names cannot contain spaces, newlines or special characters.")
+            : Encoding.UTF8.GetString(name);
+
+    /// <summary>Without a token any password is accepted, as for a Redis user with <c>nopass</c>.</summary>
+    private Reply Authenticate(RedisClient client, byte[] password)
+    {
+        var isRight = options.IsPassword is null || options.IsPassword(Encoding.UTF8.GetString(password));
+        client.IsAuthenticated |= isRight;
+        return isRight ? Reply.Ok : Reply.Error("WRONGPASS invalid username-password pair or user is disabled.");
+    }
+}

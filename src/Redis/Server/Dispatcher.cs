@@ -1,0 +1,169 @@
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+
+namespace Failover.Redis.Server;
+
+/// <summary>Decides where each of a client's requests runs: at a primary, in its transaction, or on this node.</summary>
+internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipeline pipeline)
+{
+    private static readonly Reply Queued = Reply.Simple("QUEUED");
+
+    private readonly Transaction _transaction = client.Transaction;
+
+    public static byte[][] Copy(ReadOnlySpan<Bytes> request) =>
+        Array.ConvertAll(request.ToArray(), word => word.Span.ToArray());
+
+    /// <summary>Adds one slot to the pipeline, unless the request is empty.</summary>
+    public void Dispatch(ReadOnlySpan<Bytes> request)
+    {
+        if (request.IsEmpty)
+            return;
+        server.Clients.Requests++;
+        try
+        {
+            if (
+                !client.IsAuthenticated
+                && CommandTable.Find(request[0])?.Name is not ("AUTH" or "HELLO" or "QUIT" or "RESET")
+            )
+                pipeline.Add(Reply.Error("NOAUTH Authentication required."));
+            else if (Route(CommandTable.Resolve(request), request) is { } reply)
+                pipeline.Add(reply);
+        }
+        catch (ErrorReplyException error)
+        {
+            _transaction.IsBroken = _transaction.IsOpen;
+            pipeline.Add(Reply.Error(error.Message));
+        }
+    }
+
+    /// <returns>Null if it has added the slot itself.</returns>
+    private Reply? Route(CommandSpec spec, ReadOnlySpan<Bytes> request)
+    {
+        if (client.SeesSentinel is null && spec.Name is not ("AUTH" or "HELLO" or "PING" or "INFO"))
+            client.SeesSentinel = spec.Name == "SENTINEL";
+        if (spec.Has(Traits.RunsScript) && !_transaction.IsBroken)
+            request = server.Scripts.Prepare(spec, request, _transaction);
+        if (_transaction.IsOpen)
+            return InTransaction(spec, request);
+        if (spec.Has(Traits.Key | Traits.RunsScript))
+            return Forward(spec, request);
+        switch (spec.Name)
+        {
+            case "MULTI":
+                _transaction.Open(client.Database);
+                return Reply.Ok;
+            case "EXEC" or "DISCARD":
+                return Reply.Error($"ERR {spec.Name} without MULTI");
+            case "UNWATCH":
+                _transaction.Reset();
+                return Reply.Ok;
+            case "SELECT":
+                client.Database = request[1].ToDatabase();
+                return Reply.Ok;
+            case "PING" when request.Length == 1 && !client.IsSubscribed:
+                return ServerCommands.Ping([]);
+            default:
+                return RunHere(Copy(request));
+        }
+    }
+
+    private Reply? Forward(CommandSpec spec, ReadOnlySpan<Bytes> request)
+    {
+        var partition = server.Router.PartitionOf(client.Database, spec, request) ?? 0;
+        foreach (var key in spec.Has(Traits.Splits) ? request[2..] : [])
+        {
+            if (server.Router.PartitionOf(client.Database, key) != partition)
+                return Split(Words.Wrap(Copy(request)));
+        }
+
+        var start = pipeline.Units.Length;
+        Header(UnitKind.Command).WriteTo(pipeline.Units, request);
+        var access =
+            !spec.Has(Traits.Writes | Traits.RunsScript) ? Access.Read
+            : request is [_, _, { Length: <= 16 * 1024 }] && spec.Name == "SET" ? Access.BlindWrite
+            : Access.Write;
+        pipeline.AddUnit(start, partition, access);
+        return null;
+    }
+
+    private Reply? InTransaction(CommandSpec spec, ReadOnlySpan<Bytes> request)
+    {
+        switch (spec.Name)
+        {
+            case "MULTI":
+                return Reply.Error("ERR MULTI calls can not be nested");
+            case "WATCH":
+                return Reply.Error("ERR WATCH inside MULTI is not allowed");
+            case "QUIT" or "RESET":
+                return RunHere(Copy(request));
+            case "DISCARD":
+                _transaction.Reset();
+                return Reply.Ok;
+            case "EXEC":
+                var reply = _transaction.IsBroken
+                    ? Reply.Error("EXECABORT Transaction discarded because of previous errors.")
+                    : Commit();
+                _transaction.Reset();
+                return reply;
+            default:
+                if (!_transaction.IsBroken)
+                    _transaction.Add(spec, request, server.Router.PartitionOf(_transaction.Database, spec, request));
+                return _transaction.Bytes <= server.Options.Limits.BodyBytes
+                    ? Queued
+                    : throw new ErrorReplyException("ERR the transaction is too large (failover.limits.body)");
+        }
+    }
+
+    private Reply? Commit()
+    {
+        if (_transaction.Deferred.Count + _transaction.Scripts.Count > 0 || _transaction.Database != client.Database)
+            return CommitAndFinishHere();
+        var start = pipeline.Units.Length;
+        _transaction.WriteTo(pipeline.Units, Header(UnitKind.Transaction));
+        pipeline.AddUnit(start, _transaction.Partition ?? 0, _transaction.Writes ? Access.Write : Access.Read);
+        return null;
+    }
+
+    private Reply? CommitAndFinishHere()
+    {
+        var unit = new PackedBuffer();
+        _transaction.WriteTo(unit, Header(UnitKind.Transaction));
+        var (deferred, selected, partition, writes) = (
+            _transaction.Deferred.ToArray(),
+            _transaction.Database,
+            _transaction.Partition ?? 0,
+            _transaction.Writes
+        );
+        var scripts = _transaction.Scripts.Values.ToArray();
+        return Later(async () =>
+        {
+            var reply = await server.Router.Run(new Bytes(unit.Written), partition, writes);
+            server.PubSub.Publish(reply.Published);
+            if (EncodedReplies.Elements(reply.Body) is not { } replies)
+                return Reply.Encoded(reply.Body);
+            foreach (var source in scripts)
+                server.Scripts.Cache(source);
+            foreach (var (index, database, request) in deferred)
+            {
+                client.Database = database;
+                replies.Insert(index, await server.Run(request, client));
+            }
+
+            client.Database = selected;
+            return Reply.Array(replies);
+        });
+    }
+
+    private Reply? Split(Bytes[] request) => Later(() => server.Router.Split(Header(UnitKind.Command), request));
+
+    private Reply? RunHere(byte[][] request) => Later(() => server.Run(request, client));
+
+    /// <summary>The task also encodes its reply, which may be large.</summary>
+    private Reply? Later(Func<Task<Reply>> task)
+    {
+        pipeline.Add(async () => Reply.Encoded(UnitReply.Of(await task(), client.SpeaksResp3).Body));
+        return null;
+    }
+
+    private Unit Header(UnitKind kind) => new(kind, client.Database, client.SpeaksResp3);
+}

@@ -1,0 +1,70 @@
+using System.Security.Cryptography;
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+using Failover.Redis.Keys;
+using Failover.Redis.Routing;
+
+namespace Failover.Redis.Server;
+
+/// <summary>Commands on a whole database, which this node assembles from the partitions' pages.</summary>
+internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, RedisLimits limits)
+{
+    /// <returns>Null for any other command.</returns>
+    public async Task<Reply?> Run(string name, Bytes[] args, int database) =>
+        name switch
+        {
+            "DBSIZE" => Reply.Integer((await formation.Count(database)).Keys),
+            "KEYS" => Reply.Strings(await formation.Matching(database, new Glob(args[0]), limits.ReplyBytes)),
+            "SCAN" => await Scan(ScanOptions.ToCursor(args[0]), ScanOptions.Parse(args.AsSpan(1), hasType: true), database),
+            "RANDOMKEY" => await RandomKey(database),
+            "FLUSHDB" => await Flush(KeyCommands.Flushed(args, database)),
+            "FLUSHALL" => await Flush(KeyCommands.Flushed(args, null)),
+            _ => null,
+        };
+
+    /// <param name="cursor">The partition in the upper half, and its own cursor in the lower.</param>
+    private async Task<Reply> Scan(ulong cursor, ScanOptions options, int database)
+    {
+        var (partition, partitions) = (cursor >> 32, (ulong)await formation.CountPartitions());
+        if (partition >= partitions)
+            return ScanOptions.Page(0, []);
+        var page = await formation.ListKeys((int)partition, new(database, (uint)cursor, options.Count));
+        var keys = Array.FindAll(page.Keys, key => options.Pattern.Matches(key.Span));
+        if (options.Type is { } type)
+        {
+            var types = await Task.WhenAll(keys.Select(key => router.Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), (int)partition)));
+            keys = [.. keys.Where((_, i) => types[i] == new Bytes(type))];
+        }
+
+        return ScanOptions.Page(page.Next != 0 ? (partition << 32) + page.Next : ((partition + 1) % partitions) << 32, keys.Select(Reply.Bulk));
+    }
+
+    private async Task<Reply> RandomKey(int database)
+    {
+        var partitions = await formation.CountPartitions();
+        var first = RandomNumberGenerator.GetInt32(partitions);
+        // The first partition is asked twice: all its keys may precede the random cursor.
+        for (var i = 0; i <= partitions; i++)
+        {
+            var cursor = i == 0 ? (uint)RandomNumberGenerator.GetInt32(int.MaxValue) * 2 : 0;
+            if ((await formation.ListKeys((first + i) % partitions, new(database, cursor, 16))).Keys is [_, ..] keys)
+                return Reply.Bulk(keys[RandomNumberGenerator.GetInt32(keys.Length)]);
+        }
+
+        return Reply.Null;
+    }
+
+    private async Task<Reply> Flush(IEnumerable<int> databases)
+    {
+        foreach (var database in databases)
+        {
+            await foreach (var page in formation.Pages(database))
+            {
+                foreach (var keys in page.Chunk(1000))
+                    await formation.Write(new Command.Transaction([], [.. keys.Select(key => new KeyChange(RedisLimits.Qualify(database, key), null))]));
+            }
+        }
+
+        return Reply.Ok;
+    }
+}

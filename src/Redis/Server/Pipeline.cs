@@ -1,0 +1,231 @@
+using System.Runtime.InteropServices;
+using Failover.Redis.Execution;
+using Failover.Redis.Routing;
+
+namespace Failover.Redis.Server;
+
+/// <summary>How a unit may overlap with its neighbours in other partitions.</summary>
+internal enum Access : byte
+{
+    /// <summary>Overlaps with other reads.</summary>
+    Read,
+
+    /// <summary>A plain <c>SET</c>, which overlaps with others.</summary>
+    BlindWrite,
+
+    /// <summary>Overlaps with nothing.</summary>
+    Write,
+}
+
+/// <summary>One connection's unanswered requests. Consecutive units travel to their primary together, and replies leave in order.</summary>
+/// <remarks>Used on the event loop only. It is filled while idle, then drained in rounds.</remarks>
+/// <param name="wake">Called when a round has ended.</param>
+internal sealed class Pipeline(RedisServer server, Action wake)
+{
+    /// <summary>Requests per round. Each may bring one large reply.</summary>
+    public const int MaxFanOut = 16;
+    private const int MaxBytes = 64 * 1024;
+    private const int MaxSlots = 1024;
+
+    private readonly List<Slot> _slots = [];
+    private int _head;
+    private int _inFlight;
+
+    private struct Slot
+    {
+        /// <summary>The unit in <see cref="Units"/>; empty if the client's node replies.</summary>
+        public int Start, End;
+        public int Partition;
+        public Access Access;
+        public bool IsAnswered;
+        public Reply? Local;
+        public UnitReply Remote;
+
+        /// <summary>Runs on the thread pool, after all earlier slots.</summary>
+        public Func<Task<Reply>>? Task;
+    }
+
+    /// <summary>Write a unit here, then call <see cref="AddUnit"/>.</summary>
+    public PackedBuffer Units { get; } = new();
+
+    public bool IsEmpty => _slots.Count == 0;
+    public bool IsWaiting => _inFlight > 0;
+
+    /// <summary>A task may change the client's state, so nothing is parsed after it.</summary>
+    public bool IsFull => Units.Length >= MaxBytes || _slots.Count >= MaxSlots || (Slots is [.., { Task: not null }]);
+
+    private Span<Slot> Slots => CollectionsMarshal.AsSpan(_slots);
+
+    public void AddUnit(int start, int partition, Access access) => _slots.Add(new Slot { Start = start, End = Units.Length, Partition = partition, Access = access });
+
+    public void Add(Reply reply) => _slots.Add(new Slot { Local = reply, IsAnswered = true });
+
+    public void Add(Func<Task<Reply>> task) => _slots.Add(new Slot { Task = task });
+
+    /// <summary>Writes the replies that are next in order.</summary>
+    public void Drain(PackedBuffer output, bool isResp3)
+    {
+        for (; _head < _slots.Count && Slots[_head] is { IsAnswered: true, Remote.Status: UnitStatus.Done }; _head++)
+        {
+            ref var slot = ref Slots[_head];
+            if (slot.Local is { } local)
+            {
+                local.WriteTo(output, isResp3);
+                continue;
+            }
+
+            output.Add(slot.Remote.Body.Span);
+            server.PubSub.Publish(slot.Remote.Published);
+            slot.Remote = default;
+        }
+
+        if (_head < _slots.Count)
+            return;
+        _slots.Clear();
+        Units.Clear();
+        _head = 0;
+    }
+
+    /// <summary>Starts the next round, after <see cref="Drain"/>. Local reads complete at once.</summary>
+    public void Send()
+    {
+        var (head, first) = (_head, Slots[_head]);
+        if (first.Task is { } task)
+            RunTask(head, task);
+        else if (first.IsAnswered)
+            RunAlone(head, UnitRouter.PartitionIn(first.Remote));
+        else if (!server.Formation.Executes)
+            SendEach(first);
+        else
+            SendRound(first);
+    }
+
+    private void SendRound(in Slot first)
+    {
+        var (end, isUniform, fansOut, hasBacklog) = (_head, first.Access != Access.Write, false, false);
+        for (; end < _slots.Count && Slots[end].Task is null; end++)
+        {
+            ref var slot = ref Slots[end];
+            if (slot.Local is not null)
+                continue;
+            isUniform &= slot.Access == first.Access;
+            hasBacklog |= slot.IsAnswered;
+            if (!isUniform && (fansOut || slot.Partition != first.Partition))
+                break;
+            fansOut |= slot.Partition != first.Partition;
+        }
+
+        // Replies that wait for the head's partition must not pile up.
+        if (!fansOut || hasBacklog)
+        {
+            Submit(first.Partition, end);
+            return;
+        }
+
+        var sent = new HashSet<int>();
+        for (var i = _head; i < end && sent.Count < MaxFanOut; i++)
+        {
+            if (!Slots[i].IsAnswered && sent.Add(Slots[i].Partition))
+                Submit(Slots[i].Partition, end);
+        }
+    }
+
+    private void Submit(int partition, int end)
+    {
+        var (payload, isReadOnly) = (server.Scratch, true);
+        payload.Clear();
+        var units = Units.Written.Span;
+        foreach (ref var slot in Slots[_head..end])
+        {
+            if (slot.IsAnswered || slot.Partition != partition)
+                continue;
+            payload.Add(units[slot.Start..slot.End]);
+            isReadOnly &= slot.Access == Access.Read;
+        }
+
+        if (isReadOnly && server.Formation.TryRead(partition, new Bytes(payload.Written)) is { } replies)
+            Answer(partition, end, replies.Memory, null);
+        else
+            Forward(partition, end, new Command.Execute(payload.Take(), isReadOnly));
+    }
+
+    private void Forward(int partition, int end, Command.Execute request)
+    {
+        _inFlight++;
+        server.Formation.Submit(partition, request, (replies, failure) =>
+        {
+            Answer(partition, end, replies.Memory, failure);
+            Completed();
+        });
+    }
+
+    private void Answer(int partition, int end, ReadOnlyMemory<byte> replies, Failure? failure)
+    {
+        foreach (ref var slot in Slots[_head..end])
+        {
+            if (failure is null && replies.IsEmpty)
+                return;
+            if (slot.IsAnswered || slot.Partition != partition)
+                continue;
+            slot.Remote = failure is null ? UnitReply.Take(ref replies) : UnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
+            slot.IsAnswered = true;
+        }
+    }
+
+    /// <summary>Below protocol level 3 each unit is a request of its own. Reads overlap, and so do plain writes of different keys.</summary>
+    private void SendEach(in Slot first)
+    {
+        var keys = new HashSet<Bytes>();
+        for (var i = _head; i < Math.Min(_slots.Count, _head + (first.Access == Access.Write ? 1 : MaxFanOut)); i++)
+        {
+            if (Slots[i] is not { End: > 0 } slot || slot.Access != first.Access)
+                return;
+            var reader = new PackedReader(Units.Written[slot.Start..]);
+            Unit.Read(ref reader);
+            if (slot.Access == Access.BlindWrite && !keys.Add(Unit.ReadWords(ref reader, [])[1]))
+                return;
+            RunAlone(i, slot.Partition);
+        }
+    }
+
+    private void RunAlone(int index, int partition)
+    {
+        var slot = Slots[index];
+        var unit = new Bytes(Units.Written[slot.Start..slot.End].ToArray());
+        RunTask(index, async () =>
+        {
+            var reply = await server.Router.Run(unit, partition, slot.Access != Access.Read);
+            server.PubSub.Publish(reply.Published);
+            return Reply.Encoded(reply.Body);
+        });
+    }
+
+    private void RunTask(int index, Func<Task<Reply>> task)
+    {
+        _inFlight++;
+        _ = Task.Run(async () =>
+        {
+            Reply reply;
+            try
+            {
+                reply = await task();
+            }
+            catch (Exception failure)
+            {
+                reply = Reply.Error(failure is ErrorReplyException ? failure.Message : $"ERR internal error: {failure.Message}");
+            }
+
+            server.Loop.Post(() =>
+            {
+                Slots[index] = new Slot { Local = reply, IsAnswered = true };
+                Completed();
+            });
+        });
+    }
+
+    private void Completed()
+    {
+        if (--_inFlight == 0)
+            wake();
+    }
+}

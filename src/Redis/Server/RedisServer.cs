@@ -1,0 +1,85 @@
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+using Failover.Redis.Routing;
+using Failover.Transport.Loop;
+
+namespace Failover.Redis.Server;
+
+/// <param name="Node">The node's name.</param>
+/// <param name="Version">The product's version.</param>
+internal sealed record RedisOptions(RedisLimits Limits, string Node, string Version, int Port, bool IsDurable)
+{
+    /// <summary>Null if no password is required.</summary>
+    public Func<string, bool>? IsPassword { get; init; }
+
+    /// <summary>Sees each command that this node executes itself, and may reply to it.</summary>
+    public Func<string, byte[][], Reply?>? Extension { get; init; }
+}
+
+/// <summary>The state that a node's Redis connections share, and the commands that the node executes itself.</summary>
+internal sealed class RedisServer
+{
+    private readonly ConnectionCommands _connection;
+    private readonly KeyspaceCommands _keyspace;
+    private readonly TimeProvider _time;
+    private long _lastClientId;
+
+    public RedisServer(RedisOptions options, IFormation formation, PubSub pubSub, ActorLoop loop, TimeProvider time)
+    {
+        (Options, Formation, PubSub, Loop, _time) = (options, formation, pubSub, loop, time);
+        Clients = new ClientRegistry(options.Limits.ClientBytes);
+        Router = new UnitRouter(formation, options.Limits, pubSub, time);
+        Scripts = new ScriptCommands(formation, Router, options.Limits);
+        _keyspace = new KeyspaceCommands(formation, Router, options.Limits);
+        _connection = new ConnectionCommands(formation, options, new ServerInfo(options, formation, Clients));
+    }
+
+    public RedisOptions Options { get; }
+    public IFormation Formation { get; }
+    public PubSub PubSub { get; }
+    public ActorLoop Loop { get; }
+    public ClientRegistry Clients { get; }
+    public UnitRouter Router { get; }
+    public ScriptCommands Scripts { get; }
+
+    /// <summary>For use within one call on the event loop.</summary>
+    public PackedBuffer Scratch { get; } = new();
+
+    public long NextClientId() => Interlocked.Increment(ref _lastClientId);
+
+    /// <summary>Call it on the thread pool, with a request of valid arity.</summary>
+    public async Task<Reply> Run(byte[][] request, RedisClient client)
+    {
+        var (name, args) = (Words.ToWord(request[0]), request[1..]);
+        if (name == "RESET")
+            PubSub.Leave(client);
+        try
+        {
+            return Options.Extension?.Invoke(name, args) ?? name switch
+            {
+                "WATCH" => await Watch(Words.Wrap(args), client),
+                "UNWATCH" => Reply.Ok,
+                "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
+                "SCRIPT" => await Scripts.Run(Words.Wrap(args)),
+                "PUBSUB" => await PubSub.Describe(args),
+                _ => PubSub.Run(name, args, client) ?? await _connection.Run(name, args, client) ?? await _keyspace.Run(name, Words.Wrap(args), client.Database) ?? throw Errors.Arity(name),
+            };
+        }
+        catch (ErrorReplyException error)
+        {
+            return Reply.Error(error.Message);
+        }
+    }
+
+    private async Task<Reply> Watch(Bytes[] keys, RedisClient client)
+    {
+        foreach (var key in keys)
+        {
+            var (name, partition) = (Options.Limits.KeyIn(client.Database, key), Router.PartitionOf(client.Database, key));
+            var version = await Router.Scalar(new Unit(UnitKind.Version).Encode(name), partition);
+            client.Transaction.Watch(name, version.GetValueOrDefault(), partition);
+        }
+
+        return Reply.Ok;
+    }
+}

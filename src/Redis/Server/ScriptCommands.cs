@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+using Failover.Redis.Keys;
+using Failover.Redis.Routing;
+using Failover.Redis.Scripting;
+
+namespace Failover.Redis.Server;
+
+/// <summary><c>SCRIPT</c>. A loaded script is replicated to every partition; one that came with <c>EVAL</c> is cached on this node.</summary>
+internal sealed class ScriptCommands(IFormation formation, UnitRouter router, RedisLimits limits)
+{
+    /// <summary>Clients send a script again after <c>NOSCRIPT</c>, so a full cache is simply cleared.</summary>
+    private const int MaxCachedBytes = 16 << 20;
+
+    private static readonly Bytes Eval = "EVAL";
+
+    private readonly ConcurrentDictionary<Bytes, Bytes> _sources = new();
+    private readonly ConcurrentDictionary<Bytes, Bytes> _digests = new();
+    private long _cachedBytes;
+
+    /// <summary>Caches the source of an <c>EVAL</c>, and turns an <c>EVALSHA</c> of a cached script into an <c>EVAL</c>.</summary>
+    public ReadOnlySpan<Bytes> Prepare(CommandSpec spec, ReadOnlySpan<Bytes> request, Transaction transaction)
+    {
+        if (spec.Name == "EVALSHA")
+        {
+            var digest = ServerCommands.Normalize(request[1]);
+            return _sources.TryGetValue(digest, out var source) || transaction.Scripts.TryGetValue(digest, out source)
+                ? (Bytes[])[Eval, source, .. request[2..]]
+                : request;
+        }
+
+        if (
+            _digests.ContainsKey(request[1])
+            || !(Words.TryNumber(request[2].Span) is >= 0 and var keys && keys <= request.Length - 3)
+        )
+            return request;
+        if (transaction.IsOpen)
+            transaction.Scripts[ScriptEngine.Sha(request[1])] = new Bytes(request[1].Span.ToArray());
+        else
+            Cache(request[1]);
+        return request;
+    }
+
+    public async Task<Reply> Run(Bytes[] args)
+    {
+        if (args[0].Is("LOAD"u8))
+            return Reply.Bulk(await Load(args[1]));
+        if (args[0].Is("EXISTS"u8))
+            return Reply.Array(await Task.WhenAll(args[1..].Select(Exists)));
+        if (!KeyCommands.IsFlushMode(args.AsSpan(1)))
+            return Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        Clear();
+        await Replicate(new Unit(UnitKind.ClearScripts).Encode());
+        return Reply.Ok;
+    }
+
+    private async Task<Bytes> Load(Bytes source)
+    {
+        Compile(source);
+        var digest = Cache(source);
+        try
+        {
+            if (
+                await Replicate(new Unit(UnitKind.AddScript).Encode(digest, source))
+                && _digests.TryRemove(source, out _)
+            )
+                _sources.TryRemove(digest, out _);
+        }
+        catch (ErrorReplyException refusal) when (refusal.Message.Split(' ')[0] is "OOM" or "NOREPLICAS" or "READONLY")
+        {
+            // It stays cached on this node: the client may need it to release a lock or to free memory.
+        }
+
+        return digest;
+    }
+
+    private async Task<Reply> Exists(Bytes digest)
+    {
+        if (!_sources.TryGetValue(ServerCommands.Normalize(digest), out var source))
+            return Reply.Flag(await router.FindScript(digest) is not null);
+        try
+        {
+            Compile(source);
+            return Reply.Flag(true);
+        }
+        catch (ErrorReplyException)
+        {
+            return Reply.Flag(false);
+        }
+    }
+
+    private void Compile(Bytes source) => new RedisExecutor(limits) { IsDetached = true }.Compile(source);
+
+    private async Task<bool> Replicate(Bytes unit)
+    {
+        var partitions = await formation.CountPartitions();
+        if (!formation.Executes)
+            return false;
+        foreach (var some in Enumerable.Range(0, partitions).Chunk(Pipeline.MaxFanOut))
+            await Task.WhenAll(some.Select(partition => router.Scalar(unit, partition, writes: true)));
+        return true;
+    }
+
+    public Bytes Cache(Bytes source)
+    {
+        if (_digests.TryGetValue(source, out var digest) && _sources.ContainsKey(digest))
+            return digest;
+        if (Interlocked.Add(ref _cachedBytes, source.Length + 300) > MaxCachedBytes)
+            Clear();
+        (digest, source) = (ScriptEngine.Sha(source), new Bytes(source.Span.ToArray()));
+        _sources[digest] = source;
+        return _digests[source] = digest;
+    }
+
+    private void Clear()
+    {
+        _sources.Clear();
+        _digests.Clear();
+        Volatile.Write(ref _cachedBytes, 0);
+    }
+}

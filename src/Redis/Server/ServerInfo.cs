@@ -1,0 +1,148 @@
+using Failover.Redis.Routing;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Failover.Core.Store;
+
+namespace Failover.Redis.Server;
+
+/// <summary>The server's description of itself: <c>INFO</c> and <c>CONFIG</c>.</summary>
+internal sealed class ServerInfo(RedisOptions options, IFormation formation, ClientRegistry clients) {
+/// <summary>Every node accepts writes. A client that knew only one master would take a minute to look for its successor.</summary>
+public const string Role = "master";
+
+    private readonly long _started = Stopwatch.GetTimestamp();
+
+    /// <summary>The settings that clients and redis-benchmark read.</summary>
+    private readonly Dictionary<string, string> _configuration = new()
+    {
+        ["appendonly"] = options.IsDurable ? "yes" : "no",
+        ["databases"] = $"{KeyList.Databases}",
+        ["maxmemory"] = "0",
+        ["maxmemory-policy"] = "noeviction",
+        ["notify-keyspace-events"] = "",
+        ["port"] = $"{options.Port}",
+        ["proto-max-bulk-len"] = $"{options.Limits.ValueBytes}",
+        ["replica-read-only"] = "no",
+        ["save"] = "",
+        ["slave-read-only"] = "no",
+        ["timeout"] = "0",
+    };
+
+    /// <summary>A client made for Sentinel goes on only where it finds one, and any other only where it finds none.</summary>
+    public static string ModeFor(RedisClient client) => client.SeesSentinel == true ? "sentinel" : "standalone";
+
+    /// <returns>Null if it is no such command.</returns>
+    public Reply? Config(byte[] subcommand, byte[][] args)
+    {
+        switch (Words.ToWord(subcommand), args)
+        {
+            case ("GET", [_, ..]):
+                var patterns = args.Select(p =>
+                    Glob.Parse(Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(p).ToLowerInvariant()))
+                );
+                return Reply.Map([
+                    .. _configuration
+                        .Where(setting => patterns.Any(pattern => pattern.Matches(Encoding.ASCII.GetBytes(setting.Key))))
+                        .SelectMany(setting => new[] { Reply.Bulk(setting.Key), Reply.Bulk(setting.Value) }),
+                ]);
+            case ("RESETSTAT", []):
+                return Reply.Ok;
+            case ("SET", [var name, _, ..]):
+                return Reply.Error(
+                    $"ERR Unknown option or number of arguments for CONFIG SET - '{Encoding.UTF8.GetString(name)}'"
+                );
+            default:
+                return null;
+        }
+    }
+
+    /// <param name="sections">In capitals; none: all of them.</param>
+    public async Task<string> Describe(string[] sections, RedisClient client)
+    {
+        var text = new StringBuilder();
+        var isAll = sections is [] || sections.Intersect(["ALL", "DEFAULT", "EVERYTHING"]).Any();
+        foreach (var (section, lines) in Sections(client))
+        {
+            if (isAll || sections.Contains(section.ToUpperInvariant()))
+                Append(text, section, lines);
+        }
+
+        if (isAll || sections.Contains("KEYSPACE"))
+            Append(text, "Keyspace", await Keyspace());
+        return text.ToString();
+    }
+
+    private static void Append(StringBuilder text, string section, IEnumerable<string> lines) =>
+        text.Append(text.Length > 0 ? "\r\n" : "")
+            .Append($"# {section}\r\n")
+            .AppendJoin("", lines.Select(line => $"{line}\r\n"));
+
+    private IEnumerable<(string Section, string[] Lines)> Sections(RedisClient client)
+    {
+        var uptime = (long)Stopwatch.GetElapsedTime(_started).TotalSeconds;
+        yield return (
+            "Server",
+            [
+                $"redis_version:{RedisVersion.Text}",
+                $"redis_mode:{ModeFor(client)}",
+                $"os:{RuntimeInformation.OSDescription}",
+                "arch_bits:64",
+                $"process_id:{Environment.ProcessId}",
+                $"run_id:{options.Node}",
+                $"tcp_port:{options.Port}",
+                $"uptime_in_seconds:{uptime}",
+                $"uptime_in_days:{uptime / 86_400}",
+                $"failover_version:{options.Version}",
+            ]
+        );
+        var (connected, connections, requests) = (clients.Connected, clients.Accepted, clients.Requests);
+        yield return ("Clients", [$"connected_clients:{connected}", "blocked_clients:0"]);
+        var memory = GC.GetTotalMemory(false);
+        yield return (
+            "Memory",
+            [
+                $"used_memory:{memory}",
+                FormattableString.Invariant($"used_memory_human:{memory / 1048576.0:0.00}M"),
+                $"used_memory_rss:{Environment.WorkingSet}",
+                $"mem_clients_normal:{clients.Held}", "maxmemory:0",
+                "maxmemory_policy:noeviction",
+            ]
+        );
+        yield return ("Persistence", ["loading:0", $"aof_enabled:{(options.IsDurable ? 1 : 0)}"]);
+        yield return (
+            "Stats",
+            [$"total_connections_received:{connections}", $"total_commands_processed:{requests}", "evicted_keys:0", $"evicted_clients:{clients.Evicted}"]
+        );
+        yield return ("Replication", [$"role:{Role}", "connected_slaves:0"]);
+        var used = Environment.CpuUsage;
+        yield return (
+            "CPU",
+            [
+                FormattableString.Invariant($"used_cpu_sys:{used.PrivilegedTime.TotalSeconds:F6}"),
+                FormattableString.Invariant($"used_cpu_user:{used.UserTime.TotalSeconds:F6}"),
+            ]
+        );
+        yield return ("Cluster", ["cluster_enabled:0"]);
+    }
+
+    /// <summary>Clients ask for it to find out whether a server is ready, and must not wait for a primary.</summary>
+    /// <remarks>An <c>avg_ttl</c> of 0 is Redis' way to say that it has no estimate.</remarks>
+    private async Task<string[]> Keyspace()
+    {
+        var lines = new List<string>();
+        try
+        {
+            for (var i = 0; i < KeyList.Databases; i++)
+            {
+                if (await formation.Count(i, isStale: true) is (> 0 and var keys, var expiring))
+                    lines.Add($"db{i}:keys={keys},expires={expiring},avg_ttl=0");
+            }
+        }
+        catch (ErrorReplyException)
+        {
+            // This node holds no data.
+        }
+
+        return [.. lines];
+    }
+}

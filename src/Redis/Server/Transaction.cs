@@ -1,0 +1,76 @@
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+
+namespace Failover.Redis.Server;
+
+/// <summary>A client's watched keys, and the commands that it has queued since <c>MULTI</c>.</summary>
+internal sealed class Transaction
+{
+    private const int EntryOverhead = 100;
+
+    private readonly Dictionary<Bytes, Bytes> _watched = [];
+    private readonly PackedBuffer _commands = new();
+    private int _count;
+
+    public bool IsOpen { get; private set; }
+
+    /// <summary>A command could not be queued, so none will be executed.</summary>
+    public bool IsBroken { get; set; }
+    public bool Writes { get; private set; }
+    public long Bytes { get; private set; }
+
+    /// <summary>The partition of its first key.</summary>
+    public int? Partition { get; private set; }
+
+    /// <summary>The selected database after the commands so far.</summary>
+    public int Database { get; private set; }
+
+    /// <summary>Commands that the client's node executes after the commit, with their places in the reply.</summary>
+    public List<(int Index, int Database, byte[][] Request)> Deferred { get; } = [];
+
+    /// <summary>New scripts by digest, which are cached if it executes.</summary>
+    public Dictionary<Bytes, Bytes> Scripts { get; } = [];
+
+    public void Open(int database) => (IsOpen, Database) = (true, database);
+
+    public void Watch(Bytes key, Bytes version, int partition)
+    {
+        Bytes += _watched.TryAdd(key, version) ? key.Length + EntryOverhead : 0;
+        Partition ??= partition;
+    }
+
+    public void Add(CommandSpec spec, ReadOnlySpan<Bytes> request, int? partition)
+    {
+        foreach (var word in request[1..])
+            Bytes += word.Length + 8;
+        Bytes += EntryOverhead;
+        if (spec.Has(Traits.AfterCommit))
+            Deferred.Add((_count, Database, Dispatcher.Copy(request)));
+        else
+            Unit.WriteWords(_commands, request);
+        if (spec.Name == "SELECT" && Words.TryNumber(request[1].Span) is >= 0 and < KeyList.Databases and var database)
+            Database = (int)database;
+        _count++;
+        Partition ??= partition;
+        Writes |= spec.Has(Traits.Writes | Traits.RunsScript);
+    }
+
+    public void WriteTo(PackedBuffer buffer, Unit header)
+    {
+        header.WriteTo(
+            buffer,
+            _watched.Count == 0 ? [] : [.. _watched.SelectMany(watched => new[] { watched.Key, watched.Value })]
+        );
+        buffer.Add(_commands.Written.Span);
+        Unit.WriteWords(buffer, []);
+    }
+
+    public void Reset()
+    {
+        (IsOpen, IsBroken, Writes, Bytes, Partition, _count) = (false, false, false, 0, null, 0);
+        _watched.Clear();
+        _commands.Clear();
+        Deferred.Clear();
+        Scripts.Clear();
+    }
+}

@@ -1,0 +1,82 @@
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+using Failover.Redis.Legacy;
+using Failover.Redis.Routing;
+
+namespace Failover.Redis.Server;
+
+/// <summary>Executes single units outside a connection's <see cref="Pipeline"/>. Any thread may call it.</summary>
+internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSub pubSub, TimeProvider time)
+{
+    /// <summary>Executes a unit wherever its keys are. A failure becomes an error reply.</summary>
+    /// <param name="partition">The first guess; -1 if no single partition can execute it.</param>
+    public async Task<UnitReply> Run(Bytes unit, int partition, bool writes)
+    {
+        try
+        {
+            // A script need not declare its keys, so the first key that it touches may correct the guess.
+            for (var tries = 0; tries < 2 && partition >= 0 && formation.Executes; tries++)
+            {
+                var reply = await Submit(unit, partition, writes);
+                if (reply.Status == UnitStatus.Done)
+                    return reply;
+                partition = PartitionIn(reply);
+            }
+
+            var executor = new RedisExecutor(limits) { IsDetached = true, Subscribers = pubSub.Count };
+            return await new OptimisticExecution(formation, executor, time).Run(unit, FindScript);
+        }
+        catch (ErrorReplyException error)
+        {
+            return UnitReply.Of(Reply.Error(error.Message));
+        }
+    }
+
+    /// <inheritdoc cref="EncodedReplies.Scalar"/>
+    public async Task<Bytes?> Scalar(Bytes unit, int partition, bool writes = false) => EncodedReplies.Scalar((await Run(unit, partition, writes)).Body);
+
+    public async Task<Bytes?> FindScript(Bytes digest) => formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
+
+    /// <summary>A read of keys in several partitions. Each partition's share is atomic.</summary>
+    public async Task<Reply> Split(Unit header, Bytes[] request)
+    {
+        var (values, count, bytes) = (new Reply[request.Length - 1], 0L, 0L);
+        foreach (var shares in Enumerable.Range(1, values.Length).GroupBy(i => PartitionOf(header.Database, request[i])).Chunk(Pipeline.MaxFanOut))
+        {
+            var replies = await Task.WhenAll(shares.Select(share => Run(header.Encode([request[0], .. share.Select(i => request[i])]), share.Key, writes: false)));
+            foreach (var (share, reply) in shares.Zip(replies))
+            {
+                if ((bytes += reply.Body.Length) > limits.ReplyBytes)
+                    return Reply.Error($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
+                var elements = EncodedReplies.Elements(reply.Body);
+                count += elements is null ? EncodedReplies.Scalar(reply.Body)?.ToNumber() ?? 0 : 0;
+                foreach (var (index, element) in share.Zip(elements ?? []))
+                    values[index - 1] = element;
+            }
+        }
+
+        return values[0] is null ? Reply.Integer(count) : Reply.Array(values);
+    }
+
+    public int PartitionOf(int database, Bytes key) =>
+        formation.Partitions is > 1 and var partitions ? HashSlot.PartitionOf(RedisLimits.Qualify(database, key), partitions).Value : 0;
+
+    /// <returns>Null if the request names no key.</returns>
+    public int? PartitionOf(int database, CommandSpec spec, ReadOnlySpan<Bytes> request) =>
+        spec.Has(Traits.Key) ? PartitionOf(database, request[1])
+        : spec.Has(Traits.RunsScript) && request.Length > 3 && !request[2].Is("0"u8) ? PartitionOf(database, request[3])
+        : null;
+
+    public static int PartitionIn(UnitReply redirection) => (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
+
+    private Task<UnitReply> Submit(Bytes unit, int partition, bool writes)
+    {
+        var done = new TaskCompletionSource<UnitReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        formation.Submit(partition, new Command.Execute(unit, !writes), (replies, failure) =>
+        {
+            var rest = replies.Memory;
+            done.SetResult(failure is null ? UnitReply.Take(ref rest) : UnitReply.Of(Reply.Error(failure.Error(writes))));
+        });
+        return done.Task;
+    }
+}

@@ -1,0 +1,29 @@
+namespace Failover.Transport.Clients;
+
+/// <summary>A client's connection, as its protocol uses it. Call it on the event loop.</summary>
+internal interface IClientLink
+{
+    /// <summary>While false, the client's bytes stay in the kernel.</summary>
+    bool IsReading { set; }
+
+    /// <summary>Starts the calls to the protocol, from any thread.</summary>
+/// <returns>Completes when the link is closed.</returns>
+Task Run(IClientProtocol protocol);
+
+/// <returns>The bytes accepted. If that is not all, <see cref="IClientProtocol.Writable"/> follows.</returns>
+    int Send(ReadOnlySpan<byte> bytes);
+
+    void Close();
+}
+
+/// <summary>The server's side of one connection. All calls arrive on the event loop.</summary>
+internal interface IClientProtocol
+{
+    /// <param name="bytes">Valid during the call. Empty when the client has finished sending.</param>
+    void Received(ReadOnlySpan<byte> bytes);
+
+    void Writable();
+
+    /// <summary>The connection is broken.</summary>
+    void Close();
+}

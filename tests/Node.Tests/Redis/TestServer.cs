@@ -1,0 +1,68 @@
+using Failover.Node.Configuration;
+using System.Collections.Concurrent;
+using System.Net;
+using Failover.Node.Redis;
+using Failover.Node.Tests.Configuration;
+using Failover.Node.Tests.Http;
+using Failover.Redis.Server;
+
+namespace Failover.Node.Tests.Redis;
+
+/// <summary>The Redis server on a free port, in front of a <see cref="FakeService"/>.</summary>
+internal sealed class TestServer : IDisposable
+{
+    private static readonly NodeSettings Defaults = SettingsTests.Read();
+
+    private readonly ConcurrentQueue<Exception> _failures = new();
+    private readonly ConcurrentQueue<IDisposable> _clients = new();
+    private readonly LoopListener _listener;
+
+    /// <param name="partitions">0 stands for a formation with older members, whose primaries execute nothing.</param>
+    public TestServer(int partitions = 1, string token = "", long memoryBytes = 1 << 30)
+    {
+        var settings = Defaults with { Http = Defaults.Http with { AuthToken = token } };
+        var (pubSub, limits) = (new PubSub(), RedisConnections.LimitsOf(settings) with { MemoryBytes = memoryBytes });
+        Loop = new ActorLoop("clients", _failures.Enqueue);
+        Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub.Count) };
+        Connections = new RedisConnections(Node, settings, "test", pubSub, Loop);
+        _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
+        var server = new RedisServer(Connections.Server.Options with { Limits = limits }, Connections.Server.Formation, pubSub, Loop, TimeProvider.System);
+        _ = Task.Run(async () =>
+        {
+            while (await _listener.AcceptAsync() is LoopClient client)
+                _ = Serve(client, server);
+        });
+    }
+
+    public ActorLoop Loop { get; }
+    public FakeService Node { get; }
+    public RedisConnections Connections { get; }
+    public EndPoint EndPoint => _listener.EndPoint;
+    public RedisConversation Client => field ??= Connect();
+
+    public RedisConversation Connect()
+    {
+        var client = RedisConversation.Open(EndPoint);
+        _clients.Enqueue(client);
+        return client;
+    }
+
+    /// <summary>Sends requests that are separated by <c>|</c> as one pipeline.</summary>
+    public string Run(string requests) =>
+        string.Join('|', [Client.Say(requests.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n"), .. requests.Split('|')[1..].Select(_ => Client.Read())]).TrimEnd();
+
+    public void Dispose()
+    {
+        foreach (var client in _clients)
+            client.Dispose();
+        Assert.True(_listener.UnbindAsync().AsTask().IsCompleted);
+        Loop.Dispose();
+        Assert.Empty(_failures);
+    }
+
+    private static async Task Serve(LoopClient client, RedisServer server)
+    {
+        await using (client)
+            await client.Run(new RedisConnection(server, client));
+    }
+}
