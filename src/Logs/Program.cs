@@ -3,7 +3,6 @@ using Failover.Logs.Gateway;
 using Failover.Logs.Sources;
 using Failover.Node;
 using Failover.Node.Configuration;
-using Failover.Node.Hosting;
 using Failover.Transport.Loop;
 
 // Started as a node is: --config FILE [--set KEY=VALUE]…

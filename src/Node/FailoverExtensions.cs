@@ -7,7 +7,6 @@ using Failover.Node.Hosting;
 using Failover.Node.Http;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
-using Failover.Node.Routing;
 using Failover.Node.Services;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

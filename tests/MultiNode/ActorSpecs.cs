@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
 using Failover.Node;
+using Failover.Node.Api;
 using Failover.Node.Routing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -4,6 +4,7 @@ using Akka.Cluster;
 using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Messages;
+using Failover.Node.Api;
 using Failover.Node.Routing;
 
 namespace Failover.MultiNode;

@@ -1,5 +1,6 @@
 using Failover.Core.Replication;
 using Failover.Core.Views;
+using Failover.Node.Api;
 using Failover.Node.Routing;
 
 namespace Failover.MultiNode;

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Failover.Node.Redis;
 
 namespace Failover.MultiNode;
 

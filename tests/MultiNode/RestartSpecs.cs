@@ -1,5 +1,5 @@
 using System.Net.Http.Json;
-using Failover.Node.Routing;
+using Failover.Node.Api;
 
 namespace Failover.MultiNode;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Failover.Node;
+using Failover.Node.Api;
 using Failover.Node.Hosting;
-using Failover.Node.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Failover.Node;
+using Failover.Node.Api;
 using Failover.Node.Routing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,4 +1,5 @@
 using Failover.Core.Store;
+using Failover.Node.Api;
 using Failover.Node.Routing;
 
 namespace Failover.MultiNode;

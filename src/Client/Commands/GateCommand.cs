@@ -64,7 +64,7 @@ internal static class GateCommand
     }
 
     private static async Task<int> EndedAsync(
-        LeashedProgram program,
+        SupervisedProcess program,
         string name,
         PrimaryDocument role,
         Gate gate,
@@ -85,13 +85,13 @@ internal static class GateCommand
         return program.Process.ExitCode;
     }
 
-    private static LeashedProgram Start(string[] words, PrimaryDocument role)
+    private static SupervisedProcess Start(string[] words, PrimaryDocument role)
     {
         var start = new ProcessStartInfo(Find(words[0]), words[1..]);
         start.Environment["FAILOVER_NODE"] = role.Node;
         if (role.Epoch > 0)
             start.Environment["FAILOVER_EPOCH"] = $"{role.Epoch}";
-        return LeashedProgram.Start(start);
+        return SupervisedProcess.Start(start);
     }
 
     /// <summary>In the current directory or in PATH.</summary>

@@ -5,7 +5,7 @@ using Failover.Core.Detection;
 using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;

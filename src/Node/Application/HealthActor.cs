@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Detection;
 using Failover.Core.Voting;
-using Failover.Node.Lifeline;
 using Failover.Node.Metrics;
 using LogLevel = Akka.Event.LogLevel;
 

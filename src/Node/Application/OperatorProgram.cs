@@ -53,7 +53,7 @@ internal sealed class OperatorProgram
             start.Environment[name] = value;
         foreach (var name in NotInherited)
             start.Environment.Remove(name);
-        using var program = LeashedProgram.Start(start);
+        using var program = SupervisedProcess.Start(start);
         var process = program.Process;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(abort);
         limit.CancelAfter(_timeout);

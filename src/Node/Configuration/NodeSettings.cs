@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Node.Hosting;
-using Failover.Node.Sites;
 
 namespace Failover.Node.Configuration;
 

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using DNS.Protocol;
 using DNS.Protocol.ResourceRecords;
-using Failover.Node.Routing;
 using Request = DNS.Protocol.Request;
 
 namespace Failover.Node.Dns;

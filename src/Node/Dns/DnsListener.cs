@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Failover.Node.Hosting;
 
 namespace Failover.Node.Dns;
 
@@ -14,7 +13,7 @@ internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers
     /// <exception cref="SettingsException">The port cannot be had.</exception>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        var address = new IPEndPoint(HttpAddress.Resolve("http", settings.Http.Host), settings.DnsPort);
+        var address = new IPEndPoint(ListenHost.Resolve("http", settings.Http.Host), settings.DnsPort);
         _socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
         {

@@ -87,7 +87,7 @@ internal sealed class HttpAddress
         // Any free port is as good as one of the program's own.
         if (http.Port > 0 || _listening is null)
             server.Listen(
-                Resolve("http", http.Host),
+                ListenHost.Resolve("http", http.Host),
                 http.Port,
                 listening =>
                 {
@@ -100,7 +100,7 @@ internal sealed class HttpAddress
         // `failover pbm HOST:PORT` connects here, and with node.conf the commands on the node's own machine.
         if (_settings.PbmPort > 0 && !(_settings.PbmPort == http.Port && IsSameHost(_settings.PbmHost, http.Host)))
             server.Listen(
-                Resolve("pbm", _settings.PbmHost),
+                ListenHost.Resolve("pbm", _settings.PbmHost),
                 _settings.PbmPort,
                 listening =>
                 {
@@ -111,7 +111,7 @@ internal sealed class HttpAddress
             );
         if (redis.Port > 0)
             server.Listen(
-                Resolve("redis", redis.Host),
+                ListenHost.Resolve("redis", redis.Host),
                 redis.Port,
                 listening =>
                 {
@@ -177,21 +177,4 @@ internal sealed class HttpAddress
                     ),
             }
         );
-
-    /// <exception cref="SettingsException">The host is not known.</exception>
-    public static IPAddress Resolve(string section, string host)
-    {
-        if (host == "*")
-            return IPAddress.Any;
-        if (IPAddress.TryParse(host, out var address))
-            return address;
-        try
-        {
-            return System.Net.Dns.GetHostAddresses(host, AddressFamily.InterNetwork)[0];
-        }
-        catch (SocketException unknown)
-        {
-            throw new SettingsException($"failover.{section}.host, {host}, cannot be resolved: {unknown.Message}");
-        }
-    }
 }

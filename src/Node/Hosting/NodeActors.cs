@@ -1,5 +1,3 @@
-using Failover.Node.Redis;
-using Failover.Redis.Server;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -11,15 +9,16 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Monitor;
 using Failover.Monitor.Policy;
-using Failover.Node.Application;
 using Failover.Node.Feed;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
+using Failover.Node.Redis;
 using Failover.Node.Replication;
 using Failover.Node.Routing;
 using Failover.Node.Services;
 using Failover.Node.Sites;
+using Failover.Redis.Server;
 using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Hosting;
@@ -44,7 +43,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly LogPositions _positions;
     private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly Knowledge _knowledge = new();
-private readonly LocalRoutes _local = new();
+    private readonly LocalRoutes _local = new();
     private readonly PeerDirectory _directory;
     private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
     private readonly ActorLoop _loop;
@@ -102,13 +101,15 @@ private readonly LocalRoutes _local = new();
         _voter = StartVoter();
         _probe = ListenForProbes();
         HostPartitions(_knowledge.Partitions ?? settings.Partitions);
-        PeerLines.Of(system).Received = message => Replica(message.Partition)?.Tell(message, ActorRefs.NoSender);
+        ReplicaChannel.Of(system).Received = message => Replica(message.Partition)?.Tell(message, ActorRefs.NoSender);
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();
         _router = StartVital(
             Props
-                .Create(() => new RouterActor(settings.Node, disk.Incarnation, _directory, _clock, _positions.Of, _local))
+                .Create(() =>
+                    new RouterActor(settings.Node, disk.Incarnation, _directory, _clock, _positions.Of, _local)
+                )
                 .WithDispatcher(LoopDispatcher.Data),
             ActorNames.Router
         );
@@ -125,7 +126,7 @@ private readonly LocalRoutes _local = new();
 
     public NodeObserver Observer { get; }
 
-public PubSub PubSub { get; } = new();
+    public PubSub PubSub { get; } = new();
 
     public TailFiles Tails => _tails;
 
@@ -147,7 +148,8 @@ public PubSub PubSub { get; } = new();
             ReplicaPatience: TimeSpan.FromSeconds(2)
         )
         {
-            HasLease = _services.HasLease, Local = _local,
+            HasLease = _services.HasLease,
+            Local = _local,
         };
 
     private SiteService StartSite(SiteSettings site)
@@ -210,7 +212,7 @@ public PubSub PubSub { get; } = new();
             _metrics
         );
         return StartVital(
-            Props.Create(() => new VoterActor(setup)).WithDispatcher(LoopDispatcher.Lifeline),
+            Props.Create(() => new VoterActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
             ActorNames.Voter
         );
     }
@@ -265,7 +267,10 @@ public PubSub PubSub { get; } = new();
             _tails
         )
         {
-            Local = _local, Limits = RedisConnections.LimitsOf(_settings), Subscribers = PubSub.Count, SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
+            Local = _local,
+            Limits = RedisConnections.LimitsOf(_settings),
+            Subscribers = PubSub.Count,
+            SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
         };
         // The first heartbeat names every replica of this node, or a formation would be founded without it.

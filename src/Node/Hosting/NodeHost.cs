@@ -1,11 +1,10 @@
-using Failover.Redis.Execution;
-using Failover.Node.Redis;
 using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
 using Failover.Node.Metrics;
-using Failover.Node.Routing;
+using Failover.Node.Redis;
 using Failover.Node.Services;
+using Failover.Redis.Execution;
 using Microsoft.AspNetCore.Hosting.Server;
 
 namespace Failover.Node.Hosting;
@@ -39,9 +38,13 @@ internal sealed partial class NodeHost(
     private Task<Done>? _stopping;
     private object? _stoppingGate;
 
-    public RedisConnections Redis { get => field ?? throw new InvalidOperationException("The node has not started yet."); private set; }
+    public RedisConnections Redis
+    {
+        get => field ?? throw new InvalidOperationException("The node has not started yet.");
+        private set;
+    }
 
-public INodeService Service => _service ?? throw new InvalidOperationException("The node has not started yet.");
+    public INodeService Service => _service ?? throw new InvalidOperationException("The node has not started yet.");
 
     public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
 
@@ -65,20 +68,31 @@ public INodeService Service => _service ?? throw new InvalidOperationException("
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
         if (settings.HugePages)
             HugePages.Start();
-        if (settings.HasData && settings.Redis.Port > 0) _ = Task.Run(new RedisExecutor(RedisConnections.LimitsOf(settings)) { IsDetached = true }.WarmUp, cancellationToken);
-_system = StartSystem();
-        Rehearsal.Play(_system);
+        if (settings.HasData && settings.Redis.Port > 0)
+            _ = Task.Run(
+                new RedisExecutor(RedisConnections.LimitsOf(settings)) { IsDetached = true }.WarmUp,
+                cancellationToken
+            );
+        _system = StartSystem();
+        WarmUp.Run(_system);
         _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers);
         foreach (var actor in services.GetServices<PrimaryActorType>())
             _actors.StartProxy(actor);
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites };
-        Redis = new RedisConnections(_service, settings, NodeVersion.Text, _actors.PubSub, LoopDispatcher.LoopOf(_system, LoopDispatcher.Data));
-if (settings.Redis.Port > 0) _system.ActorOf(PeerMessages.Connect(_system, _service, _actors.PubSub), PeerMessages.Name);
-_system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
+        Redis = new RedisConnections(
+            _service,
+            settings,
+            NodeVersion.Text,
+            _actors.PubSub,
+            LoopDispatcher.LoopOf(_system, LoopDispatcher.Data)
+        );
+        if (settings.Redis.Port > 0)
+            _system.ActorOf(PeerMessages.Connect(_system, _service, _actors.PubSub), PeerMessages.Name);
+        _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
-        _system.ActorOf(Desk.DeskActor.Props(_service), ActorNames.Desk);
+        _system.ActorOf(Gateway.GatewayActor.Props(_service), ActorNames.Desk);
         // However the node comes to its end, its primary roles go first, then its clients, then its membership.
         CoordinatedShutdown
             .Get(_system)
@@ -89,7 +103,7 @@ _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         LogListens(http.Url);
-        
+
         await _actors!.Introduce(http.Url, cancellationToken);
     }
 

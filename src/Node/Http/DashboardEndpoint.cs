@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

@@ -56,15 +56,6 @@ internal sealed record NodeDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Stopped = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? RoundTripMs = null);
 
-/// <param name="Reported">The replica's role by its own word: <c>starting</c>, <c>candidate</c>, <c>joining</c>, <c>standby</c>, <c>promoting</c>, <c>primary</c>, <c>draining</c>, <c>failed</c>, <c>unknown</c>.</param>
-/// <param name="Assigned">Its role in the formation's view: <c>primary</c>, <c>standby</c>, <c>joining</c>, <c>none</c>.</param>
-/// <param name="Lag">Entries behind the primary's last one; null when unknown.</param>
-internal sealed record ReplicaDocument(
-    int Partition, string Reported, string Assigned, long Epoch, PositionDocument Position, long Commit, long? Lag,
-    double? LeaseRemainingMs, string? Trouble);
-
-internal sealed record PositionDocument(long Epoch, long Sequence);
-
 internal sealed record PartitionDocument(int Partition, long Epoch, string? Primary, IReadOnlyList<string> InSync, bool Serving);
 
 /// <param name="Former">While the list changes: the one before, of which a majority is needed, too.</param>

@@ -5,7 +5,6 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Failover.Core.Store;
 using Failover.Node.Metrics;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

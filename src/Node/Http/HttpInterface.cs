@@ -1,5 +1,4 @@
 using Failover.Node.Metrics;
-using Failover.Node.Sites;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace Failover.Node.Http;
@@ -50,7 +49,7 @@ internal static class HttpInterface
             }
         );
         app.UseRouting();
-        app.UseMiddleware<FrontDoor>();
+        app.UseMiddleware<RequestMiddleware>();
         var api = app.MapGroup(path).WithMetadata(new NodeEndpoint(maxBody));
         ((IEndpointConventionBuilder)api).Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = LastInOrder);
         api.MapGroup("").WithTags("Keys").MapKeys();

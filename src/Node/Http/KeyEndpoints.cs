@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Failover.Core.Store;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

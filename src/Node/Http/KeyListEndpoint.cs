@@ -1,6 +1,5 @@
 using System.Globalization;
 using Failover.Core.Store;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
@@ -34,16 +33,19 @@ internal static class KeyListEndpoint
         var keys = new List<string>();
         for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)
         {
-            var page = (await node.ListKeys(new PartitionId(partition), new(0, from, wanted - keys.Count), stale: false, timeout)).OrProblem();
-            keys.AddRange(
-                page.Keys.Where(key => key.Span.StartsWith(start.Span)).Select(key => key.ToString())
-            );
+            var page = (
+                await node.ListKeys(
+                    new PartitionId(partition),
+                    new(0, from, wanted - keys.Count),
+                    stale: false,
+                    timeout
+                )
+            ).OrProblem();
+            keys.AddRange(page.Keys.Where(key => key.Span.StartsWith(start.Span)).Select(key => key.ToString()));
             (partition, from) = page.Next > 0 ? (partition, page.Next) : (partition + 1, 0);
         }
 
         var next = (uint)partition < partitions ? ((ulong)partition << 32) + from : (ulong?)null;
         return new KeysDocument(keys, next?.ToString(CultureInfo.InvariantCulture));
-
-        
     }
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Failover.Node.Routing;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Failover.Node.Http;

@@ -1,5 +1,3 @@
-using Failover.Node.Hosting;
-using Failover.Node.Routing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Failover.Node.Http;

@@ -1,5 +1,3 @@
-using Failover.Node.Routing;
-
 namespace Failover.Node.Http;
 
 /// <summary>Operators' commands.</summary>

@@ -1,5 +1,3 @@
-using Failover.Node.Routing;
-
 namespace Failover.Node.Http;
 
 /// <summary>This node's role in one partition, as the health checks of load balancers ask for it (Patroni's conventions).</summary>

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Failover.Node.Hosting;
-using Failover.Node.Routing;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Primitives;

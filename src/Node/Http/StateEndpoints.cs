@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Failover.Core.Store;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

@@ -1,6 +1,4 @@
-using Failover.Node.Hosting;
 using Failover.Node.Metrics;
-using Failover.Node.Routing;
 using Failover.Node.Services;
 
 namespace Failover.Node.Http;

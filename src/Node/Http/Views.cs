@@ -1,7 +1,6 @@
 using System.Globalization;
 using Failover.Core.Views;
 using Failover.Core.Voting;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

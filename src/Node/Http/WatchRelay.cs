@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 

@@ -7,7 +7,7 @@ namespace Failover.Node.Membership;
 internal sealed class PeerDirectory(ActorSystem system)
 {
     private readonly IActorRefProvider _provider = ((ExtendedActorSystem)system).Provider;
-    private readonly PeerLines _lines = PeerLines.Of(system);
+    private readonly ReplicaChannel _lines = ReplicaChannel.Of(system);
     private readonly ConcurrentDictionary<string, Address> _addresses = new();
     private volatile ImmutableDictionary<NodeId, NodeInfo> _nodes = ImmutableDictionary<NodeId, NodeInfo>.Empty;
     private volatile Standing _standing = new(false, []);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Failover.Core.Application;
 using Failover.Core.Voting;
+using Failover.Node.Replication;
 using Prometheus;
 
 namespace Failover.Node.Metrics;
@@ -54,7 +55,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
 
     /// <summary>Looked up once, and when there is the first: the others show what never happened.</summary>
     private Histogram.Child? _writesDone;
-private Histogram.Child? _linearizableReads;
+    private Histogram.Child? _linearizableReads;
     private readonly Histogram _reads = registry.Create.CreateHistogram(
         "failover_read_duration_seconds",
         "Time of a read at the replica that answered it, by consistency.",
@@ -159,7 +160,12 @@ private Histogram.Child? _linearizableReads;
 
     /// <param name="time">From the read's arrival at the replica to its answer.</param>
     /// <param name="consistency"><c>linearizable</c> or <c>stale</c>.</param>
-    public void Read(TimeSpan time, string consistency) => (consistency == "linearizable" ? _linearizableReads ??= _reads.WithLabels(consistency) : _reads.WithLabels(consistency)).Observe(time.TotalSeconds);
+    public void Read(TimeSpan time, string consistency) =>
+        (
+            consistency == "linearizable"
+                ? _linearizableReads ??= _reads.WithLabels(consistency)
+                : _reads.WithLabels(consistency)
+        ).Observe(time.TotalSeconds);
 
     public void LogFsync(TimeSpan time) => _fsyncs.Observe(time.TotalSeconds);
 

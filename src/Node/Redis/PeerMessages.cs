@@ -1,9 +1,8 @@
-using Failover.Node.Routing;
-using Failover.Redis.Server;
-using Failover.Redis.Protocol;
 using System.Buffers;
 using System.Buffers.Binary;
 using Akka.Actor;
+using Failover.Redis.Protocol;
+using Failover.Redis.Server;
 
 namespace Failover.Node.Redis;
 
@@ -40,29 +39,30 @@ internal sealed class PeerMessages : ReceiveActor
     }
 
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
-public static Props Connect(ActorSystem system, INodeService node, PubSub pubSub)
-{
-var provider = ((ExtendedActorSystem)system).Provider;
-// Scripts publish on the event loop, where listing the members each time would cost too much.
-var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
-pubSub.TellOthers = (channel, text) =>
-{
-if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
-(peers, listedAt) = ([.. Others(onlyReachable: false)], TimeProvider.System.GetTimestamp());
-var message = Pack(channel, text);
-foreach (var peer in peers) peer.Tell(message, ActorRefs.NoSender);
-};
-pubSub.AskOthers = question => Ask(Others(onlyReachable: true), question);
-return Props.Create(() => new PeerMessages(pubSub));
+    public static Props Connect(ActorSystem system, INodeService node, PubSub pubSub)
+    {
+        var provider = ((ExtendedActorSystem)system).Provider;
+        // Scripts publish on the event loop, where listing the members each time would cost too much.
+        var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
+        pubSub.TellOthers = (channel, text) =>
+        {
+            if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
+                (peers, listedAt) = ([.. Others(onlyReachable: false)], TimeProvider.System.GetTimestamp());
+            var message = Pack(channel, text);
+            foreach (var peer in peers)
+                peer.Tell(message, ActorRefs.NoSender);
+        };
+        pubSub.AskOthers = question => Ask(Others(onlyReachable: true), question);
+        return Props.Create(() => new PeerMessages(pubSub));
 
-IEnumerable<IActorRef> Others(bool onlyReachable) =>
-from other in node.Current.Nodes
-where other.Node != node.Self && other is { Redis: not null, Address: not null }
-where !onlyReachable || other.Reachability == "reachable"
-select provider.ResolveActorRef($"{other.Address}/user/{Name}");
-}
+        IEnumerable<IActorRef> Others(bool onlyReachable) =>
+            from other in node.Current.Nodes
+            where other.Node != node.Self && other is { Redis: not null, Address: not null }
+            where !onlyReachable || other.Reachability == "reachable"
+            select provider.ResolveActorRef($"{other.Address}/user/{Name}");
+    }
 
-private static byte[] Pack(byte[] channel, byte[] text)
+    private static byte[] Pack(byte[] channel, byte[] text)
     {
         var message = new byte[4 + channel.Length + text.Length];
         BinaryPrimitives.WriteInt32LittleEndian(message, channel.Length);
@@ -100,7 +100,7 @@ private static byte[] Pack(byte[] channel, byte[] text)
     private static byte[][] Unpack(byte[] message)
     {
         var parser = new RequestParser(long.MaxValue);
-parser.Append(message);
-return parser.TryTake(isAuthenticated: true, out var words) ? Failover.Redis.Server.Dispatcher.Copy(words) : [];
+        parser.Append(message);
+        return parser.TryTake(isAuthenticated: true, out var words) ? Failover.Redis.Server.Dispatcher.Copy(words) : [];
     }
 }

@@ -1,4 +1,3 @@
-using Failover.Node.Routing;
 using Failover.Redis.Commands;
 using Failover.Redis.Server;
 using Microsoft.AspNetCore.Connections;
@@ -8,18 +7,41 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Failover.Node.Redis;
 
 /// <summary>Hosts the Redis server (<c>failover.redis</c>) on Kestrel's connections.</summary>
-internal sealed class RedisConnections(INodeService node, NodeSettings settings, string version, PubSub pubSub, ActorLoop loop)
+internal sealed class RedisConnections(
+    INodeService node,
+    NodeSettings settings,
+    string version,
+    PubSub pubSub,
+    ActorLoop loop
+)
 {
-    public RedisServer Server { get; } = new(
-        new RedisOptions(LimitsOf(settings), settings.Node.Value, version, settings.Redis.Port, settings.Replication.Durable)
-        {
-            IsPassword = settings.Http.AuthToken.Length == 0 ? null : new AccessToken(settings.Http.AuthToken).Matches,
-            Extension = new SentinelCommands(node, settings.Service.Name, pubSub).Run,
-        },
-        new RedisFormation(node, settings.Http.RequestTimeout), pubSub, loop, TimeProvider.System);
+    public RedisServer Server { get; } =
+        new(
+            new RedisOptions(
+                LimitsOf(settings),
+                settings.Node.Value,
+                version,
+                settings.Redis.Port,
+                settings.Replication.Durable
+            )
+            {
+                IsPassword =
+                    settings.Http.AuthToken.Length == 0 ? null : new AccessToken(settings.Http.AuthToken).Matches,
+                Extension = new SentinelCommands(node, settings.Service.Name, pubSub).Run,
+            },
+            new RedisFormation(node, settings.Http.RequestTimeout),
+            pubSub,
+            loop,
+            TimeProvider.System
+        );
 
     public static RedisLimits LimitsOf(NodeSettings settings) =>
-        new(settings.Http.KeyBytes, settings.Http.ValueBytes, settings.Http.BodyBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        new(
+            settings.Http.KeyBytes,
+            settings.Http.ValueBytes,
+            settings.Http.BodyBytes,
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes
+        );
 
     /// <summary>Serves one client until it disconnects or the node stops.</summary>
     public async Task Serve(ConnectionContext context)
@@ -27,7 +49,9 @@ internal sealed class RedisConnections(INodeService node, NodeSettings settings,
         var link = context as IClientLink ?? new PipeLink(context.Transport, loop);
         var connection = new RedisConnection(Server, link);
         var served = link.Run(connection);
-        var stopping = context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        var stopping = context
+            .Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
+            .ConnectionClosedRequested;
         await using (stopping.Register(() => loop.Post(() => connection.Dismiss())))
             await served;
     }

@@ -1,7 +1,6 @@
-using Failover.Redis.Server;
-using Failover.Redis.Protocol;
 using System.Text;
-using Failover.Node.Routing;
+using Failover.Redis.Protocol;
+using Failover.Redis.Server;
 
 namespace Failover.Node.Redis;
 
@@ -18,9 +17,12 @@ internal sealed class SentinelCommands(INodeService node, string service, PubSub
     private Uri? _primary;
 
     /// <returns>Null if it is no such command.</returns>
-    public Reply? Run(string name, byte[][] args) {
-if (name is "SUBSCRIBE" or "PSUBSCRIBE") Follow();
-return name == "SENTINEL" ? Ask(Words.ToWord(args[0]), args[1..]) : null; }
+    public Reply? Run(string name, byte[][] args)
+    {
+        if (name is "SUBSCRIBE" or "PSUBSCRIBE")
+            Follow();
+        return name == "SENTINEL" ? Ask(Words.ToWord(args[0]), args[1..]) : null;
+    }
 
     /// <summary>From now on those who listen are told of a new primary.</summary>
     private void Follow()

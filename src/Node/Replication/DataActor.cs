@@ -1,4 +1,3 @@
-using Failover.Redis.Commands;
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Nodes;
@@ -7,8 +6,7 @@ using Failover.Core.Voting;
 using Failover.Node.Feed;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
-using Failover.Node.Routing;
-using Failover.Node.Sites;
+using Failover.Redis.Commands;
 
 namespace Failover.Node.Replication;
 
@@ -52,7 +50,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             key => _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
         );
         _replica.Executor = _executor = NewExecutor(isDetached: false);
-_station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
+        _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
         // The hot path first: the types are tried in this order.
@@ -66,8 +64,8 @@ _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, se
         Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
         Receive<Request.Switchover>(m => Drive(Asked(m)));
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
-Receive<ReplySent>(OnReplySent);
-Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
+        Receive<ReplySent>(OnReplySent);
+        Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<MemoryShare>(OnMemoryShare);
         Receive<ListItems>(m =>
@@ -76,7 +74,7 @@ Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
     }
 
     /// <param name="Actor">Null for this node's router.</param>
-private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, bool IsProbe, bool IsRead);
+    private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, bool IsProbe, bool IsRead);
 
     private sealed record ListItems(Bytes? Key);
 
@@ -92,11 +90,16 @@ private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, b
 
     public TimeSpan DiskSilentFor => _store?.SyncingFor ?? TimeSpan.Zero;
 
-    protected override void PreStart() { _station.Begin(); _setup.Local.Replicas[_setup.Options.Partition.Value] = this; }
+    protected override void PreStart()
+    {
+        _station.Begin();
+        _setup.Local.Replicas[_setup.Options.Partition.Value] = this;
+    }
 
     protected override void PostStop()
     {
-        _setup.Local.Replicas[_setup.Options.Partition.Value] = null; _wakeUp.At(null);
+        _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
+        _wakeUp.At(null);
         _station.End();
         _store?.Dispose();
     }
@@ -183,8 +186,10 @@ private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, b
             case ReplicaEffect.Answer answer:
                 Answer(answer.Token, answer.Outcome);
                 break;
-            case ReplicaEffect.RunDetached detached: RunDetached(detached.Request); break;
-case ReplicaEffect.ScheduleFlush:
+            case ReplicaEffect.RunDetached detached:
+                RunDetached(detached.Request);
+                break;
+            case ReplicaEffect.ScheduleFlush:
                 _self.Tell(ReplicaInput.Flush.Instance);
                 break;
             case ReplicaEffect.TruncateAfter truncate:
@@ -243,17 +248,23 @@ case ReplicaEffect.ScheduleFlush:
     {
         if (!_askers.Remove(token, out var asker))
             return;
-        if (asker.IsRead && outcome is RequestOutcome.Written) _setup.Metrics.Read(Now - asker.Since, "linearizable");
-else if (!asker.IsProbe)
+        if (asker.IsRead && outcome is RequestOutcome.Written)
+            _setup.Metrics.Read(Now - asker.Since, "linearizable");
+        else if (!asker.IsProbe)
             Measure(outcome, _setup.Clock.Now - asker.Since);
         Reply(asker.Actor, asker.Id, outcome);
     }
 
-    private void Reply(IActorRef? receiver, long id, RequestOutcome outcome) {
-if (receiver is null) _setup.Local.Router?.Tell(new RouterInput.Answered(id, outcome));
-else if (outcome is RequestOutcome.Written { Result: CommandResult.Reply { Bytes: var reply } } && PartSender.IsLargeReply(reply.Length)) SendLargeReply(receiver, id, reply);
-else
-        if (outcome is RequestOutcome.ReadMany all)
+    private void Reply(IActorRef? receiver, long id, RequestOutcome outcome)
+    {
+        if (receiver is null)
+            _setup.Local.Router?.Tell(new RouterInput.Answered(id, outcome));
+        else if (
+            outcome is RequestOutcome.Written { Result: CommandResult.Reply { Bytes: var reply } }
+            && PartSender.IsLargeReply(reply.Length)
+        )
+            SendLargeReply(receiver, id, reply);
+        else if (outcome is RequestOutcome.ReadMany all)
             SendMap(receiver, id, all.Entries);
         else
             receiver.Tell(new Answer(id, outcome));
@@ -336,10 +347,10 @@ internal sealed record DataSetup(
 
     public LocalRoutes Local { get; init; } = new();
 
-public required RedisLimits Limits { get; init; }
+    public required RedisLimits Limits { get; init; }
 
-/// <summary>Counts a channel's subscribers, for <c>PUBLISH</c> in scripts.</summary>
-public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
+    /// <summary>Counts a channel's subscribers, for <c>PUBLISH</c> in scripts.</summary>
+    public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
 
-public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
+    public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
 }

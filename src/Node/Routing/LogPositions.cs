@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Failover.Core.Voting;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 
 namespace Failover.Node.Routing;
 

@@ -1,10 +1,10 @@
-using Failover.Node.Replication;
 using Akka.Actor;
 using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Node.Feed;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Failover.Node.Membership;
+using Failover.Node.Replication;
 
 namespace Failover.Node.Routing;
 
@@ -30,7 +30,7 @@ internal sealed record NodeParts(
 {
     public LocalRoutes Local { get; init; } = new();
 
-/// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
+    /// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
     public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;
 }
 

@@ -19,6 +19,9 @@ internal static class LogStream
     private const int HeaderBytes = 8;
     private const int LongestFrame = 1 << 30;
 
+    /// <summary>An idle stream sends an empty frame this often.</summary>
+    public static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMilliseconds(500);
+
     /// <exception cref="InvalidDataException">The sender's release writes another format.</exception>
     public static void CheckFormat(HttpResponseHeaders headers)
     {

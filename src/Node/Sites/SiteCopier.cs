@@ -80,7 +80,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         while (Leads && level == AcceptedLevel)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            patience.CancelAfter(SiteEndpoints.SignOfLifeEvery * 4);
+            patience.CancelAfter(LogStream.KeepAliveInterval * 4);
             var frame = await LogStream.Read(stream, patience.Token);
             var heardAt = setup.Clock.Now;
             _trouble = null;

@@ -162,7 +162,7 @@ internal sealed class NodePicture
                     new(report.Last.Epoch.Value, report.Last.Sequence),
                     report.Commit,
                     Lag(view, report),
-                    node == _parts.Self ? Views.Milliseconds(LeaseLeft(report)) : null,
+                    node == _parts.Self && LeaseLeft(report) is { } left ? Math.Round(left.TotalMilliseconds, 1) : null,
                     report.Trouble
                 )
             );

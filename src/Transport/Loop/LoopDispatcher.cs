@@ -10,7 +10,7 @@ namespace Failover.Transport.Loop;
 internal sealed class LoopDispatcher : MessageDispatcher
 {
     /// <summary>Heartbeats, votes and the register.</summary>
-    public const string Lifeline = "failover-lifeline-dispatcher";
+    public const string Heartbeats = "failover-lifeline-dispatcher";
 
     /// <summary>Requests, replication, and the connections to the other nodes.</summary>
     public const string Data = "failover-data-dispatcher";
@@ -30,9 +30,9 @@ internal sealed class LoopDispatcher : MessageDispatcher
 
     public ActorLoop Loop { get; }
 
-    /// <param name="id"><see cref="Lifeline"/> or <see cref="Data"/>.</param>
+    /// <param name="id"><see cref="Heartbeats"/> or <see cref="Data"/>.</param>
     /// <exception cref="SettingsException">The configuration has another dispatcher there.</exception>
-    public static ActorLoop LoopOf(ActorSystem system, string id = Lifeline) =>
+    public static ActorLoop LoopOf(ActorSystem system, string id = Heartbeats) =>
         system.Dispatchers.Lookup(id) is LoopDispatcher dispatcher
             ? dispatcher.Loop
             : throw new SettingsException(

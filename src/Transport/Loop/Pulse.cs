@@ -12,7 +12,7 @@ internal static class Pulse
     {
         if (system.WhenTerminated.IsCompleted)
             return "its actors have ended";
-        foreach (var thread in (string[])[LoopDispatcher.Lifeline, LoopDispatcher.Data])
+        foreach (var thread in (string[])[LoopDispatcher.Heartbeats, LoopDispatcher.Data])
         {
             var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             LoopDispatcher.LoopOf(system, thread).Post(turn.SetResult);

@@ -9,7 +9,7 @@ namespace Failover.Transport.Peers;
 
 /// <summary>
 /// A connection of <see cref="LoopTransport"/>. Each message has a 4-byte little-endian length prefix, whose top bit
-/// marks messages for <see cref="PeerLines"/> instead of Akka.Remote.
+/// marks messages for <see cref="ReplicaChannel"/> instead of Akka.Remote.
 /// </summary>
 /// <remarks>Any thread may write. Everything else runs on the loop, except that TLS reads run on the thread pool.</remarks>
 internal sealed class LoopConnection : AssociationHandle
@@ -27,7 +27,7 @@ internal sealed class LoopConnection : AssociationHandle
     private readonly Stream? _secured;
     private readonly ActorLoop _loop;
     private readonly int _maxMessageBytes;
-    private readonly PeerLines _lines;
+    private readonly ReplicaChannel _lines;
     private readonly Action<LoopConnection, string?> _onClose;
     private IHandleEventListener? _listener;
     private byte[] _received = new byte[BufferBytes];
@@ -47,7 +47,7 @@ internal sealed class LoopConnection : AssociationHandle
         Stream? secured,
         ActorLoop loop,
         int maxMessageBytes,
-        PeerLines lines,
+        ReplicaChannel lines,
         Action<LoopConnection, string?> onClose
     )
         : base(local, remote)

@@ -23,7 +23,7 @@ namespace Failover.Transport.Peers;
 internal partial class LoopTransport : Akka.Remote.Transport.Transport
 {
     private readonly ActorLoop _loop;
-    private readonly PeerLines _lines;
+    private readonly ReplicaChannel _lines;
     private readonly ILogger _log;
     private readonly PeerTls? _tls;
     private readonly ConcurrentDictionary<string, string> _loggedProblems = new();
@@ -44,7 +44,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
         _connectTimeout = config.GetTimeSpan("connection-timeout");
         _loop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
-        _lines = PeerLines.Of(system);
+        _lines = ReplicaChannel.Of(system);
     }
 
     public override bool IsResponsibleFor(Address remote) => true;

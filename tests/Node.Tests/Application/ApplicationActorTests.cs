@@ -7,7 +7,7 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Application;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Microsoft.Extensions.Time.Testing;

@@ -5,7 +5,6 @@ using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Application;
 using Failover.Node.Configuration;
-using Failover.Node.Lifeline;
 using Failover.Node.Metrics;
 
 namespace Failover.Node.Tests.Application;

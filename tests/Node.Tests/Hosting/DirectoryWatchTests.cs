@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Failover.Node.Configuration;
-using Failover.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

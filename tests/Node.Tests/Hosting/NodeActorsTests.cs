@@ -2,7 +2,6 @@ using Akka.Actor;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Hosting;
-using Failover.Node.Lifeline;
 using Failover.Node.Metrics;
 using Failover.Node.Services;
 using Failover.Node.Tests.Configuration;

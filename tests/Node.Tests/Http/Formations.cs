@@ -1,5 +1,3 @@
-using Failover.Node.Http;
-
 namespace Failover.Node.Tests.Http;
 
 /// <summary>Snapshots of a formation with one monitor and two data nodes, as app1 sees them.</summary>

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Failover.Node.Redis;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
 using Microsoft.AspNetCore.Builder;
@@ -28,10 +27,17 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDi
     private readonly TestServer _redis = new();
     private WebApplication _server = null!;
 
-    private sealed class OnLoop(ActorLoop loop) : IConnectionListenerFactory {
-public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) => ValueTask.FromResult<IConnectionListener>(new LoopListener((IPEndPoint)endpoint, loop)); }
+    private sealed class OnLoop(ActorLoop loop) : IConnectionListenerFactory
+    {
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>
+            ValueTask.FromResult<IConnectionListener>(new LoopListener((IPEndPoint)endpoint, loop));
+    }
 
-public void Dispose() { _redis.Dispose(); GC.SuppressFinalize(this); }
+    public void Dispose()
+    {
+        _redis.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     public async Task InitializeAsync()
     {
@@ -51,7 +57,7 @@ public void Dispose() { _redis.Dispose(); GC.SuppressFinalize(this); }
     [InlineData("SET a 1~SET a 2~GET a~GET b~SET b 3~GET b~QUIT~", "+OK~+OK~$1~2~$-1~+OK~$1~3~+OK~")]
     [InlineData("*2~$3~GET~$1~a~*1~$x~PING~", "$-1~-ERR Protocol error: invalid bulk length~")]
     [InlineData("SET a 1~QUIT~SET a 2~", "+OK~+OK~")]
-[InlineData("*1~$2147483647~", "-ERR Protocol error: invalid bulk length~")]
+    [InlineData("*1~$2147483647~", "-ERR Protocol error: invalid bulk length~")]
     [InlineData("*2147483648~", "-ERR Protocol error: invalid multibulk length~")]
     [InlineData(
         "SET a \"b \\x41\\n\"~GET 'a'~GET \"a~",

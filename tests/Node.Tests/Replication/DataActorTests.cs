@@ -10,7 +10,6 @@ using Failover.Node.Configuration;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
-using Failover.Node.Sites;
 
 namespace Failover.Node.Tests.Replication;
 
@@ -64,7 +63,10 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
             TimeSpan.FromSeconds(5),
             1 << 20,
             new TailFiles("unused")
-        ) { Limits = new(1024, 1 << 20, 8 << 20, 1 << 30) };
+        )
+        {
+            Limits = new(1024, 1 << 20, 8 << 20, 1 << 30),
+        };
         var nothing = new Recovered(Self.Data, Snapshot.Empty, [], [], null);
         _data = Sys.ActorOf(Props.Create(() => new DataActor(setup, null, nothing)));
     }

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Failover.Messages;
-using Failover.Node.Replication;
 
 namespace Failover.Node.Tests.Replication;
 

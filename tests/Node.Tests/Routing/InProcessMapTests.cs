@@ -1,3 +1,4 @@
+using Failover.Node.Http;
 using Failover.Node.Routing;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;

@@ -1,6 +1,6 @@
 using Failover.Core.Detection;
 using Failover.Core.Voting;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 
 namespace Failover.Node.Tests.Routing;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Failover.Core.Membership;
 using Failover.Core.Views;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Microsoft.Extensions.Time.Testing;
 using static Failover.Node.Tests.Storage.StorageSamples;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Failover.Core.Store;
 using Failover.Core.Views;
-using Failover.Node.Lifeline;
+using Failover.Node.Heartbeats;
 using Failover.Storage.Legacy;
 using Microsoft.Extensions.Time.Testing;
 

@@ -33,7 +33,7 @@ public sealed class LoopDispatcherTests : IDisposable
     public async Task A_message_from_the_loop_is_handled_before_the_loop_sleeps_again()
     {
         var heard = new List<string>();
-        var actor = _system.ActorOf(Props.Create(() => new Hearing(heard)).WithDispatcher(LoopDispatcher.Lifeline));
+        var actor = _system.ActorOf(Props.Create(() => new Hearing(heard)).WithDispatcher(LoopDispatcher.Heartbeats));
         await actor.Ask<ActorIdentity>(new Identify("ready"), Soon);
 
         LoopDispatcher.LoopOf(_system).Run(() => actor.Tell("read on the loop"));
@@ -46,7 +46,7 @@ public sealed class LoopDispatcherTests : IDisposable
     [Fact]
     public async Task An_actor_that_fails_takes_nobody_along()
     {
-        var failing = _system.ActorOf(Props.Create(() => new Failing()).WithDispatcher(LoopDispatcher.Lifeline));
+        var failing = _system.ActorOf(Props.Create(() => new Failing()).WithDispatcher(LoopDispatcher.Heartbeats));
         failing.Tell("fail");
 
         Assert.Equal(ThreadOf(_system), await _system.ActorOf(Lifeline()).Ask<Thread>("which", Soon));
@@ -71,18 +71,18 @@ public sealed class LoopDispatcherTests : IDisposable
     {
         using var system = ActorSystem.Create(
             "other",
-            ConfigurationFactory.ParseString($"{LoopDispatcher.Lifeline}.type = PinnedDispatcher")
+            ConfigurationFactory.ParseString($"{LoopDispatcher.Heartbeats}.type = PinnedDispatcher")
         );
 
         var refused = Assert.Throws<SettingsException>(() => LoopDispatcher.LoopOf(system));
 
-        Assert.Contains($"{LoopDispatcher.Lifeline}.type", refused.Message);
+        Assert.Contains($"{LoopDispatcher.Heartbeats}.type", refused.Message);
     }
 
     internal static Config Settings { get; } =
         ConfigurationFactory.ParseString(
             $$"""
-            {{LoopDispatcher.Lifeline}} {
+            {{LoopDispatcher.Heartbeats}} {
               type = "Failover.Node.Threads.LoopDispatcherConfigurator, Failover.Node"
               throughput = 10
             }
@@ -95,7 +95,7 @@ public sealed class LoopDispatcherTests : IDisposable
             ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithFallback(Settings)
         );
 
-    private static Props Lifeline() => Props.Create(() => new Failing()).WithDispatcher(LoopDispatcher.Lifeline);
+    private static Props Lifeline() => Props.Create(() => new Failing()).WithDispatcher(LoopDispatcher.Heartbeats);
 
     private static Thread ThreadOf(ActorSystem system)
     {

@@ -1,0 +1,77 @@
+using Failover.Core.Store;
+using Failover.Node.Feed;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>The node, as the HTTP front in it uses it. Any method may be called from any thread.</summary>
+internal interface INodeService
+{
+    NodeId Self { get; }
+
+    /// <summary>This node's newest picture of the formation; replaced as a whole, never changed in place.</summary>
+    NodeSnapshot Current { get; }
+
+    /// <summary>How far each partition's log is known to have come, spelled for <c>Failover-Position</c>.</summary>
+    string Reached { get; }
+
+    /// <summary>
+    /// Carries out a write on the primary, wherever it is. During a failover the request is held and sent again
+    /// under the same session until <paramref name="timeout"/> runs out.
+    /// </summary>
+    /// <param name="command">What to do.</param>
+    /// <param name="session">The client's own mark; null lets the node make one.</param>
+    Task<ServiceAnswer<WriteDone>> Write(
+        Command command,
+        ClientStamp? session,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    );
+
+    /// <summary>The formation's partition count. A node that has never joined waits until it learns it.</summary>
+    Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>0 until the node has joined.</summary>
+    int KnownPartitions { get; }
+
+    /// <inheritdoc cref="Core.Views.FormationState.Executes"/>
+    bool Executes { get; }
+
+    /// <summary>On the event loop only. Null unless this node is the primary and can reply at once.</summary>
+    Bytes? TryRead(PartitionId partition, Command.Execute read);
+
+    /// <summary>Like <see cref="Write"/>, for a command with an encoded reply. The callback runs on the event loop.</summary>
+    void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done);
+
+    Task<ServiceAnswer<KeyPage>> ListKeys(
+        PartitionId partition,
+        Command.ListKeys request,
+        bool stale,
+        TimeSpan timeout
+    );
+
+    /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from this node's own replica.</summary>
+    Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>The whole map as one replica holds it.</summary>
+    /// <param name="replica"><c>primary</c>, <c>standby</c> or a node's name.</param>
+    Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>Like <see cref="ReadAll"/>, but unmerged, so that each map keeps its types and its clock.</summary>
+    Task<ServiceAnswer<StoredMap[]>> ReadPartitions(string replica, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
+    Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>Prepares a watch of the local replicas. A node without data refuses with <see cref="RefusalReason.Unreachable"/>.</summary>
+    Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>Null if there is no second site.</summary>
+    Sites.SiteService? Sites => null;
+
+    /// <summary>The other nodes hear of these figures with the next heartbeat.</summary>
+    void Tell(Core.Voting.NodeFigures figures);
+
+    /// <summary>Calls <paramref name="observer"/> with every event from now on, until the result is disposed.</summary>
+    IDisposable Observe(Action<NodeEvent> observer);
+}

@@ -1,0 +1,243 @@
+using Failover.Core.Membership;
+using Failover.Core.Replication;
+using Failover.Core.Store;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>Reads and writes keys, here or wherever they lie.</summary>
+internal sealed partial class NodeService
+{
+    /// <summary>A client that numbers its requests itself may have this many of them under way.</summary>
+    private const int ClientWindow = 128;
+
+    public async Task<ServiceAnswer<WriteDone>> Write(
+        Command command,
+        ClientStamp? session,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
+        // Nodes that announce no level take a key for text, and the replicas would differ.
+        if (!command.NamesText && !(parts.Knowledge.State?.Level >= Level.Named))
+            return new Refusal(RefusalReason.Conflict, "a key that is no text must wait until all nodes are upgraded");
+        if (command is Command.Import && parts.Knowledge.State is { Executes: false })
+            return new Refusal(RefusalReason.Conflict, "a typed import must wait until all nodes are upgraded");
+        if (PartitionOf(command) is not { } partition)
+            return new Refusal(
+                RefusalReason.Conflict,
+                "the update's keys lie in several partitions; keys that share a {tag} share a partition"
+            );
+        var stamp = session is null
+            ? null
+            : new SessionStamp(
+                session.Client,
+                session.Request,
+                Math.Max(0, session.Request - ClientWindow),
+                session.SinceIn(partition)
+            );
+        // A service's term is one of its partition: the epochs of others say nothing about it.
+        var term =
+            PrimaryTerm.Current.Value is { } own && own.Partition == partition ? new Epoch(own.Epoch) : (Epoch?)null;
+        var answer = await Submit(
+                new Submission(
+                    ErrandKind.Write,
+                    partition,
+                    timeout,
+                    e => new Request.Write(e.Id, partition, command, e.Stamp, term)
+                )
+                {
+                    Stamp = stamp,
+                    Size = command.Size,
+                },
+                cancellation
+            )
+            .ConfigureAwait(false);
+        return answer switch
+        {
+            // A request of the node's own session: nobody can have asked for it before, but that cannot be proved.
+            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } when session is null =>
+                new Refusal(
+                    RefusalReason.NoPrimary,
+                    "more clients wrote while this write was under way than are remembered: it may or may not have been carried out"
+                ),
+            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } => new Refusal(
+                RefusalReason.SessionExpired,
+                $"what became of request {session!.Request} of the client '{session.Client}' is no longer kept: it was not carried out now, and may have been before"
+            ),
+            { Value: RequestOutcome.Written { Result: CommandResult.RequestReused } } => new Refusal(
+                RefusalReason.RequestReused,
+                $"request {session?.Request} of the client '{session?.Client}' was another one: nothing was carried out now; give each request a number of its own"
+            ),
+            { Value: RequestOutcome.Written written } => new WriteDone(written.Result, written.Epoch),
+            { Refusal: { } refusal } => refusal,
+            _ => throw new InvalidOperationException($"a write was answered with {answer.Value}"),
+        };
+    }
+
+    public async Task<ServiceAnswer<StoredValue?>> Read(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
+        var partition = HashSlot.PartitionOf(key, Partitions);
+        if (stale && parts.Replica(partition) is null)
+            return new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; ask a data node for a stale read");
+        var asked = new Submission(
+            ErrandKind.Read,
+            partition,
+            timeout,
+            e => stale ? new Request.Peek(e.Id, partition, key) : new Request.Read(e.Id, partition, key)
+        )
+        {
+            Node = stale ? Self : null,
+        };
+        var answer = await Submit(asked, cancellation).ConfigureAwait(false);
+        return answer switch
+        {
+            { Value: RequestOutcome.ReadOne one } => one.Value,
+            { Value: RequestOutcome.ReadMany large } => large.Entries.Find(key),
+            { Refusal: { } refusal } => refusal,
+            _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+        };
+    }
+
+    public async Task<ServiceAnswer<StoredMap>> ReadAll(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var (maps, refusal) = await ReadPartitions(replica, timeout, cancellation).ConfigureAwait(false);
+        return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
+    }
+
+    public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
+        var maps = new StoredMap[Partitions];
+        for (var i = 0; i < Partitions; i++)
+        {
+            var part = await ReadAll(new PartitionId(i), replica, timeout, cancellation).ConfigureAwait(false);
+            if (part.Refusal is { } refusal)
+                return refusal;
+            maps[i] = part.Value!;
+        }
+
+        return maps;
+    }
+
+    /// <summary>The one partition that all of a command's keys lie in; null if there are several.</summary>
+    private PartitionId? PartitionOf(Command command)
+    {
+        switch (command)
+        {
+            case Command.Put put:
+                return HashSlot.PartitionOf(put.Key, Partitions);
+            case Command.Delete delete:
+                return HashSlot.PartitionOf(delete.Key, Partitions);
+            case Command.Add add:
+                return HashSlot.PartitionOf(add.Key, Partitions);
+            case Command.Import import:
+                return PartitionOf(ImportedItem.ReadAll(import.Items).Select(item => item.Content.Key));
+            case Command.Update update:
+                return PartitionOf(update.Entries.Select(e => e.Key));
+            case Command.Transaction transaction:
+                return PartitionOf(
+                    transaction.Expected.Select(e => e.Key).Concat(transaction.Changes.Select(e => e.Key))
+                );
+            default:
+                return new PartitionId(0);
+        }
+    }
+
+    private PartitionId? PartitionOf(IEnumerable<Bytes> keys)
+    {
+        var partitions = keys.Select(key => HashSlot.PartitionOf(key, Partitions)).Distinct().Take(2).ToArray();
+        return partitions switch
+        {
+            [] => new PartitionId(0),
+            [var one] => one,
+            _ => null,
+        };
+    }
+
+    private async Task<ServiceAnswer<StoredMap>> ReadAll(
+        PartitionId partition,
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        switch (replica)
+        {
+            case "primary":
+                var answer = await Submit(
+                        new Submission(ErrandKind.Map, partition, timeout, e => new Request.ReadMap(e.Id, partition)),
+                        cancellation
+                    )
+                    .ConfigureAwait(false);
+                return answer switch
+                {
+                    { Value: RequestOutcome.ReadMany many } => many.Entries,
+                    { Refusal: { } refusal } => refusal,
+                    _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+                };
+            case "standby":
+                return StandbyOf(partition) is { } standby
+                    ? await CopyMap(partition, standby, timeout, cancellation).ConfigureAwait(false)
+                    : new Refusal(RefusalReason.Unreachable, $"partition {partition} has no standby in sync");
+            default:
+                var node = new NodeId(replica);
+                return IsKnown(node)
+                    ? await CopyMap(partition, node, timeout, cancellation).ConfigureAwait(false)
+                    : new Refusal(RefusalReason.UnknownNode, $"there is no node {replica} in the formation");
+        }
+    }
+
+    private NodeId? StandbyOf(PartitionId partition) =>
+        parts.Knowledge.State?.ViewOf(partition) is { } view
+            ? view.InSync.Where(r => r != view.Primary).Select(r => (NodeId?)r.Node).FirstOrDefault()
+            : null;
+
+    private async Task<ServiceAnswer<StoredMap>> CopyMap(
+        PartitionId partition,
+        NodeId node,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        if (parts.Directory.Find(node) is { HasData: false })
+            return new Refusal(RefusalReason.UnknownNode, $"{node} holds no data");
+        // One replica is asked, and no other can answer in its place: a dead one is not waited for like a failover.
+        var patience = timeout < parts.ReplicaPatience ? timeout : parts.ReplicaPatience;
+        var answer = await Submit(
+                new Submission(ErrandKind.Map, partition, patience, e => new Request.CopyMap(e.Id, partition))
+                {
+                    Node = node,
+                },
+                cancellation
+            )
+            .ConfigureAwait(false);
+        return answer switch
+        {
+            { Value: RequestOutcome.ReadMany many } => many.Entries,
+            { Refusal: { } refusal } => new Refusal(RefusalReason.Unreachable, refusal.Detail),
+            _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+        };
+    }
+}

@@ -1,0 +1,94 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>Commands for one partition's executor.</summary>
+internal sealed partial class NodeService
+{
+    private readonly ActorLoop _loop = LoopDispatcher.LoopOf(parts.System, LoopDispatcher.Data);
+
+    public bool Executes => parts.Knowledge.State?.Executes == true;
+
+    public int KnownPartitions => parts.Knowledge.Partitions ?? 0;
+
+    public Bytes? TryRead(PartitionId partition, Command.Execute read) =>
+        parts.Local.Replicas[partition.Value]?.TryRead(read)
+            is RequestOutcome.Written { Result: CommandResult.Reply reply }
+            ? reply.Bytes
+            : default(Bytes?);
+
+    public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done)
+    {
+        var request = new Execution(this, partition, command, timeout, done) { Size = command.Size };
+        if (_loop.IsCurrent && parts.Local.Router is { } router)
+            router.Tell(new RouterInput.Submitted(request));
+        else
+            parts.Router.Tell(request, ActorRefs.NoSender);
+    }
+
+    public async Task<ServiceAnswer<KeyPage>> ListKeys(
+        PartitionId partition,
+        Command.ListKeys request,
+        bool stale,
+        TimeSpan timeout
+    )
+    {
+        if (stale)
+        {
+            return
+                parts.Replica(partition) is { } replica
+                && await replica.Ask(request, timeout).ConfigureAwait(false)
+                    is RequestOutcome.Written { Result: CommandResult.Reply local }
+                ? KeyPage.Decode(local.Bytes)
+                : new Refusal(RefusalReason.Unreachable, $"{Self} holds no data");
+        }
+
+        if (!Executes)
+            return await Legacy.NamedPages.Read(this, partition, request, timeout).ConfigureAwait(false);
+        var done = new TaskCompletionSource<ServiceAnswer<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Execute(partition, request, timeout, done.SetResult);
+        var (page, refusal) = await done.Task.ConfigureAwait(false);
+        return refusal is null ? KeyPage.Decode(page) : refusal;
+    }
+
+    private sealed class Execution(
+        NodeService node,
+        PartitionId partition,
+        Command command,
+        TimeSpan timeout,
+        Action<ServiceAnswer<Bytes>> done
+    ) : RoutedRequest(command.IsRead ? ErrandKind.Read : ErrandKind.Write, partition, timeout)
+    {
+        private int _attempts;
+
+        public override Request NextAttempt()
+        {
+            _attempts++;
+            return new Request.Write(Id, Partition, command, Stamp);
+        }
+
+        public override void End(RoutedAnswer answer)
+        {
+            var (outcome, refusal) = node.Translate(answer, Partition);
+            if (outcome is RequestOutcome.Written { Result: CommandResult.Reply reply })
+                done(reply.Bytes);
+            // Its reads can still be served, provided that no earlier attempt may have executed it.
+            else if (
+                refusal?.Reason == RefusalReason.NotEnoughReplicas
+                && _attempts == 1
+                && command is Command.Execute execute
+            )
+                node.Execute(Partition, execute with { IsReadOnly = true }, Patience, done);
+            else
+                done(
+                    refusal
+                        ?? new Refusal(
+                            RefusalReason.SessionExpired,
+                            "the reply was lost in a retry: the command may have been executed"
+                        )
+                );
+        }
+    }
+}

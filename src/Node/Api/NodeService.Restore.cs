@@ -1,0 +1,79 @@
+using Failover.Core.Membership;
+using Failover.Core.Sites;
+using Failover.Core.Views;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>Prepares the formation for an import: see <see cref="RestoredEpochs"/>.</summary>
+internal sealed partial class NodeService
+{
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(20);
+
+    private Epoch ClockEpoch => RestoredEpochs.At(parts.Clock.WallNow);
+
+    /// <returns>The floor that all partitions have reached; no epoch if an older release prevents it.</returns>
+    private async Task<ServiceAnswer<OperationDone>> Restore(
+        long highestVersion,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var end = parts.Clock.Now + timeout;
+        if (!await Until(known => known.Site is not null || Sites is null).ConfigureAwait(false))
+            return new Refusal(RefusalReason.NoPrimary, "the formation has not started yet");
+        var state = parts.Knowledge.State!;
+        if (state.Site is { IsActive: false } standby)
+            return new Refusal(RefusalReason.StandbySite, $"site {standby.Active} is active") { Site = standby.Active };
+        if (state.Level < Level.Measured || Sites?.OtherLevel < Level.Measured)
+            return new OperationDone(state.Version, Epoch.None, null, "not all nodes are upgraded");
+
+        var floor = ClockEpoch;
+        // This formation's own versions may be slightly ahead of the clock.
+        if (
+            highestVersion >= floor.Value
+            && !state.Views.Keys.Any(p => parts.Positions.Of(p)?.Version >= highestVersion)
+        )
+            return new Refusal(
+                RefusalReason.Conflict,
+                $"version {highestVersion} in the backup is {((highestVersion - floor.Value) / 1_000_000) + 1} s ahead of the clock of {Self}: correct the clock, or wait"
+            );
+        floor = new Epoch(Math.Max(floor.Value, highestVersion));
+        var message = $"epochs and versions continue from {floor}";
+        var raised = await Propose(new Change.RaiseEpochs(floor), message, timeout).ConfigureAwait(false);
+        if (raised.Value is not { } done)
+            return raised;
+        // failover.site was removed, so no keeper begins the term.
+        if (state.Site is { } site && Sites is null && !parts.Directory.Nodes.Values.Any(n => n.HasSite))
+            await ProposeChange(
+                    new Change.TakeSite(
+                        site.OwnTermAfter(SiteState.TermOf(floor)),
+                        site.Grants,
+                        "a backup is imported"
+                    ),
+                    timeout
+                )
+                .ConfigureAwait(false);
+        if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
+            return new Refusal(RefusalReason.NoPrimary, "not every partition has begun a new epoch");
+        // A site's term begins up to two seconds ahead of the clock. The next restore must find the clock beyond it.
+        var ahead = TimeSpan.FromMicroseconds(
+            parts.Knowledge.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
+        );
+        await Task.Delay(ahead.AtLeast(TimeSpan.Zero).AtMost(TimeSpan.FromSeconds(2)), cancellation)
+            .ConfigureAwait(false);
+        return done with { Epoch = floor };
+
+        async Task<bool> Until(Func<FormationState, bool> holds)
+        {
+            while (parts.Knowledge.State is not { } known || !holds(known))
+            {
+                if (parts.Clock.Now > end)
+                    return false;
+                await Task.Delay(PollEvery, cancellation).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Core.Store;
+using Failover.Node.Feed;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>The requests of the HTTP front, carried out by the node's actors.</summary>
+internal sealed partial class NodeService(NodeParts parts, NodeObserver observer) : INodeService
+{
+    public NodeId Self => parts.Self;
+
+    public Sites.SiteService? Sites { get; init; }
+
+    public NodeSnapshot Current => NodePicture.Of(parts);
+
+    public string Reached => parts.Positions.Mark(parts.Board.Count);
+
+    public void Tell(Core.Voting.NodeFigures figures) => parts.Board.Figures = figures;
+
+    public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
+
+    public async Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await parts.Knowledge.PartitionsKnown.WaitAsync(timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return new Refusal(
+                RefusalReason.NoPrimary,
+                $"{Self} has not joined a formation yet: is a majority of the voters alive?"
+            );
+        }
+    }
+
+    public async Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
+        if (refusal is not null)
+            return refusal;
+        return parts.Replica(new PartitionId(0)) is null
+            ? new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; watch on a data node")
+            : new Watcher(parts.Feed, filter, parts.Knowledge.Formation, partitions, parts.Positions.Of);
+    }
+
+    private int Partitions =>
+        parts.Knowledge.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
+
+    /// <summary>Holds a request until its key can be routed.</summary>
+    /// <returns>The remaining timeout.</returns>
+    private async ValueTask<ServiceAnswer<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (parts.Knowledge.Partitions is not null)
+            return timeout;
+        var end = parts.Clock.Now + timeout;
+        var counted = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
+        return counted.Refusal is { } refusal ? refusal : (end - parts.Clock.Now).AtLeast(TimeSpan.Zero);
+    }
+
+    private bool IsKnown(NodeId node) =>
+        parts.Directory.Find(node) is not null || parts.Knowledge.State?.Voters.Contains(node) == true;
+
+    /// <summary>Whether this node was heard just now.</summary>
+    private bool IsAlive(NodeId node) =>
+        parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
+
+    /// <summary>Whether this node should be made primary of something: alive, and nothing ails it.</summary>
+    private bool IsFit(NodeId node) =>
+        IsAlive(node)
+        && parts.Sights.Peers.GetValueOrDefault(node)?.Report is { } report
+        && report.Replicas.All(r => r.Trouble is null);
+
+    private async Task<ServiceAnswer<RequestOutcome>> Submit(Submission submission, CancellationToken cancellation)
+    {
+        parts.Router.Tell(submission, ActorRefs.NoSender);
+        var answer = await (
+            cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer
+        ).ConfigureAwait(false);
+        return Translate(answer, submission.Partition);
+    }
+
+    private ServiceAnswer<RequestOutcome> Translate(RoutedAnswer answer, PartitionId partition)
+    {
+        return answer switch
+        {
+            RoutedAnswer.Outcome { Value: RequestOutcome.Refused refused } => new Refusal(
+                ReasonFor(refused.Kind),
+                refused.Reason
+            )
+            {
+                Site = parts.Knowledge.State?.Site?.Active,
+            },
+            RoutedAnswer.Outcome done => done.Value,
+            RoutedAnswer.Map map => new RequestOutcome.ReadMany(map.Join()),
+            RoutedAnswer.TimedOut late => new Refusal(
+                RefusalReason.NoPrimary,
+                LostData.Of(parts, partition) ?? late.Why
+            ),
+            _ => throw new System.Diagnostics.UnreachableException($"Unhandled answer: {answer}"),
+        };
+    }
+
+    private static RefusalReason ReasonFor(RefusalKind kind) =>
+        kind switch
+        {
+            RefusalKind.Overloaded => RefusalReason.Overloaded,
+            RefusalKind.StandbySite => RefusalReason.StandbySite,
+            RefusalKind.Full => RefusalReason.Full,
+            RefusalKind.NotEnoughReplicas => RefusalReason.NotEnoughReplicas,
+            _ => RefusalReason.Conflict,
+        };
+}

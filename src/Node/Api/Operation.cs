@@ -1,0 +1,28 @@
+namespace Failover.Node.Api;
+
+/// <summary>The operations that an operator may ask for.</summary>
+internal abstract record Operation
+{
+    private Operation() { }
+
+    public sealed record Switchover(PartitionId? Partition, NodeId? To) : Operation;
+
+    public sealed record ForceFailover(PartitionId? Partition, bool AcceptDataLoss) : Operation;
+
+    public sealed record SetMaintenance(NodeId Node, bool Enabled) : Operation;
+
+    public sealed record SetPaused(bool Paused) : Operation;
+
+    /// <summary>Spreads the partitions' primaries evenly, by as few switchovers as that takes.</summary>
+    public sealed record Rebalance : Operation;
+
+    /// <summary>Uses what the newer release adds, which an older one cannot read.</summary>
+    public sealed record Upgrade : Operation;
+
+    /// <summary>Raises epochs and versions above those of every earlier formation.</summary>
+    /// <param name="HighestVersion">In the backup. It exposes a clock that is behind.</param>
+    public sealed record Restore(long HighestVersion) : Operation;
+
+    /// <summary>Gives a node a vote, or takes it away.</summary>
+    public sealed record SetVoter(NodeId Node, bool Votes) : Operation;
+}

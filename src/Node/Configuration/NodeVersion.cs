@@ -1,0 +1,13 @@
+using System.Reflection;
+
+namespace Failover.Node.Configuration;
+
+internal static class NodeVersion
+{
+    /// <summary>The program's version, such as <c>0.2.0</c>, or <c>0.2.0-alpha.0.12</c> twelve commits after the last release.</summary>
+    public static string Text { get; } =
+        typeof(NodeVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+
+    /// <summary>Its three numbers alone, as Akka.NET takes a version.</summary>
+    public static string Numbers { get; } = typeof(NodeVersion).Assembly.GetName().Version!.ToString(3);
+}

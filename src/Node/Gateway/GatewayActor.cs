@@ -1,0 +1,120 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.Client;
+using Failover.Core.Replication;
+using Failover.Core.Views;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Gateway;
+
+/// <summary>Answers clients outside the cluster, which reach any node's desk by Akka's <see cref="ClusterClient"/>.</summary>
+/// <remarks>The partition in a request is ignored: the service finds it.</remarks>
+internal sealed class GatewayActor : ReceiveActor
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private readonly INodeService _service;
+    private readonly HashSet<IActorRef> _watching = [];
+    private FormationState? _state;
+
+    public GatewayActor(INodeService service)
+    {
+        _service = service;
+        Receive<Request>(m => Outcome(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
+        Receive<Answer>(OnAnswer);
+        // Clients belong to no formation, and sign nothing.
+        Receive<FromOutside>(m => Self.Forward(m.Message));
+        Receive<RegisterEnvelope>(_ => OnStateWanted(), m => m.Message is RegisterMessage.Wanted);
+        Receive<StateLearned>(m => OnState(m.State));
+        Receive<FormationRead>(m => OnState(m.State));
+        Receive<Terminated>(m => _watching.Remove(m.ActorRef));
+    }
+
+    public static Props Props(INodeService service) => Akka.Actor.Props.Create(() => new GatewayActor(service));
+
+    protected override void PreStart()
+    {
+        ClusterClientReceptionist.Get(Context.System).RegisterService(Self);
+        Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
+        Context.ActorSelection($"/user/{ActorNames.Voter}").Tell(ReadFormation.Instance);
+    }
+
+    /// <summary>The client hears of the state now, and of every change for as long as it asks again now and then.</summary>
+    private void OnStateWanted()
+    {
+        // Its sender is the receptionist's stand-in for the client, which ends when the client has been silent for a while.
+        if (_watching.Add(Sender))
+            Context.Watch(Sender);
+        if (_state is not null)
+            Sender.Tell(News(_state));
+    }
+
+    private void OnState(FormationState? state)
+    {
+        if (state is null || state.Version <= _state?.Version)
+            return;
+        _state = state;
+        foreach (var client in _watching)
+            client.Tell(News(state));
+    }
+
+    private RegisterEnvelope News(FormationState state) => new(_service.Self, new RegisterMessage.Committed(state));
+
+    private void OnAnswer(Answer answer)
+    {
+        if (answer.Outcome is not RequestOutcome.ReadMany map)
+        {
+            Sender.Tell(answer);
+            return;
+        }
+
+        // One by one: each may be as large as a message can be.
+        foreach (var entry in map.Entries)
+            Sender.Tell(new MapPart(answer.Id, [entry], Final: false));
+        Sender.Tell(new MapPart(answer.Id, [], Final: true));
+    }
+
+    private async Task<RequestOutcome> Outcome(Request request) =>
+        request switch
+        {
+            // Clients of the desk are not authenticated, and scripts must not be open to them.
+            Request.Write { Command: Command.Execute or Command.Effects or Command.ListKeys or Command.Import } =>
+                new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
+            Request.Write m => Outcome(
+                await _service.Write(m.Command, Stamp(m.Session), Patience, default).ConfigureAwait(false),
+                done => new RequestOutcome.Written(done!.Result, done.Epoch)
+            ),
+            Request.Read m => Outcome(
+                await _service.Read(m.Key, stale: false, Patience, default).ConfigureAwait(false),
+                value => new RequestOutcome.ReadOne(value)
+            ),
+            Request.Peek m => Outcome(
+                await _service.Read(m.Key, stale: true, Patience, default).ConfigureAwait(false),
+                value => new RequestOutcome.ReadOne(value)
+            ),
+            Request.ReadMap => await ReadAll("primary").ConfigureAwait(false),
+            Request.CopyMap m => await ReadAll(m.Replica ?? _service.Self.Value).ConfigureAwait(false),
+            Request.Switchover m => Outcome(
+                await _service.Operate(new Operation.Switchover(null, m.To), Patience, default).ConfigureAwait(false),
+                done => new RequestOutcome.SwitchedOver(done!.Epoch, done.Primary!.Value)
+            ),
+            _ => throw new ArgumentException($"Unhandled request: {request}", nameof(request)),
+        };
+
+    private async Task<RequestOutcome> ReadAll(string replica) =>
+        Outcome(
+            await _service.ReadAll(replica, Patience, default).ConfigureAwait(false),
+            map => new RequestOutcome.ReadMany(map!)
+        );
+
+    private static RequestOutcome Outcome<T>(ServiceAnswer<T> answer, Func<T?, RequestOutcome> done) =>
+        answer.Refusal is { } refusal
+            ? new RequestOutcome.Refused(RefusalKind.Conflict, refusal.Detail)
+            : done(answer.Value);
+
+    /// <summary>A retry comes with a mark that says: the request may be of any age.</summary>
+    private static ClientStamp? Stamp(SessionStamp? session) =>
+        session is null ? null : new(session.Client.ToString(), session.Request, session.Since is null ? null : []);
+
+    private static Answer Failed(Request request, Exception why) =>
+        new(request.Id, new RequestOutcome.Refused(RefusalKind.Conflict, why.Message));
+}

@@ -1,0 +1,276 @@
+using System.Runtime.ExceptionServices;
+using Akka.Actor;
+using Akka.Event;
+using Failover.Core.Membership;
+using Failover.Core.Nodes;
+using Failover.Core.Replication;
+using Failover.Core.Views;
+using Failover.Core.Voting;
+using Failover.Node.Membership;
+using Failover.Node.Metrics;
+
+namespace Failover.Node.Heartbeats;
+
+/// <summary>
+/// The host of this node's <see cref="Voter"/>: heartbeats, votes, proposals. It has a thread and connections of its own, so that
+/// load on the data path cannot starve it.
+/// </summary>
+internal sealed class VoterActor : ReceiveActor, IVoterHost
+{
+    private static readonly TimeSpan SaidAgainAfter = TimeSpan.FromMinutes(10);
+
+    private readonly VoterSetup _setup;
+    private readonly VoterStation _voter;
+    private readonly Dictionary<NodeId, ProbeDialer> _dialers = [];
+    private readonly Dictionary<DeciderStation, IActorRef> _deciders = [];
+    private readonly List<IActorRef> _observers = [];
+    private readonly List<IActorRef> _readers = [];
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly IActorRef _self = Context.Self;
+    private readonly Passport _passport = Passport.Of(Context.System);
+    private Thread? _saving;
+    private ProbeGarbage? _garbage;
+    private Instant _garbageSaidAt;
+
+    public VoterActor(VoterSetup setup)
+    {
+        _setup = setup;
+        _voter = new VoterStation(
+            new Voter(setup.Options, setup.Board, setup.Memory.Votes, setup.Memory.Formation, setup.Clock.Now),
+            this
+        );
+
+        Receive<VoterInput>(_voter.Tell);
+        Receive<RegisterEnvelope>(m => _voter.Tell(new VoterInput.Received(m.From, m.Message)));
+        Receive<ProposeChange>(m => _voter.Tell(new VoterInput.Propose(Sender, m.Change, WallNow, m.Patience)));
+        Receive<AddDecider>(OnAddDecider);
+        Receive<ReadFormation>(_ => OnReadFormation());
+        Receive<ObserveNodes>(_ => OnObserve());
+        Receive<NodeMet>(m => OnNodeMet(m.Node));
+        Receive<ProbeGarbage>(OnGarbage);
+        Receive<ProbeBlocked>(m =>
+            _log.Warning(
+                "the heartbeat port {0} of {1} cannot be reached: is a firewall in the way? Its number is failover.probe.port there",
+                m.Port,
+                m.Node
+            )
+        );
+        Receive<HeartbeatThread.Done>(OnSaved);
+        Receive<Terminated>(m => Forget(m.ActorRef));
+    }
+
+    public Instant Now => _setup.Clock.Now;
+
+    public WallTime WallNow => _setup.Clock.WallNow;
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        _voter.Tell(VoterInput.DeadlineReached.Instance);
+    }
+
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _setup.Loop.Alarm(null);
+        foreach (var dialer in _dialers.Values)
+            dialer.Dispose();
+        // A node that ends must not write behind its own back: the file may belong to the next process already.
+        _saving?.Join();
+    }
+
+    public void Tell(PartitionId partition, ReplicaInput input) => _setup.Replica(partition)?.Tell(input);
+
+    public void Tell(DeciderStation decider, PolicyInput input)
+    {
+        if (_deciders.TryGetValue(decider, out var actor))
+            actor.Tell(input);
+    }
+
+    public void Tell(DoorInput input) => Context.System.EventStream.Publish(input);
+
+    public void Tell(RouterInput input) => Context.System.EventStream.Publish(input);
+
+    public void WakeVoter(Instant at) =>
+        _setup.Loop.Alarm(at - Now, () => _self.Tell(VoterInput.DeadlineReached.Instance));
+
+    /// <summary>Those who are told something and look at the picture must find it there.</summary>
+    public void Stepped(List<VoterEffect> effects)
+    {
+        if (effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
+            _setup.Sights.Publish(_voter.Voter.Sights(Now));
+    }
+
+    public void Perform(VoterEffect effect)
+    {
+        switch (effect)
+        {
+            case VoterEffect.Beat beat:
+                var frame = ProbeCodec.Encode(beat.Heartbeat);
+                foreach (var dialer in _dialers.Values)
+                    dialer.TrySend(ProbeCodec.Seal(frame, _passport, dialer.Process));
+                break;
+            case VoterEffect.Vote vote:
+                ((ProbeConnection)vote.Link).TrySend(
+                    ProbeCodec.Seal(ProbeCodec.Encode(vote.Votes), _passport, vote.To)
+                );
+                break;
+            case VoterEffect.Send send:
+                Send(send.To, new RegisterEnvelope(_setup.Options.Self, send.Message));
+                break;
+            case VoterEffect.SaveVotes save:
+                _saving = HeartbeatThread.Start("votes-save", () => _setup.Memory.Save(save.State), _self);
+                break;
+            case VoterEffect.SaveFormation save:
+                _setup.Memory.Save(save.Formation);
+                break;
+            case VoterEffect.StateLearned learned:
+                Context.System.EventStream.Publish(new StateLearned(learned.State));
+                break;
+            case VoterEffect.FormationRead read:
+                OnRead(read.State);
+                break;
+            case VoterEffect.ProposalEnded ended:
+                OnProposalEnded(ended);
+                break;
+            case VoterEffect.Observed observed:
+                foreach (var observer in _observers)
+                    observer.Tell(observed);
+                break;
+            case VoterEffect.Noted noted:
+                _log.Info("{0}", noted.Message);
+                Context.System.EventStream.Publish(new Happening(noted.Kind, noted.Message));
+                break;
+            default:
+                throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
+        }
+    }
+
+    /// <summary>With the heartbeats and not behind the data, if the peer reads it there and it fits.</summary>
+    private void Send(NodeId to, RegisterEnvelope message)
+    {
+        if (
+            _passport.Level < Level.Named
+            || !_dialers.TryGetValue(to, out var dialer)
+            || !dialer.TrySend(ProbeCodec.Seal(ProbeCodec.Encode(message), _passport, dialer.Process))
+        )
+            _setup.Directory.Actor(to, ActorNames.Voter)?.Tell(message);
+    }
+
+    /// <summary>Somebody who connects again and again with the same is mentioned now and then.</summary>
+    private void OnGarbage(ProbeGarbage garbage)
+    {
+        var now = Now;
+        if (_garbage?.What == garbage.What && now - _garbageSaidAt < SaidAgainAfter)
+            return;
+        (_garbage, _garbageSaidAt) = (garbage, now);
+        _log.Warning("closed a heartbeat connection: {0}", garbage.What);
+    }
+
+    private void OnSaved(HeartbeatThread.Done saved)
+    {
+        _saving = null;
+        switch (saved.Failure)
+        {
+            case null:
+                _voter.Tell(VoterInput.VotesSaved.Instance);
+                break;
+            case StorageException failed:
+                _voter.Tell(new VoterInput.VotesLost(failed.Message));
+                break;
+            case { } unexpected:
+                ExceptionDispatchInfo.Throw(unexpected);
+                break;
+        }
+    }
+
+    private void OnProposalEnded(VoterEffect.ProposalEnded ended)
+    {
+        var outcome = ended.Outcome switch
+        {
+            ProposalOutcome.Done => "committed",
+            ProposalOutcome.Refused => "conflict",
+            _ => "no-majority",
+        };
+        _setup.Metrics.RegisterRound(ended.Took, outcome);
+        (ended.Asker as IActorRef)?.Tell(new ChangeEnded(ended.Change, ended.Outcome));
+    }
+
+    private void OnReadFormation()
+    {
+        if (_voter.Voter.IsRead)
+            Sender.Tell(new FormationRead(_voter.Voter.State));
+        else
+            _readers.Add(Sender);
+    }
+
+    private void OnRead(FormationState? state)
+    {
+        // What others told before may have come when not everybody here listened yet.
+        if (state is not null)
+            Context.System.EventStream.Publish(new StateLearned(state));
+        foreach (var reader in _readers)
+            reader.Tell(new FormationRead(state));
+        _readers.Clear();
+    }
+
+    private void OnAddDecider(AddDecider add)
+    {
+        Context.Watch(Sender);
+        _deciders[add.Decider] = Sender;
+        _voter.Add(add.Decider);
+    }
+
+    private void Forget(IActorRef ended)
+    {
+        _observers.Remove(ended);
+        foreach (var (decider, _) in _deciders.Where(d => d.Value.Equals(ended)).ToArray())
+        {
+            _deciders.Remove(decider);
+            _voter.Remove(decider);
+        }
+    }
+
+    private void OnObserve()
+    {
+        Context.Watch(Sender);
+        _observers.Add(Sender);
+        foreach (var observed in _voter.Voter.Everybody(Now))
+            Sender.Tell(observed);
+    }
+
+    private void OnNodeMet(NodeInfo node)
+    {
+        if (node.Node == _setup.Options.Self)
+            return;
+        _voter.Tell(new VoterInput.NodeMet(node.Node, node.Incarnation));
+        if (_dialers.Remove(node.Node, out var former))
+            former.Dispose();
+        _dialers[node.Node] = new ProbeDialer(node, _self, _setup.Loop, _passport);
+        _dialers[node.Node].Start();
+    }
+}
+
+/// <summary>The parts of the node that the voter's actor uses.</summary>
+/// <param name="Replica">The actor of a partition's replica on this node; null if the node holds no data.</param>
+internal sealed record VoterSetup(
+    VoterOptions Options,
+    VoterMemory Memory,
+    StatusBoard Board,
+    PeerSights Sights,
+    PeerDirectory Directory,
+    MonotonicClock Clock,
+    ActorLoop Loop,
+    Func<PartitionId, IActorRef?> Replica,
+    FailoverMetrics Metrics
+);
+
+/// <summary>The voter's picture of the other nodes, for anybody who shows it. Replaced as a whole; any thread reads.</summary>
+internal sealed class PeerSights
+{
+    private volatile IReadOnlyDictionary<NodeId, PeerSight> _peers = new Dictionary<NodeId, PeerSight>();
+
+    public IReadOnlyDictionary<NodeId, PeerSight> Peers => _peers;
+
+    public void Publish(IReadOnlyDictionary<NodeId, PeerSight> peers) => _peers = peers;
+}

@@ -1,0 +1,84 @@
+using Failover.Core.Membership;
+using Failover.Core.Views;
+
+namespace Failover.Node.Heartbeats;
+
+/// <summary>
+/// The memory of this node's voter: its votes, and which formation the node belongs to. Epochs and ballots of two
+/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time uses it.
+/// </summary>
+internal sealed class VoterMemory
+{
+    private readonly NodeDirectory _directory;
+    private readonly DurableFile _votes;
+    private readonly DurableFile _formation;
+
+    /// <exception cref="StorageException">A file cannot be read, or is damaged: a voter must not forget, so the node must not start.</exception>
+    public VoterMemory(NodeDirectory directory)
+    {
+        _directory = directory;
+        _votes = directory.File("acceptor");
+        _formation = directory.File("formation");
+        // Without a file this is a new node, or one whose memory was taken from it: nothing here tells which.
+        Votes = Load(_votes) is { } votes ? Decode(votes) : AcceptorState.Initial;
+        Formation = Load(_formation) switch
+        {
+            null => null,
+            { Length: 16 } id => new FormationId(new Guid(id)),
+            { Length: var length } => throw new CorruptFileException(
+                _formation.Path,
+                0,
+                $"{length} bytes are no identity"
+            ),
+        };
+    }
+
+    /// <summary>The promises and the accepted state from before this process.</summary>
+    public AcceptorState Votes { get; }
+
+    /// <summary>Null until this node has heard of a committed state for the first time.</summary>
+    public FormationId? Formation { get; }
+
+    /// <exception cref="StorageException">They are not on disk.</exception>
+    public void Save(AcceptorState votes)
+    {
+        // The former release would drop what such a state says.
+        if (votes.State?.Level > Level.Unnamed)
+            _directory.Upgrade(
+                votes.State.Level >= Level.Executed ? 6
+                : votes.State.Level >= Level.Measured ? 5
+                : 4
+            );
+        Save(_votes, StateCodec.Encode(votes));
+    }
+
+    /// <exception cref="StorageException">It is not on disk.</exception>
+    public void Save(FormationId formation) => Save(_formation, formation.Value.ToByteArray());
+
+    /// <summary>Seldom is anything saved: a file in an older format than the others is written anew at once.</summary>
+    private byte[]? Load(DurableFile file)
+    {
+        var content = file.Load();
+        if (content is not null && file.Found < _directory.Format)
+            Save(file, content);
+        return content;
+    }
+
+    private void Save(DurableFile file, byte[] content)
+    {
+        file.Format = _directory.Format;
+        file.Save(content);
+    }
+
+    private AcceptorState Decode(byte[] votes)
+    {
+        try
+        {
+            return StateCodec.Decode(votes);
+        }
+        catch (InvalidDataException damaged)
+        {
+            throw new StorageException("read", _votes.Path, $"the votes in it cannot be understood: {damaged.Message}");
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Core.Voting;
+using Failover.Node.Metrics;
+using Failover.Node.Replication;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>The periodic work behind health, alarms and charts. Each has its own loop, so a hung disk hides no outage.</summary>
+internal sealed partial class FormationWatch(
+    NodeHost host,
+    NodeSettings settings,
+    FailoverMetrics metrics,
+    LastHour hour,
+    IHostApplicationLifetime lifetime,
+    ILogger<FormationWatch> log,
+    TimeProvider time
+) : BackgroundService
+{
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListTailsEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>An outage that returns within this time is not logged again, such as a store that hovers at its limit.</summary>
+    private static readonly TimeSpan RecoveredAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>What the log has said since all partitions last served.</summary>
+    private readonly HashSet<Diagnosis> _logged = [];
+    private OutageDetector? _detector;
+    private Instant _lastOutageAt;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
+        await Task.WhenAll(
+            Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
+            Repeat("Listing tail files", ListTailsEvery, ListTails, stop.Token),
+            Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
+        );
+    }
+
+    private async Task Repeat(string task, TimeSpan period, Action step, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(period, time);
+        using var stopping = stop.Register(timer.Dispose);
+        var isFailing = false;
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            try
+            {
+                step();
+                isFailing = false;
+            }
+            catch (Exception failure)
+            {
+                // Monitoring must not stop a node that serves.
+                if (!isFailing)
+                    LogFailed(task, failure);
+                isFailing = true;
+            }
+        }
+    }
+
+    private static async Task<bool> Probe(NodeParts parts, PartitionId partition)
+    {
+        var read = new Submission(
+            ErrandKind.Read,
+            partition,
+            ProbeTimeout,
+            errand => new Request.Read(errand.Id, partition, "") { IsProbe = true }
+        );
+        parts.Router.Tell(read, ActorRefs.NoSender);
+        return await read.Answer
+            is RoutedAnswer.Outcome
+            {
+                Value: RequestOutcome.ReadOne or RequestOutcome.Refused { Kind: RefusalKind.StandbySite }
+            };
+    }
+
+    private void Detect()
+    {
+        var parts = host.Actors.Parts;
+        var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), settings.Partitions);
+        var (state, now) = (parts.Knowledge.State, parts.Clock.Now);
+        var evidence = new Evidence(parts.Self, state, state?.Electorate ?? settings.Voters, parts.Sights.Peers)
+        {
+            HoldsSiteLease = parts.Board.SiteHeldUntil > now,
+            RecoveryTimeout = settings.RecoveryWait,
+        };
+        detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
+        parts.Board.Outages = detector.Outages;
+        parts.Feed.Faults = [.. parts.Board.Partitions.Select(partition => WatchFault(parts.Board, partition))];
+
+        foreach (var outage in detector.Outages ?? [])
+        {
+            _lastOutageAt = now;
+            if (_logged.Add(outage.Diagnosis))
+                LogOutage(Wording.Line(outage));
+        }
+
+        if (_logged.Count > 0 && now - _lastOutageAt >= RecoveredAfter)
+        {
+            _logged.Clear();
+            LogRecovered();
+        }
+    }
+
+    private static string? WatchFault(StatusBoard board, PartitionId partition) =>
+        board
+            .Outages?.FirstOrDefault(o => o.Diagnosis.BlocksReads && o.Partitions.Contains(partition))
+            ?.Diagnosis.Reason
+        ?? (
+            board.Of(partition)?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed
+                ? $"this node's replica of partition {partition} is not in sync"
+                : null
+        );
+
+    private void ListTails()
+    {
+        var files = host.Actors.Tails.Kept;
+        metrics.TailFiles(files.Count);
+        host.Actors.Parts.Board.Alarms = NodeAlarms.OfTailFiles(files);
+    }
+
+    private void Sample()
+    {
+        var node = host.Service;
+        node.Tell(metrics.Figures);
+        hour.Look(node.Current, host.Actors.Parts.Knowledge.State?.Site is { IsActive: false }, time.GetUtcNow());
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Task} failed, and will be retried")]
+    private partial void LogFailed(string task, Exception failure);
+
+    [LoggerMessage(2, LogLevel.Warning, "Requests fail for {Outage}")]
+    private partial void LogOutage(string outage);
+
+    [LoggerMessage(3, LogLevel.Information, "All partitions serve requests again")]
+    private partial void LogRecovered();
+}

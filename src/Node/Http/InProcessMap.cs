@@ -1,0 +1,131 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Failover.Core.Store;
+using Failover.Node.Feed;
+
+namespace Failover.Node.Http;
+
+/// <summary>Turns typed values into JSON and back, and asks the node as HTTP does.</summary>
+internal sealed class InProcessMap(IServiceProvider services, NodeSettings settings) : IReplicatedMap
+{
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        Encoder = Documents.Writing.Encoder,
+    };
+
+    /// <summary>There is none until the node has started, and a service may be created before that.</summary>
+    private INodeService Node => services.GetRequiredService<INodeService>();
+
+    private TimeSpan Patience => settings.Http.RequestTimeout;
+
+    public Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation) =>
+        Ask(async () => Entry<T>(await Read(key, cancellation)));
+
+    public Task<long> PutAsync<T>(string key, T value, TimeSpan ttl, CancellationToken cancellation) =>
+        Ask(async () => ((CommandResult.Stored)await Write(Put(key, value, null, ttl), cancellation)).Version);
+
+    public Task<long?> TryPutAsync<T>(
+        string key,
+        T value,
+        long version,
+        TimeSpan ttl,
+        CancellationToken cancellation
+    ) => Ask(async () => (await Write(Put(key, value, version, ttl), cancellation) as CommandResult.Stored)?.Version);
+
+    public Task<long> AddAsync(string key, long amount, CancellationToken cancellation) =>
+        Ask(async () =>
+            await Write(new Command.Add(Checked(key), amount), cancellation) is CommandResult.Added added
+                ? added.Sum
+                : throw new ProblemException(
+                    Problem.BadRequest("no-number", $"{key} is no whole number, or the sum has more than 64 bits")
+                )
+        );
+
+    public Task<bool> DeleteAsync(string key, CancellationToken cancellation) =>
+        Ask(async () => await Write(new Command.Delete(Checked(key)), cancellation) is CommandResult.Deleted);
+
+    public Task UpdateAsync(IReadOnlyDictionary<string, object?> entries, CancellationToken cancellation) =>
+        Ask(async () =>
+        {
+            var limit = settings.Http.UpdateEntries;
+            if (entries.Count > limit)
+                throw new ProblemException(
+                    Problem.TooLarge("update-entries", limit, $"the update has more than {limit} entries")
+                );
+            // Nothing to set is nothing to wait for.
+            return entries.Count == 0
+                || await Write(
+                    new Command.Update([
+                        .. entries.Select(e => KeyValuePair.Create<Bytes, Bytes>(Checked(e.Key), Text(e.Key, e.Value))),
+                    ]),
+                    cancellation
+                ) is CommandResult.Updated;
+        });
+
+    public async IAsyncEnumerable<MapEntry<T>?> WatchAsync<T>(
+        string key,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var watcher = await Ask(async () =>
+            (await Node.Watch(new KeyFilter(Checked(key), IsPrefix: false), Patience, cancellation)).OrProblem()
+        );
+        (long, Bytes?)? last = null;
+
+        // Each gap ends the watch, and the next one starts with the current state.
+        while (true)
+        {
+            await foreach (var next in watcher.Read(after: null, TimeSpan.FromMinutes(1), cancellation))
+            {
+                if (next is not FeedEvent.Change change)
+                    continue;
+                var json = change.Value?.ToJson();
+                if (last != (change.Version, json))
+                    yield return Entry<T>(json is { } text ? new StoredValue(text, change.Version) : null);
+                last = (change.Version, json);
+            }
+        }
+    }
+
+    private static async Task<T> Ask<T>(Func<Task<T>> what)
+    {
+        try
+        {
+            return await what();
+        }
+        catch (ProblemException refused)
+        {
+            throw new MapException(refused.Problem.Reason, refused.Problem.Detail);
+        }
+    }
+
+    private async Task<StoredValue?> Read(string key, CancellationToken cancellation) =>
+        (await Node.Read(Checked(key), stale: false, Patience, cancellation)).OrProblem();
+
+    private async Task<CommandResult> Write(Command command, CancellationToken cancellation) =>
+        (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;
+
+    private static MapEntry<T>? Entry<T>(StoredValue? stored) =>
+        stored is { } found ? new(JsonSerializer.Deserialize<T>(found.Json.Span, Json)!, found.Version) : null;
+
+    private Command.Put Put<T>(string key, T value, long? version, TimeSpan ttl) =>
+        new(Checked(key), Text(key, value), version, TimeToLive.Anew(ttl));
+
+    private Bytes Text<T>(string key, T value)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, Json);
+        var limit = settings.Http.ValueBytes;
+        return json.Length <= limit
+            ? new Bytes(json)
+            : throw new ProblemException(
+                Problem.TooLarge("value", limit, $"the value of {key} is larger than {limit} bytes")
+            );
+    }
+
+    private string Checked(string key)
+    {
+        KeyPath.Check(key, settings.Http.KeyBytes);
+        return key;
+    }
+}

@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using Failover.Node.Metrics;
+using Failover.Node.Routing;
+using Microsoft.AspNetCore.Authorization;
+
+namespace Failover.Node.Http;
+
+/// <summary>Every request to the node passes here: it checks the token, sets common headers, and gives errors their form.</summary>
+/// <remarks>Endpoints that the program around the node has added are left alone.</remarks>
+internal sealed partial class RequestMiddleware(
+    RequestDelegate next,
+    NodeSettings settings,
+    INodeService node,
+    RequestMetrics metrics,
+    EndpointDataSource endpoints,
+    InterfacePath path,
+    ILogger<RequestMiddleware> log
+)
+{
+    /// <summary>What proxies write down for "the client went away"; nobody reads it as an answer.</summary>
+    private const int ClientClosedRequest = 499;
+
+    private readonly string _name = Uri.EscapeDataString(node.Self.Value);
+    private readonly AccessToken _token = new(settings.Http.AuthToken);
+    private bool? _isGuest;
+
+    public async Task Invoke(HttpContext context)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        var endpoint = context.GetEndpoint();
+        var isOurs = endpoint?.Metadata.GetMetadata<NodeEndpoint>() is not null;
+        // Routing's own answers, to a wrong method or type, have no metadata at all.
+        if (!isOurs && (endpoint is { Metadata.Count: > 0 } || IsElsewhere(context.Request.Path)))
+        {
+            await next(context);
+            return;
+        }
+
+        var headers = context.Response.Headers;
+        headers.CacheControl = "no-store";
+        headers.XContentTypeOptions = "nosniff";
+        headers["Failover-Node"] = _name;
+        headers["Failover-Position"] = node.Reached;
+        try
+        {
+            CheckAccess(context.Request, endpoint);
+            await next(context);
+            if (!context.Response.HasStarted && Explain(context) is { } problem)
+                await problem.ExecuteAsync(context);
+        }
+        catch (Exception error)
+        {
+            await Answer(context, error);
+        }
+
+        if (endpoint?.Metadata.GetMetadata<CountedAs>() is { } counted)
+            metrics.Answered(counted.Operation, context.Response.StatusCode, startedAt);
+    }
+
+    /// <summary>Whether an address that leads nowhere is the business of the program around the node.</summary>
+    private bool IsElsewhere(PathString address) =>
+        path.Value.Length > 0 ? !address.StartsWithSegments(path.Value) : IsGuest;
+
+    /// <summary>The program has endpoints of its own.</summary>
+    private bool IsGuest => _isGuest ??= endpoints.Endpoints.Any(e => e.Metadata.GetMetadata<NodeEndpoint>() is null);
+
+    private void CheckAccess(HttpRequest request, Endpoint? endpoint)
+    {
+        if (
+            settings.Http.AuthToken.Length > 0
+            && endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is null
+            && !HasToken(request)
+        )
+        {
+            request.HttpContext.Response.Headers.WWWAuthenticate = "Bearer";
+            const string how = "send the token of failover.http.auth-token as Authorization: Bearer";
+            throw new ProblemException(new Problem(401, "unauthorized", how));
+        }
+
+        if (IsCrossSite(request))
+            throw new ProblemException(
+                new Problem(403, "cross-site", "a page of another site may not change anything here")
+            );
+    }
+
+    private bool HasToken(HttpRequest request) =>
+        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
+            is [var scheme, var token]
+        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+        && _token.Matches(token);
+
+    /// <summary>A browser names the page a change comes from; a page of elsewhere must not reach a node on localhost.</summary>
+    private static bool IsCrossSite(HttpRequest request) =>
+        !HttpMethods.IsGet(request.Method)
+        && !HttpMethods.IsHead(request.Method)
+        && request.Headers.Origin.ToString() is { Length: > 0 } origin
+        && !(
+            Uri.TryCreate(origin, UriKind.Absolute, out var from)
+            && from.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase)
+        );
+
+    /// <summary>ASP.NET refuses with a status alone what it cannot route or bind.</summary>
+    private static Problem? Explain(HttpContext context) =>
+        context.Response.StatusCode switch
+        {
+            400 => new(
+                400,
+                "bad-query",
+                $"{context.Request.QueryString} has something else where a number is expected"
+            ),
+            404 => new(404, "no-such-route", $"there is nothing at {context.Request.Path}"),
+            405 => new(405, "method", $"{context.Request.Method} is not possible at {context.Request.Path}"),
+            415 => new(415, "media-type", $"the body is {context.Request.ContentType}; send application/json"),
+            _ => null,
+        };
+
+    private async Task Answer(HttpContext context, Exception error)
+    {
+        if (context.RequestAborted.IsCancellationRequested)
+            context.Response.StatusCode = ClientClosedRequest;
+        else if (context.Response.HasStarted)
+            context.Abort(); // Half an answer is out: cutting the connection is the only honest end.
+        else
+            await ProblemOf(context, error).ExecuteAsync(context);
+    }
+
+    private Problem ProblemOf(HttpContext context, Exception error)
+    {
+        switch (error)
+        {
+            case ProblemException refused:
+                return refused.Problem;
+            case BadHttpRequestException { StatusCode: 413 }:
+                var limit = settings.Http.BodyBytes;
+                return Problem.TooLarge("body", limit, $"the body is larger than {limit} bytes");
+            case BadHttpRequestException bad:
+                return new Problem(bad.StatusCode, "bad-request", bad.Message);
+            case OperationCanceledException:
+                return Problem.Of(new Refusal(RefusalReason.NoPrimary, "no answer came within the time given"));
+            default:
+                var reference = Guid.NewGuid().ToString("N")[..8];
+                LogUnhandled(reference, context.Request.Method, KeyPath.TargetOf(context), error);
+                return new Problem(500, "internal", $"something went wrong here; the node's log has it as {reference}")
+                {
+                    Members = { ["reference"] = reference },
+                };
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "Request failed [{Reference}] {Method} {Path}")]
+    private partial void LogUnhandled(string reference, string method, string path, Exception error);
+}

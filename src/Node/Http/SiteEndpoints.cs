@@ -1,0 +1,179 @@
+using Failover.Core.Replication;
+using Failover.Node.Routing;
+using Failover.Node.Sites;
+
+namespace Failover.Node.Http;
+
+/// <summary>The requests of one site to the other, and of operators to both.</summary>
+internal static class SiteEndpoints
+{
+    /// <summary>Beyond what the settings allow.</summary>
+    private const double LongestSeconds = 7_200;
+
+    /// <summary>How often to look for new entries: what the other site is behind at least, and no load on the log.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+
+    public static void MapSites(this IEndpointRouteBuilder api)
+    {
+        var site = api.MapGroup("/site").CountAs("site").ProducesProblem(404).ProducesProblem(409);
+        site.MapGet(
+                "",
+                (INodeService node) => TypedResults.Json(Sites(node).Describe(), SiteDocuments.Default.SiteDocument)
+            )
+            .Produces<SiteDocument>();
+        site.MapPost("/grant", Grant).Accepts<GrantRequest>("application/json").Produces<SiteDocument>();
+        site.MapPost("/takeover", TakeOver);
+        site.MapPost("/handover", HandOver).Accepts<HandOverRequest>("application/json");
+        site.MapGet("/log/{partition:int}", Log).Produces(200, contentType: "application/octet-stream");
+        site.MapGet("/snapshot/{partition:int}", Snapshot).Produces(200, contentType: "application/octet-stream");
+    }
+
+    private static SiteService Sites(INodeService node) =>
+        node.Sites
+        ?? throw new ProblemException(
+            new Problem(404, "one-site", "there is no second site: see failover.site in the configuration")
+        );
+
+    private static async Task<IResult> Grant(HttpRequest request, INodeService node)
+    {
+        var asked =
+            await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
+            ?? throw new ProblemException(Problem.BadRequest("invalid-json", "there is no body"));
+        if (asked is { TakeoverAfter: <= 0 or > LongestSeconds } or { StopsWithin: < 0 or > LongestSeconds })
+            throw new ProblemException(
+                Problem.BadRequest("invalid-json", "takeoverAfter and stopsWithin are seconds, up to two hours")
+            );
+        return TypedResults.Json(await Sites(node).Grant(asked), SiteDocuments.Default.SiteDocument);
+    }
+
+    private static async Task<OperationAnswer> TakeOver(
+        HttpRequest request,
+        INodeService node,
+        NodeSettings settings,
+        bool? force
+    ) =>
+        Answer(
+            await Sites(node).TakeOver(force is true, TimeoutOf(request, settings), request.HttpContext.RequestAborted)
+        );
+
+    private static async Task<OperationAnswer> HandOver(HttpRequest request, INodeService node, NodeSettings settings)
+    {
+        var asked = await RequestBody.Read(request, SiteDocuments.Default.HandOverRequest);
+        return Answer(
+            await Sites(node).HandOver(asked?.To, TimeoutOf(request, settings), request.HttpContext.RequestAborted)
+        );
+    }
+
+    private static TimeSpan TimeoutOf(HttpRequest request, NodeSettings settings) =>
+        RequestHeaders.Timeout(request, settings.Http.RequestTimeout);
+
+    private static OperationAnswer Answer(ServiceAnswer<OperationDone> answer)
+    {
+        var done = answer.OrProblem();
+        return new OperationAnswer(done.Version, done.Epoch.Value, done.Primary?.Value, done.Message);
+    }
+
+    /// <summary>Sends what is committed behind a position, and goes on as long as the other site listens and this node is the primary.</summary>
+    private static async Task Log(
+        HttpContext context,
+        INodeService node,
+        int partition,
+        string after,
+        Guid? pair,
+        int? partitions,
+        int? level
+    )
+    {
+        var (sites, id, aborted) = (Sites(node), new PartitionId(partition), context.RequestAborted);
+        RefuseStranger(sites, pair, partitions, level);
+        if (!LogPositions.TryParse(after, out var positions) || positions is not [var last])
+            throw new ProblemException(Problem.BadRequest("bad-position", "after must be EPOCH:SEQUENCE"));
+        var isStarted = false;
+        while (await sites.Ask(id, token => new ReplicaInput.ReadLog(token, last)) is var outcome)
+        {
+            // A restore may begin while the stream is open.
+            if (isStarted && sites.WhyNotCopy(partitions, level) is not null)
+                return;
+            if (outcome is not RequestOutcome.LogRead read)
+            {
+                if (isStarted)
+                    return;
+                throw new ProblemException(
+                    outcome is RequestOutcome.Parted
+                        ? new Problem(410, "parted", $"the log does not continue behind {last}: read the snapshot")
+                        : NotPrimary(id)
+                );
+            }
+
+            if (!isStarted)
+            {
+                context.Response.ContentType = "application/octet-stream";
+                context.Response.Headers[LogStream.FormatHeader] = $"{LogStream.Format}";
+            }
+
+            isStarted = true;
+            await context.Response.Body.WriteAsync(LogStream.Encode(new(read.Commit, read.Entries)), aborted);
+            await context.Response.Body.FlushAsync(aborted);
+            if (read.Entries is [.., var newest])
+                last = newest.Position;
+            // What comes within that time shares a frame: a frame costs both sites as much as many entries.
+            for (
+                var left = LogStream.KeepAliveInterval;
+                left > TimeSpan.Zero && read.Commit <= last.Sequence;
+                left -= LookEvery
+            )
+            {
+                await Task.Delay(LookEvery, aborted);
+                if (sites.CommitOf(id) > last.Sequence)
+                    break;
+            }
+        }
+    }
+
+    private static async Task Snapshot(
+        HttpContext context,
+        INodeService node,
+        NodeSettings settings,
+        int partition,
+        Guid? pair,
+        int? partitions,
+        int? level
+    )
+    {
+        var id = new PartitionId(partition);
+        RefuseStranger(Sites(node), pair, partitions, level);
+        if (
+            await Sites(node).Ask(id, token => new ReplicaInput.ReadSnapshot(token))
+            is not RequestOutcome.SnapshotRead { Snapshot: var snapshot }
+        )
+            throw new ProblemException(NotPrimary(id));
+        var file = Path.Combine(settings.DataDirectory, $"outgoing-{Guid.NewGuid():N}");
+        try
+        {
+            await Task.Run(() =>
+                new SnapshotFile(default, 0, snapshot).Write(LocalDisk.Instance, file, context.RequestAborted)
+            );
+            context.Response.ContentType = "application/octet-stream";
+            await context.Response.SendFileAsync(file, context.RequestAborted);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    /// <summary>An address may have been given away: the log of one pair of sites is nothing for another one.</summary>
+    /// <param name="pair">Null: an older release, which does not say.</param>
+    private static void RefuseStranger(SiteService sites, Guid? pair, int? partitions, int? level)
+    {
+        if (sites.WhyNotCopy(partitions, level) is { } reason)
+            throw new ProblemException(new Problem(409, "conflict", reason));
+        if (pair is { } theirs && sites.Describe().Pair is { } ours && theirs != ours)
+            throw new ProblemException(
+                new Problem(409, "other-pair", $"this site belongs to the pair {ours}, and the asking one to {theirs}")
+            );
+    }
+
+    private static Problem NotPrimary(PartitionId partition) =>
+        new(503, "no-primary", $"this node does not lead partition {partition}: ask another one");
+}

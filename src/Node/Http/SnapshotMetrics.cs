@@ -1,0 +1,233 @@
+using System.Runtime.InteropServices;
+using Failover.Core.Voting;
+using Failover.Node.Metrics;
+using Failover.Node.Sites;
+
+namespace Failover.Node.Http;
+
+/// <summary>The gauges of a node's snapshot, made anew for each scrape: a peer that has left leaves no figures behind.</summary>
+internal sealed class SnapshotMetrics
+{
+    private static readonly string[] Roles =
+        "starting candidate joining standby promoting primary draining failed unknown".Split(' ');
+
+    private readonly MetricsRegistry _registry = new();
+    private readonly NodeSnapshot _now;
+    private readonly NodeView[] _peers;
+    private readonly ReplicaDocument[] _replicas;
+
+    private SnapshotMetrics(INodeService node)
+    {
+        _now = node.Current;
+        _peers = [.. _now.Nodes.Where(n => n.Node != node.Self)];
+        _replicas = [.. _now.Nodes.Where(n => n.Node == node.Self).SelectMany(n => n.Replicas)];
+    }
+
+    /// <param name="site">Null if there is only one.</param>
+    public static MetricsRegistry Of(INodeService node, SiteDocument? site = null)
+    {
+        var metrics = new SnapshotMetrics(node);
+        metrics.AddPartitions(node);
+        metrics.AddReplicas(node);
+        metrics.AddPeers();
+        metrics.AddNode(node);
+        metrics.AddProcess(node);
+        if (site is not null)
+            metrics.AddSite(site);
+        return metrics._registry;
+    }
+
+    private void AddPartitions(INodeService node)
+    {
+        void Add(string name, string help, Func<PartitionView, double?> figure) =>
+            Gauge(name, help, _now.Partitions, figure, ("partition", p => $"{p.Partition}"));
+
+        Add("leader_epoch", "The epoch of the partition's view that this node knows.", p => p.Epoch.Value);
+        Add(
+            "leader_heartbeat_age_seconds",
+            "Age of the last heartbeat of the partition's primary; 0 on the primary itself.",
+            p => p.Primary == node.Self ? 0 : Array.Find(_peers, n => n.Node == p.Primary)?.HeartbeatAge?.TotalSeconds
+        );
+        Add(
+            "failover_in_sync_replicas",
+            "Replicas that hold every acknowledged write of the partition, its primary included.",
+            p => p.InSync.Length
+        );
+        Add(
+            "failover_partition_serving",
+            "Whether the partition has a primary that serves, as this node sees it.",
+            p => p.Answers ? 1 : 0
+        );
+        Gauge(
+            "failover_outage_partitions",
+            "Partitions whose requests fail through this node, by cause; GET /health has the details.",
+            Enum.GetValues<OutageCause>(),
+            cause => _now.Outages.Where(o => o.Diagnosis.Cause == cause).Sum(o => o.Partitions.Length),
+            ("cause", Wording.Name)
+        );
+    }
+
+    private void AddReplicas(INodeService node)
+    {
+        void Add(string name, string help, Func<ReplicaDocument, double?> figure) =>
+            Gauge(name, help, _replicas, figure, ("partition", r => $"{r.Partition}"));
+
+        Add(
+            "leader_status",
+            "Whether this node is the partition's primary and serves (1) or not (0).",
+            r => RoleChecks.Of(_now, node.Self, new(r.Partition)).IsPrimary ? 1 : 0
+        );
+        Add(
+            "failover_replica_position",
+            "Sequence of the last log entry of this node's replica.",
+            r => r.Position.Sequence
+        );
+        Add(
+            "failover_replica_commit_position",
+            "Sequence of the last log entry that this node's replica knows to be committed.",
+            r => r.Commit
+        );
+        Add(
+            "failover_lease_remaining_seconds",
+            "How long this node's lease as primary still lasts without a further heartbeat.",
+            r => r.LeaseRemainingMs / 1_000
+        );
+        Gauge(
+            "failover_replica_role",
+            "1 for the role that this node's replica reports, 0 for the others.",
+            _replicas.SelectMany(r => Roles, (r, role) => (r.Partition, Role: role, Is: r.Reported == role)),
+            r => r.Is ? 1 : 0,
+            ("partition", r => $"{r.Partition}"),
+            ("role", r => r.Role)
+        );
+        Gauge(
+            "failover_replica_lag_entries",
+            "Log entries that a node's replica is behind the primary.",
+            _now.Nodes.SelectMany(n => n.Replicas, (n, r) => (n.Node, r.Partition, r.Lag)),
+            r => r.Lag,
+            ("partition", r => $"{r.Partition}"),
+            ("node", r => r.Node.Value)
+        );
+    }
+
+    private void AddPeers()
+    {
+        void Add(string name, string help, Func<NodeView, double?> figure) =>
+            Gauge(name, help, _peers, figure, ("peer", n => n.Node.Value));
+
+        Add("failover_suspicion_phi", "Suspicion of the phi-accrual detector against a peer.", n => n.Phi);
+        Add(
+            "failover_peer_heartbeat_age_seconds",
+            "Age of a peer's last heartbeat.",
+            n => n.HeartbeatAge?.TotalSeconds
+        );
+        Add(
+            "failover_peer_round_trip_seconds",
+            "Median round trip of recent heartbeats to a reachable peer.",
+            n => n.RoundTrip?.TotalSeconds
+        );
+        Add(
+            "failover_peer_reachable",
+            "Whether a peer is reachable (1) or not (0).",
+            n => n.Reachability == "reachable" ? 1 : 0
+        );
+        Gauge(
+            "failover_probe_state",
+            "1 for the state of the liveness probe to a peer.",
+            _peers,
+            _ => 1,
+            ("peer", n => n.Node.Value),
+            ("state", n => n.Probe)
+        );
+    }
+
+    private void AddNode(INodeService node)
+    {
+        Gauge("failover_formation_version", "Version of the formation state that this node knows.", _now.Version);
+        Gauge("failover_paused", "Whether automatic failover is switched off (1) or on (0).", _now.Paused ? 1 : 0);
+        Gauge(
+            "failover_node_problems",
+            "Problems that this node reports of itself; GET /health names them.",
+            _now.Problems.Length
+        );
+        Gauge(
+            "failover_alarms",
+            "Conditions in the formation that need an operator, such as tail files or repeated failovers; GET /cluster names them.",
+            _now.Alarms.Length
+        );
+        Gauge(
+            "failover_differing_settings",
+            "Settings that differ between live nodes; GET /cluster names them.",
+            _now.Notices.Count()
+        );
+        Gauge(
+            "failover_node_maintenance",
+            "Whether this node is in maintenance.",
+            _now.Nodes.Any(n => n.Node == node.Self && n.Maintenance) ? 1 : 0
+        );
+    }
+
+    private void AddSite(SiteDocument site)
+    {
+        void Add(string name, string help, double? value) =>
+            Gauge(name, help, [site.Site], _ => value, ("site", name => name));
+
+        Add("failover_site_active", "Whether this node's site is the active one.", site.Active == site.Site ? 1 : 0);
+        Add("failover_site_term", "The term of the active site that this node knows.", site.Term);
+        Add(
+            "failover_site_lag",
+            "At the active site: the most entries that a takeover would lose now. At the other: those it knows to be missing.",
+            site.Lag
+        );
+        Add(
+            "failover_site_lag_seconds",
+            "How old the newest moment is of which this site has everything.",
+            site.LagSeconds
+        );
+        Add("failover_site_tails", "Files with writes that the other site never got.", site.Tails.Count);
+    }
+
+    private void AddProcess(INodeService node)
+    {
+        Gauge(
+            "failover_build_info",
+            "1, with what this program is in its labels.",
+            [node.Self.Value],
+            _ => 1,
+            ("version", _ => NodeVersion.Text),
+            ("runtime", _ => RuntimeInformation.FrameworkDescription),
+            ("node", self => self)
+        );
+        Gauge("process_resident_memory_bytes", "Resident memory size in bytes.", Environment.WorkingSet);
+        Gauge(
+            "failover_managed_heap_bytes",
+            "Bytes that managed objects take, those included that nobody uses any more.",
+            GC.GetTotalMemory(forceFullCollection: false)
+        );
+        _registry
+            .Create.CreateCounter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.")
+            .IncTo(Environment.CpuUsage.TotalTime.TotalSeconds);
+        _registry
+            .Create.CreateCounter("failover_allocated_bytes_total", "Bytes of managed objects created since the start.")
+            .IncTo(GC.GetTotalAllocatedBytes());
+    }
+
+    private void Gauge(string name, string help, double value) => _registry.Create.CreateGauge(name, help).Set(value);
+
+    /// <summary>One series for each item that has the figure.</summary>
+    private void Gauge<T>(
+        string name,
+        string help,
+        IEnumerable<T> items,
+        Func<T, double?> figure,
+        params (string Name, Func<T, string> Value)[] labels
+    )
+    {
+        var gauge = _registry.Create.CreateGauge(name, help, [.. labels.Select(l => l.Name)]);
+        foreach (var item in items)
+        {
+            if (figure(item) is { } value)
+                gauge.WithLabels([.. labels.Select(l => l.Value(item))]).Set(value);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Akka.Actor;
+
+namespace Failover.Node.Status;
+
+/// <summary>
+/// Opens a file in the data directory now and then, as the node itself does only when it votes or its log has grown. While that is refused,
+/// the node says why. When the directory is gone, the node ends: its open files still take what is written, and nothing would find that again.
+/// </summary>
+/// <remarks>Any thread may read what it has found: a disk that hangs holds up nobody else.</remarks>
+internal sealed partial class DirectoryWatch(
+    NodeSettings settings,
+    IServiceProvider services,
+    TimeProvider time,
+    ILogger<DirectoryWatch> log
+) : BackgroundService
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+
+    private volatile string? _problem;
+    private volatile bool _isGone;
+
+    /// <summary>Null if all is well.</summary>
+    public string? Problem => _problem;
+
+    /// <summary>Whether this process can do no work any more.</summary>
+    public bool IsGone => _isGone;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(LookEvery, time);
+        for (Look(); !_isGone; Look())
+            await timer.WaitForNextTickAsync(stoppingToken);
+
+        LogGone(settings.DataDirectory);
+        EndGuard.EndWithin(EndGuard.Orderly);
+        _ = CoordinatedShutdown.Get(services.GetRequiredService<ActorSystem>()).Run(new DirectoryGone());
+    }
+
+    public void Look()
+    {
+        try
+        {
+            // The node writes it when it begins.
+            File.OpenHandle(Path.Combine(settings.DataDirectory, "pid")).Dispose();
+            _problem = null;
+        }
+        catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
+        {
+            // That file alone may have fallen victim to somebody who tidies up.
+            _isGone =
+                !Directory.Exists(settings.DataDirectory)
+                || Directory.GetFileSystemEntries(settings.DataDirectory) is [];
+            _problem = _isGone ? $"the data directory {settings.DataDirectory} is gone: the node ends" : null;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            _problem = $"no file can be opened in the data directory: {refused.Message}";
+        }
+    }
+
+    private sealed class DirectoryGone : CoordinatedShutdown.Reason
+    {
+        public override int ExitCode => 1;
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "The data directory {Path} is gone, and this node cannot do without it: it ends")]
+    private partial void LogGone(string path);
+}

@@ -1,0 +1,98 @@
+using Akka.Actor;
+using Failover.Core.Store;
+using Failover.Core.Views;
+using Failover.Messages;
+using Failover.Node.Gateway;
+using Failover.Node.Tests.Http;
+
+namespace Failover.Node.Tests.Desk;
+
+public sealed class GatewayActorTests()
+    : Akka.TestKit.Xunit2.TestKit(
+        """
+        akka { actor.provider = cluster, loglevel = WARNING }
+        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+        """
+    )
+{
+    private readonly FakeService _service = new();
+
+    [Fact]
+    public void A_write_goes_to_the_service_under_the_clients_own_mark()
+    {
+        var desk = Start();
+        var put = new Command.Put("k", "1");
+        var first = new SessionStamp("c", 7, CompletedBelow: 0);
+
+        desk.Tell(new Request.Write(1, default, put, first));
+        Assert.Equal(
+            new Answer(1, new RequestOutcome.Written(new CommandResult.Stored(1, true), new(3))),
+            ExpectMsg<Answer>()
+        );
+        Assert.Equal(
+            (put, "c", 7L, null),
+            (
+                _service.LastCommand,
+                _service.LastSession!.Client,
+                _service.LastSession.Request,
+                _service.LastSession.Since
+            )
+        );
+
+        desk.Tell(new Request.Write(1, default, put, first with { Since = Position.Zero }));
+        ExpectMsg<Answer>();
+        Assert.Equal(Position.Zero, _service.LastSession!.SinceIn(default));
+    }
+
+    [Fact]
+    public void A_refusal_and_a_failure_are_answers_too()
+    {
+        var desk = Start();
+
+        _service.Refusal = new(RefusalReason.NoPrimary, "no primary");
+        desk.Tell(new Request.Read(1, default, "k"));
+        Assert.Equal(
+            new Answer(1, new RequestOutcome.Refused(RefusalKind.Conflict, "no primary")),
+            ExpectMsg<Answer>()
+        );
+
+        _service.Failure = new InvalidOperationException("broken");
+        desk.Tell(new Request.Read(2, default, "k"));
+        Assert.Equal(new Answer(2, new RequestOutcome.Refused(RefusalKind.Conflict, "broken")), ExpectMsg<Answer>());
+    }
+
+    [Fact]
+    public void A_map_comes_in_parts_that_the_network_can_carry()
+    {
+        _service.Put("a", "1");
+        _service.Put("b", "2");
+
+        Start().Tell(new Request.CopyMap(5, default) { Replica = "standby" });
+
+        var parts = ReceiveN(3).Cast<MapPart>().ToArray();
+        Assert.Equal(["a", "b"], parts.SelectMany(part => part.Entries).Select(entry => entry.Key).Order());
+        Assert.Equal([false, false, true], parts.Select(part => part.Final));
+        Assert.Equal("standby", _service.LastReplica);
+    }
+
+    [Fact]
+    public void A_client_that_wants_the_state_hears_of_every_change()
+    {
+        var desk = Start();
+        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance));
+        var state = new FormationState(
+            new(Guid.NewGuid()),
+            2,
+            [],
+            ImmutableSortedDictionary<PartitionId, View>.Empty,
+            false,
+            [],
+            []
+        );
+        desk.Tell(new StateLearned(state));
+
+        Assert.Equal(new RegisterMessage.Committed(state), ExpectMsg<RegisterEnvelope>().Message);
+    }
+
+    private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service));
+}
