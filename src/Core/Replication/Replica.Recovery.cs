@@ -71,7 +71,7 @@ public sealed partial class Replica
             [.. entries.Where(e => e.Command is not Command.Barrier)]
         )
         {
-            Final = entries.Any(e => EntryCodec.IsExecuted(e)) ? MapAfterLog() : null,
+            Final = _map.Entries.Time > 0 || entries.Any(e => EntryCodec.IsExecuted(e)) ? MapAfterLog() : null,
         };
         if (tail.Written.Length + tail.Entries.Length > 0)
             effects.Add(new ReplicaEffect.KeepTail(tail));

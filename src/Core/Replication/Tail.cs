@@ -13,6 +13,6 @@ public sealed record Tail(
     ImmutableArray<LogEntry> Entries
 )
 {
-    /// <summary>The map after all entries, because an edit does not contain the whole value. Null if none is an executed entry.</summary>
+    /// <summary>The map after all entries, because an edit does not contain the whole value. Null before format 6.</summary>
     internal StoredMap? Final { get; init; }
 }

@@ -57,6 +57,8 @@ internal sealed class TailFiles(string directory)
             }
 
             writer.WriteNumber("version", line.Version);
+            if (line.Type is { } type && type != DataType.Json)
+                writer.WriteString("type", type.Name);
             if (line.Ttl > TimeSpan.Zero)
                 writer.WriteNumber("ttl", line.Ttl.TotalSeconds);
             writer.WriteNumber("partedAt", partedAt);

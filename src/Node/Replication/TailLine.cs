@@ -10,7 +10,8 @@ internal readonly record struct TailLine(
     Bytes? Json,
     long Version,
     TimeSpan Ttl = default,
-    long? Added = null
+    long? Added = null,
+    DataType? Type = null
 )
 {
     /// <summary>
@@ -20,7 +21,13 @@ internal readonly record struct TailLine(
     public static IEnumerable<TailLine> Of(Tail tail)
     {
         foreach (var (key, value) in tail.Written)
-            yield return new(key, value.Json, value.Version, value.Ttl);
+            yield return new(
+                key,
+                value.Json,
+                value.Version,
+                value.Ttl,
+                Type: tail.Final?.ItemOf(key) is { } item && item.Version == value.Version ? item.Value.Type : null
+            );
         var remaining = tail
             .Entries.Select(e => e.Command)
             .OfType<Command.Effects>()
@@ -51,7 +58,9 @@ internal readonly record struct TailLine(
         Effect.ReadAll(executed.Changes).Where(e => e.ChangesKey);
 
     private static TailLine OfItem(Bytes key, Item item, long version, long time) =>
-        item.Exists && item.ViewAt(time) is var view ? new(key, view.Json, version, view.Ttl) : new(key, null, version);
+        item.Exists && item.ViewAt(time) is var view
+            ? new(key, view.Json, version, view.Ttl, Type: item.Value.Type)
+            : new(key, null, version);
 
     /// <summary>Before format 6 the log holds commands.</summary>
     private static IEnumerable<TailLine> OfCommand(Command command, long version) =>

@@ -62,10 +62,10 @@ public sealed class TailFilesTests : IDisposable
 
         Assert.Equal(
             [
-                """{"key":"s","value":"x","version":2,"partedAt":1}""",
-                """{"key":"h","value":{"old":"1","a":"2","b":"3"},"version":3,"partedAt":1}""",
+                """{"key":"s","value":"x","version":2,"type":"string","partedAt":1}""",
+                """{"key":"h","value":{"old":"1","a":"2","b":"3"},"version":3,"type":"hash","partedAt":1}""",
                 """{"key":"gone","deleted":true,"version":3,"partedAt":1}""",
-                """{"key":"s","value":"x","version":4,"ttl":56,"partedAt":1}""",
+                """{"key":"s","value":"x","version":4,"type":"string","ttl":56,"partedAt":1}""",
             ],
             File.ReadLines(files.Kept[0]).Select(line => string.Concat(line.Split()))
         );
