@@ -96,7 +96,7 @@ public void Execute(PartitionId partition, Command command, TimeSpan timeout, Ac
 Loop!.Post(() => done(Refusal is { } refusal ? refusal : Run(partition, command)));
 
 public async Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, bool stale, TimeSpan timeout) =>
-Executes ? KeyPage.Decode(Run(partition, request)) : await Node.Routing.Legacy.NamedPages.Read(this, partition, request, timeout);
+Executes ? KeyPage.Decode(Run(partition, request)) : await Node.Api.Legacy.NamedPages.Read(this, partition, request, timeout);
 
 private Bytes Run(PartitionId partition, Command command) => ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;
 
