@@ -25,7 +25,10 @@ internal static class MapExport
             while (await lines.ReadLineAsync(cancel) is { } line)
             {
                 await to.WriteLineAsync(line.AsMemory(), cancel);
-                count += line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line)?.Part > 1 ? 0 : 1;
+                count +=
+                    line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line, out _)?.Part > 1
+                        ? 0
+                        : 1;
             }
             return count;
         }

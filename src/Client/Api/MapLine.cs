@@ -63,16 +63,26 @@ internal sealed record MapLine(
         {
             if (problem is not null)
                 throw new CommandException($"{name}:{number}: {problem}; nothing was applied");
-            if (!string.IsNullOrWhiteSpace(line))
-                yield return Parse(line)
-                    ?? throw new CommandException(
-                        $$"""{{name}}:{{number}}: expected {"key": …, "value": …} but found '{{(line.Length <= 60 ? line : line[..60] + "…")}}'; nothing was applied"""
-                    );
+            if (string.IsNullOrWhiteSpace(line))
+                continue;
+            if (Parse(line, out var field) is { } read)
+            {
+                yield return read;
+                continue;
+            }
+
+            // The fault may lie beyond the excerpt of a long line.
+            var found =
+                line.Length <= 60 ? $"'{line}'" : $"'{line[..60]}…'{(field is null ? "" : $" (check \"{field}\")")}";
+            throw new CommandException(
+                $$"""{{name}}:{{number}}: expected {"key": …, "value": …} but found {{found}}; nothing was applied"""
+            );
         }
     }
 
+    /// <param name="field">The invalid field, if it is known.</param>
     /// <returns>Null if the line is malformed.</returns>
-    public static MapLine? Parse(string line)
+    public static MapLine? Parse(string line, out string? field)
     {
         try
         {
@@ -81,19 +91,21 @@ internal sealed record MapLine(
             // Backups of ae7d4e1, and plain exports, mark a hash by whitespace.
             if (read is { Type: null } && JsonMarshal.GetRawUtf8Value(read.Value).StartsWith("{ \t \""u8))
                 read = read with { Type = "hash" };
-            return
-                read
-                    is { Key: not null, Ttl: null or > 0, ExpiresAt: null or > 0 }
-                        and (
-                            { Type: null, Key.Length: > 0, Part: null }
-                            or { Type: "string", Part: null }
-                            or { Type: "hash", Value.ValueKind: JsonValueKind.Object, Part: null or > 0 }
-                        )
-                ? read
-                : null;
+            field = read switch
+            {
+                null or { Key: null } or { Key: "", Type: null } => "key",
+                { Type: not (null or "string" or "hash") } => "type",
+                { Type: "hash", Value.ValueKind: not JsonValueKind.Object } => "value",
+                { Ttl: <= 0 } => "ttl",
+                { ExpiresAt: <= 0 } => "expiresAt",
+                { Part: <= 0 } or { Part: not null, Type: null or "string" } => "part",
+                _ => null,
+            };
+            return field is null ? read : null;
         }
-        catch (JsonException)
+        catch (JsonException malformed)
         {
+            field = malformed.Path is ['$', '.', .. var member] ? member : null;
             return null;
         }
     }

@@ -185,6 +185,17 @@ public sealed class BackupCommandsTests : IDisposable
         Assert.Equal("""{"a":{"f":"1"}}""", node.Requests[^1].Body);
     }
 
+    [Theory]
+    [InlineData("type")]
+    [InlineData("expiresAt")]
+    public async Task The_invalid_field_of_a_long_line_is_named(string field)
+    {
+        var file = _directory.Write("map.jsonl", $$"""{"key":"{{new string('k', 60)}}","value":1,"{{field}}":"x"}""");
+        await using var node = await FakeNode.StartAsync("{}");
+
+        Assert.Contains($"(check \"{field}\")", (await CommandRun.AgainstAsync(node, "import", file)).Error);
+    }
+
     [Fact]
     public async Task A_value_with_a_missing_part_is_refused()
     {
