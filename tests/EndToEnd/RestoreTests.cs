@@ -82,6 +82,7 @@ public sealed class RestoreTests
         await redis.StringSetAsync(raw, raw);
         var deadline = (await redis.KeyExpireTimeAsync("a"))!.Value;
 
+        var keys = (long)await redis.ExecuteAsync("DBSIZE");
         var exported = (await formation.Run("export", file)).Succeeded();
         await redis.StringSetAsync("a", "another type");
         await redis.KeyDeleteAsync(raw);
@@ -91,8 +92,8 @@ public sealed class RestoreTests
         );
         var imported = (await formation.Run("import", file)).Succeeded();
 
-        Assert.StartsWith("exported 2 keys", exported.Output);
-        Assert.StartsWith("imported 3 keys", imported.Output);
+        Assert.StartsWith($"exported {keys} keys", exported.Output);
+        Assert.StartsWith($"imported {keys + 1} keys", imported.Output);
         Assert.Contains("skipped 1 key that expired", imported.Error);
         Assert.False(await redis.KeyExistsAsync("b"));
         Assert.Equal(fields, await redis.HashGetAllAsync("a"));
