@@ -7,8 +7,8 @@ namespace Failover.Redis.Scripting;
 /// <remarks>Everything that runs share is read-only, so no state passes from one run to the next.</remarks>
 internal sealed class ScriptEngine
 {
-    private static readonly LuaValue Keys = "KEYS";
-    private static readonly LuaValue Argv = "ARGV";
+    private static readonly LuaString Keys = new("KEYS");
+    private static readonly LuaString Argv = new("ARGV");
 
     private readonly ScriptCache _cache = new();
     private readonly Machine _machine;

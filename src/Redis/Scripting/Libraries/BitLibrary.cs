@@ -11,7 +11,7 @@ internal static class BitLibrary
         bit.Define("tobit", args => Bits(args.Number(0)));
         bit.Define("bnot", args => ~Bits(args.Number(0)));
         bit.Define("bswap", args => BinaryPrimitives.ReverseEndianness(Bits(args.Number(0))));
-        bit.Define("tohex", args => ToHex(Bits(args.Number(0)), args.Integer(1, 8)));
+        bit.Define("tohex", args => ToHex(Bits(args.Number(0)), args[1].IsNil ? 8 : Bits(args.Number(1))));
         Fold("band", (a, b) => Bits(a) & Bits(b));
         Fold("bor", (a, b) => Bits(a) | Bits(b));
         Fold("bxor", (a, b) => Bits(a) ^ Bits(b));

@@ -26,14 +26,9 @@ internal static class Replies
     /// <summary>Converts an argument of a command. Numbers keep their full precision.</summary>
     public static Bytes ToWord(LuaValue value, Budget budget)
     {
-        if (value.IsNumber && value.Number == (long)value.Number)
-        {
-            Span<byte> digits = stackalloc byte[20];
-            ((long)value.Number).TryFormat(digits, out var length, default, CultureInfo.InvariantCulture);
-            return new(digits[..length].ToArray());
-        }
-
-        return value.ToText()?.Bytes
+        if (value.IsNumber)
+            return Numbers.ToBytes(value.Number, largestPlain: long.MaxValue);
+        return value.AsString?.Bytes
             ?? throw Failure("ERR Lua redis lib command arguments must be strings or integers", budget);
     }
 

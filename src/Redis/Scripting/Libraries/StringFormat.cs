@@ -86,7 +86,8 @@ internal static partial class StringFormat
         };
         if (digits.StartsWith('-'))
             (prefix, digits) = ("-", digits[1..]);
-        if (directive.Has('0') && !directive.Has('-') && double.IsFinite(number))
+        var allowsZeros = "feEgG".Contains(kind) ? double.IsFinite(number) : precision is null;
+        if (directive.Has('0') && !directive.Has('-') && allowsZeros)
             digits = digits.PadLeft(Math.Max(0, directive.Width - prefix.Length), '0');
         return char.IsUpper(kind) ? (prefix + digits).ToUpperInvariant() : prefix + digits;
     }

@@ -53,6 +53,9 @@ internal sealed class LuaString(Bytes bytes) : LuaObject
     public ReadOnlySpan<byte> Span => bytes.Span;
     public int Length => bytes.Length;
 
+    /// <summary>The read-only table in which this key was last found, and its index there. Threads replace it as a whole.</summary>
+    public Tuple<LuaTable, int>? LastLookup { get; set; }
+
     public int Hash
     {
         get

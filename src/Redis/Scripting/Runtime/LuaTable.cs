@@ -4,6 +4,7 @@ namespace Failover.Redis.Scripting.Runtime;
 internal sealed class LuaTable : LuaObject
 {
     private const int EntrySize = 48;
+    private const int LongestName = 32;
 
     private readonly Budget _budget;
 
@@ -54,6 +55,8 @@ internal sealed class LuaTable : LuaObject
     {
         get
         {
+            if (IsReadOnly && _hash is not null && key.AsString is { Length: <= LongestName } name)
+                return IndexOfName(name) is >= 0 and var index ? _hash.GetAt(index).Value : default;
             var offset = Offset(key);
             return offset < _count ? _array[offset]
                 : _hash is not null && _hash.TryGetValue(key, out var value) ? value
@@ -92,7 +95,7 @@ internal sealed class LuaTable : LuaObject
     }
 
     /// <summary>Replaces a value of a read-only table on behalf of the engine. It never fails on a limit.</summary>
-    public void Replace(LuaValue existingName, LuaValue value) => _hash?[existingName] = value;
+    public void Replace(LuaString existingName, LuaValue value) => _hash?.SetAt(IndexOfName(existingName), value);
 
     /// <summary>Moves to the next key; nil starts a traversal.</summary>
     public bool Next(ref LuaValue key, out LuaValue value)
@@ -141,6 +144,17 @@ internal sealed class LuaTable : LuaObject
     {
         _budget.Spend(Budget.Step + (key.AsString?.Length ?? 0) / 2);
         return key.IsNumber && (int)key.Number == key.Number ? (uint)((int)key.Number - 1) : uint.MaxValue;
+    }
+
+    /// <summary>The keys of a read-only table never move, so a compiled script hashes each library name once.</summary>
+    private int IndexOfName(LuaString name)
+    {
+        if (name.LastLookup is var (table, known) && table == this)
+            return known;
+        var index = _hash?.IndexOf(name) ?? -1;
+        if (index >= 0)
+            name.LastLookup = new(this, index);
+        return index;
     }
 
     private void Append(LuaValue value)

@@ -93,6 +93,9 @@ internal sealed partial class Machine
             OpCode.Sub => x - y,
             OpCode.Mul => x * y,
             OpCode.Div => x / y,
+            // Integer division is much faster than fmod.
+            OpCode.Mod when x is >= 0 and < 1e18 && y >= 1 && double.IsInteger(x) && double.IsInteger(y) => (long)x
+                % (long)y,
             OpCode.Mod => x % y is var rest && rest * y < 0 ? rest + y : rest + 0.0,
             OpCode.Pow => Math.Pow(x, y),
             _ => 0 - x,

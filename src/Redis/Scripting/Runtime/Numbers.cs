@@ -12,6 +12,17 @@ internal static class Numbers
             _ => number.ToString(format, CultureInfo.InvariantCulture),
         };
 
+    /// <summary>Formats with full precision.</summary>
+    /// <param name="largestPlain">Integers up to this magnitude have no exponent.</param>
+    public static Bytes ToBytes(double number, double largestPlain)
+    {
+        if (!double.IsInteger(number) || Math.Abs(number) > largestPlain)
+            return Format(number, "r");
+        Span<byte> digits = stackalloc byte[20];
+        ((long)number).TryFormat(digits, out var length, default, CultureInfo.InvariantCulture);
+        return new(digits[..length].ToArray());
+    }
+
     /// <returns>Null unless the text is a number.</returns>
     public static double? Parse(ReadOnlySpan<byte> text, Budget budget, int radix = 10)
     {
