@@ -9,7 +9,7 @@ namespace Failover.Bench.SideBySide;
 internal sealed record Load(IReadOnlyCollection<TimeSpan> Latencies, TimeSpan Cpu)
 {
     public const int Clients = 16;
-    public const int Seconds = 3;
+    public const int Seconds = 1;
     private const int Keys = 10_000;
 
     /// <summary>So many rounds are not counted: they are for whatever compiles as it runs.</summary>

@@ -1,10 +1,11 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/comparison.md.
-//   dotnet run -c Release --project bench/SideBySide -- [kill|freeze|disk|memory]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 using System.CommandLine;
 using Failover.Bench;
 using Failover.Bench.SideBySide;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Bench.SideBySide.Workloads;
 using Failover.Formation;
 
 var measures = new Argument<Measure[]>("measure")
@@ -12,12 +13,8 @@ var measures = new Argument<Measure[]>("measure")
     Description = "What to measure; all if none is named.",
     Arity = ArgumentArity.ZeroOrMore,
 };
-var rounds = new Option<int>("--rounds") { Description = "How often.", DefaultValueFactory = _ => 5 };
-var only = new Option<string>("--only")
-{
-    Description = "A part of a contestant's name.",
-    DefaultValueFactory = _ => "",
-};
+var rounds = new Option<int>("--rounds") { Description = "How often.", DefaultValueFactory = _ => 3 };
+var only = new Option<string>("--only") { Description = "A part of a row's name.", DefaultValueFactory = _ => "" };
 var roundTrips = new Option<ushort[]>("--round-trip")
 {
     Description = "Milliseconds between servers, for kill and cut beside etcd. Needs root.",
@@ -39,8 +36,11 @@ command.SetAction(
         var entrants =
             delays.Length > 0
                 ? delays.SelectMany(delay => new[] { OursWithService.At(delay), Etcd.At(delay) })
-                : [.. Ours.Entrants, .. Etcd.Entrants, .. Redis.Entrants, .. Garnet.Entrants];
-        var possible = entrants.SelectMany(e => e.Measures).Distinct().ToArray();
+                : [.. Ours.Entrants, .. Etcd.Entrants, .. RedisPair.Entrants, .. Garnet.Entrants];
+        Measure[] possible =
+            delays.Length > 0
+                ? [Measure.Kill, Measure.Cut]
+                : [Measure.Disk, Measure.Memory, Measure.Kill, Measure.Freeze, Measure.Others];
         var chosen = arguments.GetValue(measures) is { Length: > 0 } named ? named : possible;
         if (chosen.Except(possible).Any())
             return Refuse("cut needs --round-trip, which applies only to kill and cut");
@@ -63,6 +63,20 @@ static int Refuse(string reason)
 
 static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int rounds, string only, CancellationToken stop)
 {
+    if (measure is Measure.Disk or Measure.Memory)
+    {
+        try
+        {
+            await WorkloadTable.Print(measure == Measure.Disk, rounds, only, stop);
+            return true;
+        }
+        catch (Exception failed) when (!stop.IsCancellationRequested)
+        {
+            Console.WriteLine($"{measure} failed: {failed.Message}");
+            return false;
+        }
+    }
+
     var loses = measure is Measure.Kill or Measure.Freeze or Measure.Cut;
     var entrants = all.Where(e =>
             e.Measures.Contains(measure) && e.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
@@ -73,8 +87,8 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
         Console.WriteLine($"- {entrant.Name}: {entrant.Settings}");
     Console.WriteLine(
         loses
-            ? $"\n| {"who", -22} |     p50 |     max | acknowledged | lost |\n| :--- | ---: | ---: | ---: | ---: |"
-            : $"\n| {"who", -22} | writes/s |     p50 |     p99 | CPU per write |\n| :--- | ---: | ---: | ---: | ---: |"
+            ? $"\n| {"system", -22} |     p50 |     max | acknowledged | lost |\n| :--- | ---: | ---: | ---: | ---: |"
+            : $"\n| {"system", -22} | writes/s |     p50 |     p99 | CPU per write |\n| :--- | ---: | ---: | ---: | ---: |"
     );
 
     var complete = true;

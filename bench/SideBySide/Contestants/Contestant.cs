@@ -16,11 +16,14 @@ internal enum Measure
     /// <summary>The leader is cut off from its peers. Clients still reach it.</summary>
     Cut,
 
-    /// <summary>Writes per second, replicated and on disk.</summary>
+    /// <summary>The workloads beside Redis, with two copies on disk.</summary>
     Disk,
 
-    /// <summary>Writes per second, replicated, in memory.</summary>
+    /// <summary>The workloads beside Redis, with two copies in memory.</summary>
     Memory,
+
+    /// <summary>Writes beside products that cannot be configured to give the same guarantee.</summary>
+    Others,
 }
 
 /// <summary>One way to run one product.</summary>

@@ -10,15 +10,9 @@ internal sealed class Garnet(params string[] options) : Contestant
         [
             new(
                 "Garnet",
-                "1 primary, 1 replica; aof-commit-wait: on the disk of the primary, asynchronously to the replica",
-                [Measure.Disk],
+                "two copies, acknowledged on the primary's disk only",
+                [Measure.Others],
                 () => new Garnet("--aof-commit-wait")
-            ),
-            new(
-                "Garnet",
-                "1 primary, 1 replica; acknowledged before the disk or the replica has it",
-                [Measure.Memory],
-                () => new Garnet()
             ),
         ];
 

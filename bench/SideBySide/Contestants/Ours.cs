@@ -20,23 +20,17 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
                 [Measure.Kill, Measure.Freeze],
                 () => new Ours(speaksRedis: false)
             ),
-            .. new[] { ("ours", true), ("ours, HTTP", false) }.SelectMany(by =>
-                new Entrant[]
-                {
-                    new(by.Item1, "defaults: on the disks of two data nodes", [Measure.Disk], () => new Ours(by.Item2)),
-                    new(
-                        by.Item1,
-                        "durability = memory, two copies",
-                        [Measure.Memory],
-                        () => new Ours(by.Item2, "--set", "failover.replication.durability=memory")
-                    ),
-                }
+            new(
+                "ours, HTTP",
+                "three copies, acknowledged on three disks",
+                [Measure.Others],
+                () => new Ours(speaksRedis: false, "--nodes", "3")
             ),
             new(
-                "ours, three copies",
-                "three data nodes",
-                [Measure.Disk],
-                () => new Ours(speaksRedis: true, "--nodes", "3")
+                "ours, RESP",
+                "two copies, acknowledged on two disks",
+                [Measure.Others],
+                () => new Ours(speaksRedis: true)
             ),
         ];
 
@@ -60,8 +54,10 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
         return _nodes.Index().Single(n => n.Item.Name == cluster.Primary()).Index;
     }
 
+    public int Port(int server) => new Uri($"redis://{_nodes[server].Redis}").Port;
+
     public override IClient Connect(int server) =>
-        speaksRedis ? new RespClient(new Uri($"redis://{_nodes[server].Redis}").Port) : new Client(_nodes[server].Http);
+        speaksRedis ? new RespClient(Port(server)) : new Client(_nodes[server].Http);
 
     public override async ValueTask DisposeAsync()
     {

@@ -1,0 +1,95 @@
+using System.Text.RegularExpressions;
+
+namespace Failover.Bench.SideBySide.Contestants;
+
+/// <summary>A primary and one replica of Redis or Valkey: the program in <c>REDIS_SERVER</c>, or <c>redis-server</c>.</summary>
+/// <param name="persistence">Lines of the servers' configuration.</param>
+/// <param name="sentinels">None, or three for failover.</param>
+/// <param name="waits">See <see cref="RespClient"/>.</param>
+internal sealed class RedisPair(string persistence, int sentinels = 0, bool waits = false) : Contestant
+{
+    public const string Always = "appendonly yes\nappendfsync always";
+    public const string InMemory = "appendonly no";
+    private const string EverySecond = "appendonly yes\nappendfsync everysec";
+    private const int DownAfterMilliseconds = 200;
+
+    private int[] _ports = [];
+
+    public static IEnumerable<Entrant> Entrants =>
+        [
+            new(
+                "Redis, WAIT 1",
+                $"two copies, three Sentinels, down-after {DownAfterMilliseconds} ms, appendfsync always",
+                [Measure.Kill, Measure.Freeze],
+                () => new RedisPair(Always, sentinels: 3, waits: true)
+            ),
+            new(
+                "Redis, asynchronous",
+                $"two copies, three Sentinels, down-after {DownAfterMilliseconds} ms, appendfsync everysec",
+                [Measure.Freeze],
+                () => new RedisPair(EverySecond, sentinels: 3)
+            ),
+        ];
+
+    public override int Servers => 2;
+
+    public int Port(int server) => _ports[server];
+
+    public override async Task<int> Start(CancellationToken cancellation)
+    {
+        _ports = FreePorts(Servers + sentinels);
+        // By default, a replica's first synchronization starts after 5 s.
+        string[] settings = ["save \"\"", "repl-diskless-sync-delay 0", persistence];
+        Start(_ports[0], settings);
+        await Reports(_ports[0], "PONG", "PING");
+        if (await Ask(_ports[0], cancellation, "COMMAND", "INFO", "WAITAOF") == "$-1")
+            throw new InvalidOperationException("set REDIS_SERVER to Redis or Valkey 7.2 or newer");
+        Start(_ports[1], [.. settings, $"replicaof 127.0.0.1 {_ports[0]}"]);
+        // A Sentinel looks for replicas when it starts, and then only every ten seconds.
+        await Reports(_ports[0], "state=online", "INFO", "replication");
+
+        foreach (var port in _ports[Servers..])
+            Start(
+                port,
+                [
+                    $"sentinel monitor m 127.0.0.1 {_ports[0]} 2",
+                    $"sentinel down-after-milliseconds m {DownAfterMilliseconds}",
+                ],
+                "--sentinel"
+            );
+        foreach (var port in _ports[Servers..])
+        {
+            await Reports(port, "num-slaves 1", "SENTINEL", "MASTER", "m");
+            await Reports(port, $"num-other-sentinels {sentinels - 1}", "SENTINEL", "MASTER", "m");
+        }
+        return 0;
+
+        Task Reports(int port, string text, params string[] command) =>
+            Until(
+                async () => (await Ask(port, cancellation, command)).Contains(text, StringComparison.Ordinal),
+                cancellation
+            );
+    }
+
+    /// <summary>A promoted replica has no replica to wait for. Like our promoted standby, it continues with one copy.</summary>
+    public override IClient Connect(int server) => new RespClient(_ports[server], waits && server == 0);
+
+    public async Task<string> Version(CancellationToken cancellation) =>
+        Regex
+            .Matches(await Ask(_ports[0], cancellation, "INFO", "server"), @"(redis|valkey)_version:(\S+)")[^1]
+            .Result("$1 $2");
+
+    private static async Task<string> Ask(int port, CancellationToken cancellation, params string[] command)
+    {
+        using var client = new RespClient(port);
+        return await client.Ask(cancellation, command);
+    }
+
+    private void Start(int port, string[] settings, params string[] options)
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(Files, $"{port}"));
+        var file = Path.Combine(directory.FullName, "redis.conf");
+        File.WriteAllLines(file, [$"port {port}", "bind 127.0.0.1", $"dir {directory.FullName}", .. settings]);
+        Run(Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "redis-server", [file, .. options]);
+    }
+}

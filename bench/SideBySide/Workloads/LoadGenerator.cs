@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Failover.Bench.SideBySide.Contestants;
+
+namespace Failover.Bench.SideBySide.Workloads;
+
+/// <param name="P99">The latency of one batch.</param>
+/// <param name="GeneratorCpu">The share of one core that the generator used.</param>
+internal sealed record Throughput(double PerSecond, TimeSpan P99, double GeneratorCpu);
+
+/// <summary>Closed-loop load from one thread. Requests are encoded in advance, so a batch costs one send and one receive.</summary>
+/// <param name="suffix">Commands that end each batch, such as <c>WAIT</c>.</param>
+internal sealed class LoadGenerator(Workload workload, int port, params string[][] suffix)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    private readonly byte[][] _operations =
+    [
+        .. Enumerable.Range(0, workload.Keys).Shuffle().Select(n => RespClient.Encode(workload.Operation(n))),
+    ];
+    private readonly byte[] _suffix = RespClient.Encode(suffix);
+    private readonly int _replies = workload.Depth * workload.Operation(0).Length + suffix.Length;
+    private readonly ArrayBufferWriter<byte> _batch = new();
+    private long _sent;
+
+    /// <summary>The first run lasts until it has used every key.</summary>
+    public Throughput Run(TimeSpan duration)
+    {
+        var connections = new Dictionary<Socket, Connection>();
+        try
+        {
+            while (connections.Count < workload.Connections)
+            {
+                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+                {
+                    NoDelay = true,
+                };
+                connections.Add(socket, new());
+                socket.Connect(IPAddress.Loopback, port);
+            }
+
+            return Measure(connections, duration);
+        }
+        finally
+        {
+            foreach (var socket in connections.Keys)
+                socket.Dispose();
+        }
+    }
+
+    private Throughput Measure(Dictionary<Socket, Connection> connections, TimeSpan duration)
+    {
+        var (latencies, ready) = (new List<TimeSpan>(), new List<Socket>());
+        var (clock, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
+        foreach (var (socket, connection) in connections)
+            Send(socket, connection);
+        while (clock.Elapsed < duration || _sent < workload.Keys || latencies.Count == 0)
+        {
+            ready.Clear();
+            ready.AddRange(connections.Keys);
+            Socket.Select(ready, null, null, Timeout);
+            if (ready.Count == 0)
+                throw new TimeoutException($"no reply within {Timeout.TotalSeconds} s");
+            foreach (var socket in ready)
+            {
+                var connection = connections[socket];
+                if (!connection.Receive(socket))
+                    continue;
+                latencies.Add(Stopwatch.GetElapsedTime(connection.SentAt));
+                Send(socket, connection);
+            }
+        }
+
+        var (elapsed, used) = (clock.Elapsed, Environment.CpuUsage.TotalTime - cpu);
+        return new(
+            latencies.Count * workload.Depth / elapsed.TotalSeconds,
+            Quantile.Of(latencies, 0.99),
+            used / elapsed
+        );
+    }
+
+    private void Send(Socket socket, Connection connection)
+    {
+        _batch.ResetWrittenCount();
+        for (var i = 0; i < workload.Depth; i++)
+            _batch.Write(_operations[_sent++ % _operations.Length]);
+        _batch.Write(_suffix);
+        connection.Expect(_replies);
+        socket.Send(_batch.WrittenSpan);
+    }
+
+    private sealed class Connection
+    {
+        private readonly ArrayBufferWriter<byte> _input = new();
+        private ReplyCounter _counter;
+
+        public long SentAt { get; private set; }
+
+        public void Expect(int replies)
+        {
+            _input.ResetWrittenCount();
+            (_counter, SentAt) = (new(replies), Stopwatch.GetTimestamp());
+        }
+
+        /// <returns>Whether all replies have arrived.</returns>
+        public bool Receive(Socket socket)
+        {
+            var length = socket.Receive(_input.GetSpan(8192));
+            _input.Advance(length > 0 ? length : throw new IOException("the server closed the connection"));
+            return _counter.IsComplete(_input.WrittenSpan);
+        }
+    }
+}

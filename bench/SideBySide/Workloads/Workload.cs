@@ -1,0 +1,86 @@
+namespace Failover.Bench.SideBySide.Workloads;
+
+/// <summary>Traffic that applications send to Redis.</summary>
+/// <param name="Operation">The commands of one operation on the key with a given number.</param>
+internal sealed record Workload(string Name, Func<int, string[][]> Operation)
+{
+    private const string Limiter =
+        "local n=redis.call('incr',KEYS[1]) if n==1 then redis.call('pexpire',KEYS[1],60000) end return n";
+    private const string Unlock =
+        "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
+
+    private static readonly string Value = new('v', 100);
+
+    /// <summary>The order matters: GET reads the keys that SET wrote.</summary>
+    public static IReadOnlyList<Workload> All { get; } =
+    [
+        new("SET", Set),
+        new("SET, pipelines of 32", Set) { Depth = 32 },
+        new("GET", Get) { Writes = false },
+        new("GET, pipelines of 32", Get) { Writes = false, Depth = 32 },
+        new("session: HSET + EXPIRE", Session),
+        new("session, one shared connection", Session) { Connections = 1, Depth = 32 },
+        new(
+            "lock: SET NX + script",
+            n =>
+                [
+                    ["SET", $"l{n}", "me", "NX", "PX", "9000"],
+                    ["EVAL", Unlock, "1", $"l{n}", "me"],
+                ]
+        ),
+        new(
+            "limiter script, one key",
+            _ =>
+                [
+                    ["EVAL", Limiter, "1", "r"],
+                ]
+        )
+        {
+            Keys = 1,
+        },
+        new(
+            "MULTI INCR EXPIRE, one key",
+            _ =>
+                [
+                    ["MULTI"],
+                    ["INCR", "m"],
+                    ["EXPIRE", "m", "60"],
+                    ["EXEC"],
+                ]
+        )
+        {
+            Keys = 1,
+        },
+        new(
+            "HSET, a hash of 5,000 fields",
+            n =>
+                [
+                    ["HSET", "big", $"f{n % 5000}", $"{Value}{n}"],
+                ]
+        ),
+    ];
+
+    public int Connections { get; init; } = 16;
+
+    /// <summary>The operations that a connection sends before it waits for their replies.</summary>
+    public int Depth { get; init; } = 1;
+
+    public int Keys { get; init; } = 10_000;
+    public bool Writes { get; init; } = true;
+
+    private static string[][] Set(int n) =>
+        [
+            ["SET", $"k{n}", Value],
+        ];
+
+    private static string[][] Get(int n) =>
+        [
+            ["GET", $"k{n}"],
+        ];
+
+    private static string[][] Session(int n) =>
+        [
+            ["HSET", $"s{n}", "data", Value, "at", $"{n}"],
+            ["EXPIRE", $"s{n}", "1200"],
+        ];
+}

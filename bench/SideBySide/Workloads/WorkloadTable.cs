@@ -1,0 +1,69 @@
+using Failover.Bench.SideBySide.Contestants;
+
+namespace Failover.Bench.SideBySide.Workloads;
+
+/// <summary>Compares us with Redis on every workload. Both acknowledge a write once two copies have it.</summary>
+internal static class WorkloadTable
+{
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.6);
+
+    /// <summary>The time that the JIT compiler needs for the paths that all workloads share.</summary>
+    private static readonly TimeSpan FirstWarmUp = TimeSpan.FromSeconds(6);
+
+    public static async Task Print(bool onDisk, int rounds, string only, CancellationToken stop)
+    {
+        await using var ours = new Ours(
+            speaksRedis: true,
+            "--set",
+            $"failover.replication.durability={(onDisk ? "disk" : "memory")}"
+        );
+        await using var redis = new RedisPair(onDisk ? RedisPair.Always : RedisPair.InMemory);
+        var (ourPort, theirPort) = (ours.Port(await ours.Start(stop)), redis.Port(await redis.Start(stop)));
+        new LoadGenerator(Workload.All[0], ourPort).Run(FirstWarmUp);
+        new LoadGenerator(Workload.All[0], theirPort).Run(Round);
+
+        Console.WriteLine(
+            $"\n{(onDisk ? Measure.Disk : Measure.Memory)}, {rounds} rounds, {await redis.Version(stop)}\n"
+        );
+        Console.WriteLine("| workload | ours, ops/s | p99 | Redis, ops/s | p99 | ratio | generator CPU |");
+        Console.WriteLine("| :--- | ---: | ---: | ---: | ---: | ---: | ---: |");
+        foreach (var workload in Workload.All.Where(w => w.Name.Contains(only, StringComparison.OrdinalIgnoreCase)))
+        {
+            var (us, them) = (
+                new LoadGenerator(workload, ourPort),
+                new LoadGenerator(workload, theirPort, Wait(workload, onDisk))
+            );
+            us.Run(2 * Round);
+            them.Run(TimeSpan.Zero);
+            // Alternating spreads the machine's noise over both.
+            var results = new (Throughput Ours, Throughput Theirs)[rounds];
+            for (var round = 0; round < rounds; round++)
+            {
+                stop.ThrowIfCancellationRequested();
+                results[round] = (us.Run(Round), them.Run(Round));
+            }
+
+            var (a, b) = (Median(results.Select(r => r.Ours)), Median(results.Select(r => r.Theirs)));
+            Console.WriteLine(
+                $"| {workload.Name} | {Cells(a)} | {Cells(b)} | {a.PerSecond / b.PerSecond:0.00} | {a.GeneratorCpu:0%} / {b.GeneratorCpu:0%} |"
+            );
+        }
+
+        Throughput Median(IEnumerable<Throughput> all) => all.OrderBy(t => t.PerSecond).ElementAt((rounds - 1) / 2);
+    }
+
+    /// <summary>Without other traffic a replica reports its fsync only once a second, so a single connection uses the weaker WAIT.</summary>
+    private static string[][] Wait(Workload workload, bool onDisk) =>
+        !workload.Writes ? []
+        : onDisk && workload.Connections > 1
+            ?
+            [
+                ["WAITAOF", "1", "1", "0"],
+            ]
+        :
+        [
+            ["WAIT", "1", "0"],
+        ];
+
+    private static string Cells(Throughput t) => $"{t.PerSecond:N0} | {t.P99.TotalMilliseconds:0.00} ms";
+}
