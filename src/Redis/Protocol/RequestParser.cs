@@ -10,6 +10,9 @@ internal sealed class RequestParser(long limit)
     private const int MaxUnauthenticatedWordBytes = 16 * 1024;
     private const int MaxRetainedWords = 1024;
 
+    /// <summary>Lengths don't count towards the limit, so leading zeros must not fill the buffer.</summary>
+    private const int MaxDigits = 20;
+
     private readonly PackedBuffer _buffer = new();
     private readonly List<(int Offset, int Length)> _ranges = [];
     private Bytes[] _words = [];
@@ -55,7 +58,17 @@ internal sealed class RequestParser(long limit)
         }
         else
         {
-            if (_at == 0 && !TryNumber(input, ref _at, "multibulk", isAuthenticated ? MaxWords : MaxUnauthenticatedWords, isAuthenticated, out _expected))
+            if (
+                _at == 0
+                && !TryNumber(
+                    input,
+                    ref _at,
+                    "multibulk",
+                    isAuthenticated ? MaxWords : MaxUnauthenticatedWords,
+                    isAuthenticated,
+                    out _expected
+                )
+            )
                 return false;
             while (_ranges.Count < _expected)
             {
@@ -91,7 +104,16 @@ internal sealed class RequestParser(long limit)
             return false;
         if (input[at] != '$')
             throw new FormatException($"expected '$', got '{(char)input[at]}'");
-        if (!TryNumber(input, ref at, "bulk", isAuthenticated ? (int)Math.Min(limit, int.MaxValue) : MaxUnauthenticatedWordBytes, isAuthenticated, out var length))
+        if (
+            !TryNumber(
+                input,
+                ref at,
+                "bulk",
+                isAuthenticated ? (int)Math.Min(limit, int.MaxValue) : MaxUnauthenticatedWordBytes,
+                isAuthenticated,
+                out var length
+            )
+        )
             return false;
         if (length < 0)
             throw new FormatException("invalid bulk length");
@@ -104,12 +126,23 @@ internal sealed class RequestParser(long limit)
         return true;
     }
 
-    private static bool TryNumber(ReadOnlySpan<byte> input, ref int at, string what, int max, bool isAuthenticated, out int number)
+    private static bool TryNumber(
+        ReadOnlySpan<byte> input,
+        ref int at,
+        string what,
+        int max,
+        bool isAuthenticated,
+        out int number
+    )
     {
         number = 0;
         if (!TryLine(input, ref at, out var line))
             return false;
-        if (!System.Buffers.Text.Utf8Parser.TryParse(line[1..], out long value, out var digits) || digits != line.Length - 1)
+        if (
+            !System.Buffers.Text.Utf8Parser.TryParse(line[1..], out long value, out var digits)
+            || digits != line.Length - 1
+            || digits > MaxDigits
+        )
             throw new FormatException($"invalid {what} length");
         if (value > max)
             throw new FormatException($"{(isAuthenticated ? "invalid" : "unauthenticated")} {what} length");
