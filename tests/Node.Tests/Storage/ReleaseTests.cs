@@ -12,7 +12,7 @@ public sealed class ReleaseTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
-    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0"];
+    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0"];
 
     public void Dispose() => _directory.Dispose();
 
