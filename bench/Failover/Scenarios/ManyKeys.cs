@@ -89,14 +89,32 @@ internal static class ManyKeys
         async Task Restart(long keys)
         {
             await redis.CloseAsync();
+            await formation.StopNode(primary.Name);
+            await formation.StartNode(primary.Name);
+            await formation.Until(
+                primary.Name,
+                c => c.Reported(primary.Name) == "standby",
+                "it is a standby",
+                Stage.Patience
+            );
+            using var process = Process.GetProcessById(formation.Node(primary.Name).Pid!.Value);
+            var start = DateTime.Now - process.StartTime;
+            if (start > StartPerMillionKeys * Math.Max(1, data.Keys / 1e6))
+                broken.Add(
+                    $"a node took {Row.Ms(start)} to start:{Stage.LogsBetween(formation, process.StartTime, DateTime.Now)}"
+                );
+
+            await formation.Whole(Stage.Patience);
             (await formation.Run("down")).Succeeded();
             var up = formation.Up(order.Options);
-            var start = await Recovery.Serving(formation);
+            var all = await Recovery.Serving(formation);
             await up;
             var restarted = await BulkData.Primary(formation);
-            columns.AddRange(("start", Row.Ms(start)), ("resident", BulkData.Resident(restarted)));
-            if (start > StartPerMillionKeys * Math.Max(1, data.Keys / 1e6))
-                broken.Add($"the start took {Row.Ms(start)}");
+            columns.AddRange(
+                ("start of one node", Row.Ms(start)),
+                ("of all", Row.Ms(all)),
+                ("resident", BulkData.Resident(restarted))
+            );
             await using var again = await BulkData.Connect(restarted);
             if (await again.GetServers().Single().DatabaseSizeAsync() is var found && found != keys)
                 broken.Add($"{found} of {keys} keys are left after the restart");
