@@ -11,7 +11,7 @@ public sealed class ArchitectureTests
     [InlineData("Core")]
     [InlineData("Messages", "Core")]
     [InlineData("Storage", "Core")]
-    [InlineData("Redis", "Core")]
+    [InlineData("Redis", "Core", "Transport")]
     [InlineData("Monitor", "Core", "Messages")]
     [InlineData("Transport", "Core", "Messages")]
     public void A_project_uses_only_the_projects_below_it(string project, params string[] allowed)
@@ -38,9 +38,9 @@ public sealed class ArchitectureTests
         "Node",
         "Configuration",
         "Feed Membership Metrics",
-        "Heartbeats",
+        "Heartbeats Replication",
         "Routing",
-        "Application Replication Status",
+        "Application Status",
         "Services Sites",
         "Api",
         "Dns Gateway Http Redis",
