@@ -34,12 +34,16 @@ internal static class CommandTable
         if (request.Length == 1 || spec.Subcommands is null)
             return Allows(spec.Arity, request.Length) ? spec : throw Errors.Arity(spec.Name);
         var name = Encoding.UTF8.GetString(request[1].Span);
-        return !spec.Subcommands.TryGetValue(name.ToUpperInvariant(), out var arity) ? throw new ErrorReplyException($"ERR unknown subcommand '{name}'. Try {spec.Name} HELP.")
+        return ArityOf(spec, request) is not { } arity ? throw new ErrorReplyException($"ERR unknown subcommand '{name}'. Try {spec.Name} HELP.")
             : Allows(arity, request.Length) ? spec
             : throw Errors.Arity($"{spec.Name}|{name}");
     }
 
-    public static bool Allows(int arity, int words) => arity >= 0 ? words == arity : words >= -arity;
+    /// <returns>Null for an unknown subcommand.</returns>
+public static int? ArityOf(CommandSpec spec, ReadOnlySpan<Bytes> request) =>
+request.Length == 1 || spec.Subcommands is null ? spec.Arity : spec.Subcommands.TryGetValue(request[1].ToString().ToUpperInvariant(), out var arity) ? arity : null;
+
+public static bool Allows(int arity, int words) => arity >= 0 ? words == arity : words >= -arity;
 
     private static ErrorReplyException Unknown(ReadOnlySpan<Bytes> request)
     {

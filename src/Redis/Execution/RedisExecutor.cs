@@ -112,10 +112,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     }
 
     Reply IScriptHost.Call(ReadOnlySpan<Bytes> words) =>
-        CommandTable.Find(words[0]) is not { } spec
-        || (words.Length > 1 && spec.Subcommands?.ContainsKey(words[1].ToString().ToUpperInvariant()) == false)
-            ? Reply.Error("ERR Unknown Redis command called from script")
-        : !CommandTable.Allows(spec.Arity, words.Length)
+        CommandTable.Find(words[0]) is not { } spec || CommandTable.ArityOf(spec, words) is not { } arity ? Reply.Error("ERR Unknown Redis command called from script")
+        : !CommandTable.Allows(arity, words.Length)
             ? Reply.Error("ERR Wrong number of args calling Redis command from script")
         : spec.Handler is null || spec.Has(Traits.NotInScripts)
             ? Reply.Error("ERR This Redis command is not allowed from script")

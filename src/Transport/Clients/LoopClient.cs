@@ -83,12 +83,22 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
 
     public override async ValueTask DisposeAsync()
     {
-        socket.Dispose();
+        if (_protocol is not null) await Linger().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); socket.Dispose();
         await _disposed.CancelAsync();
         await base.DisposeAsync();
     }
 
-    private void Receive()
+    /// <summary>Closing with unread input resets the connection, and the client would lose its last replies.</summary>
+private async Task Linger()
+{
+socket.Shutdown(SocketShutdown.Send);
+using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+using var quiet = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
+var discarded = new byte[4096];
+do { quiet.CancelAfter(TimeSpan.FromMilliseconds(250)); } while (await socket.ReceiveAsync(discarded, quiet.Token) > 0);
+}
+
+private void Receive()
     {
         var buffer = _buffer ??= new byte[64 * 1024];
         var count = socket.Receive(buffer.AsSpan(), SocketFlags.None, out var error);
