@@ -186,7 +186,7 @@ internal static class ReplicaCodec
 
     private static ByteString Join(ImmutableArray<LogEntry> entries)
     {
-        var records = new byte[entries.Sum(e => e.Record.Length)];
+        var records = GC.AllocateUninitializedArray<byte>(entries.Sum(e => e.Record.Length));
         var length = 0;
         foreach (var entry in entries)
         {

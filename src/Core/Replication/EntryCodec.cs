@@ -56,6 +56,16 @@ public static class EntryCodec
         return entries.DrainToImmutable();
     }
 
+    /// <summary>The first key that an executed entry changes; empty for any other entry.</summary>
+    internal static Bytes FirstKey(in LogEntry entry)
+    {
+        var reader = new PackedReader(entry.Record);
+        if (reader.ReadByte() != Effects)
+            return default;
+        reader.ReadNumber();
+        return reader.ReadCount() > 0 && (EffectKind)reader.ReadByte() <= EffectKind.Copy ? reader.ReadText() : default;
+    }
+
     /// <summary>Whether it needs format 6.</summary>
     internal static bool IsExecuted(in LogEntry entry) => entry.Record.Span[0] == Effects;
 
@@ -307,7 +317,7 @@ internal sealed class EntryWriter
     {
         var most = MostOf(command, session);
         if (_piece.Length - _filled < most)
-            (_piece, _filled) = (new byte[Math.Max(Piece, most)], 0);
+            (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(Math.Max(Piece, most)), 0);
         var length = Encode(_piece.AsSpan(_filled), position, command, session);
         _filled += length;
         return new LogEntry(position, _piece.AsMemory(_filled - length, length));

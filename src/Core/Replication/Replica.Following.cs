@@ -88,7 +88,11 @@ public sealed partial class Replica
         if (IsUnconfirmed)
             Confirm(replicate);
         _toApply = Math.Min(replicate.Commit, _verified);
-        ApplySome(_toApply, releasesReplies: false, effects);
+        // The primary waits for the new entries to be stored, not for the previous ones to be applied.
+        if (replicate.Entries is [var first, ..] && EntryCodec.IsExecuted(first) && _commit < _toApply)
+            ScheduleFlush(effects);
+        else
+            ApplySome(_toApply, releasesReplies: false, effects);
         RecordHandOver(now, effects);
         if (replicate.Confirm || replicate.Entries.Length > 0)
         {

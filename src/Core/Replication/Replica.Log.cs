@@ -47,8 +47,10 @@ public sealed partial class Replica
     /// <summary>Applies committed entries and lets go of those that nobody needs entry by entry any more.</summary>
     private void ApplyThrough(long sequence, bool releasesReplies, ICollection<ReplicaEffect> effects)
     {
-        while (_commit < sequence)
+        for (var prefetched = _commit; _commit < sequence; )
         {
+            if (_commit == prefetched && sequence - _commit > 2)
+                prefetched = Prefetch(sequence);
             var entry = _log[_commit + 1];
             var result = _sessions.Apply(entry, _map);
             if (EntryCodec.IsExecuted(entry) && Role is not (ReplicaRole.Primary or ReplicaRole.Draining))
@@ -61,6 +63,16 @@ public sealed partial class Replica
         }
 
         DropWhatNobodyNeeds();
+    }
+
+    /// <returns>The last sequence whose key was prefetched.</returns>
+    private long Prefetch(long through)
+    {
+        Span<uint> hashes = stackalloc uint[(int)Math.Min(KeyTable.PrefetchedKeys, through - _commit)];
+        for (var i = 0; i < hashes.Length; i++)
+            hashes[i] = Bytes.HashOf(EntryCodec.FirstKey(_log[_commit + 1 + i]).Span);
+        _map.Entries.Database(0)?.Prefetch(hashes);
+        return _commit + hashes.Length;
     }
 
     private void DropWhatNobodyNeeds()

@@ -89,7 +89,10 @@ public sealed partial class Replica
                 _large.Enqueue(write);
             else
                 _unflushed.Enqueue(write);
-            ScheduleFlush(effects);
+
+            // The commit of the batch in flight starts the next one.
+            if (!Executes || _commit == _log.Last.Sequence || IsLarge(write))
+                ScheduleFlush(effects);
         }
     }
 
@@ -118,7 +121,10 @@ public sealed partial class Replica
     {
         _flushScheduled = false;
         if (IsFollowing)
+        {
             ApplySome(_toApply, releasesReplies: false, effects);
+            RecordHandOver(now, effects);
+        }
         if (!IsLeading)
             return;
         AppendUnflushed(now, effects);

@@ -24,8 +24,9 @@ internal sealed class SessionTable
 
     private long _replyBytes;
 
-    /// <summary>Holds the newest reply, with room for the rest of its pipeline.</summary>
-    private byte[] _newestReply = [];
+    /// <summary>The newest request's reply, while further entries may extend it.</summary>
+    private readonly PackedBuffer _openReply = new();
+    private long? _openRequest;
 
     public SessionTable(int capacity, ImmutableArray<SessionRecord> recovered)
     {
@@ -65,7 +66,14 @@ internal sealed class SessionTable
         {
             // The primary has deduplicated it already.
             if (session is not null)
-                Record(session, executed.RequestFingerprint, Extend(default, executed.Result), entry.Position);
+                Record(
+                    session,
+                    executed.RequestFingerprint,
+                    executed.Result is CommandResult.Reply reply
+                        ? new CommandResult.Reply(new Bytes(reply.Bytes.Span.ToArray()))
+                        : executed.Result,
+                    entry.Position
+                );
             else if (executed.Continues is { } request && !Mutant.ForgetContinuation)
                 Continue(request, executed.Result);
             if (_replyBytes > MaxReplyBytes)
@@ -89,6 +97,7 @@ internal sealed class SessionTable
     /// <param name="fingerprint">Of the command that comes with the stamp.</param>
     public CommandResult? Find(SessionStamp stamp, uint fingerprint)
     {
+        CloseReply();
         if (!_sessions.TryGetValue(stamp.Client, out var session))
             return MayBeForgotten(stamp, Forgotten) ? CommandResult.SessionExpired.Instance : null;
         if (session.Answers.TryGetValue(stamp.Request, out var answer))
@@ -104,6 +113,7 @@ internal sealed class SessionTable
     /// <summary>Remembers the answer to a request that the entry at <paramref name="position"/> carried out.</summary>
     public void Record(SessionStamp stamp, uint fingerprint, CommandResult result, Position position)
     {
+        CloseReply();
         var session = Use(stamp.Client, position);
         Store(session, new SessionAnswer(stamp.Request, fingerprint, result));
         if (stamp.CompletedBelow <= session.CompletedBelow)
@@ -116,7 +126,10 @@ internal sealed class SessionTable
         }
     }
 
-    public ImmutableArray<SessionRecord> Snapshot() =>
+    public ImmutableArray<SessionRecord> Snapshot()
+    {
+        CloseReply();
+        return
         [
             .. _byLastUse.Select(client =>
             {
@@ -130,6 +143,7 @@ internal sealed class SessionTable
                 );
             }),
         ];
+    }
 
     /// <summary>All that was ever dropped was last used before this: it is older than the oldest one that is left.</summary>
     private Position Forgotten =>
@@ -179,32 +193,34 @@ internal sealed class SessionTable
     /// <summary>A request's entries are consecutive, so its session is the most recently used one.</summary>
     private void Continue(long request, CommandResult more)
     {
-        var session = _sessions[_byLastUse.Last!.Value];
-        if (
-            session.Answers.IndexOfKey(request) is >= 0 and var index
-            && session.Answers.GetValueAtIndex(index).Result is CommandResult.Reply reply
-        )
-            Replace(session, index, Extend(reply.Bytes, more));
-    }
-
-    /// <summary>Appends in amortized constant time, and copies the reply out of the log's memory.</summary>
-    private CommandResult Extend(Bytes start, CommandResult result)
-    {
-        if (result is not CommandResult.Reply more)
-            return result;
-        var length = start.Length + more.Bytes.Length;
-        if (length > _newestReply.Length || !start.Span.Overlaps(_newestReply))
+        if (_openRequest is null)
         {
-            _newestReply = new byte[length + start.Length];
-            start.Span.CopyTo(_newestReply);
+            if (Newest.Answers.GetValueOrDefault(request).Result is not CommandResult.Reply start)
+                return;
+            _openReply.Add(start.Bytes.Span);
+            _openRequest = request;
         }
 
-        more.Bytes.Span.CopyTo(_newestReply.AsSpan(start.Length));
-        return new CommandResult.Reply(new Bytes(_newestReply.AsMemory(0, length)));
+        if (more is CommandResult.Reply reply)
+            _openReply.Add(reply.Bytes.Span);
+        else
+            CloseReply(more);
+    }
+
+    private Session Newest => _sessions[_byLastUse.Last!.Value];
+
+    private void CloseReply(CommandResult? instead = null)
+    {
+        if (_openRequest is not { } request)
+            return;
+        var (session, reply) = (Newest, new CommandResult.Reply(_openReply.Take()));
+        Replace(session, session.Answers.IndexOfKey(request), instead ?? reply);
+        _openRequest = null;
     }
 
     private void DropOldestReplies()
     {
+        CloseReply();
         // Large ones first, so that a few bulk requests do not cost all other clients their retries.
         foreach (var least in (int[])[1024, 1])
         {

@@ -17,7 +17,7 @@ internal sealed class ItemHeap
 
     /// <summary>A larger value is a separate object, so that a new deadline does not copy it.</summary>
     public const int MaxInlineBytes = 2048;
-    private const int HeaderBytes = 23;
+    private const int HeaderBytes = 24;
     private const int PageBits = 6;
     private const int PageMask = (1 << PageBits) - 1;
 
@@ -25,6 +25,7 @@ internal sealed class ItemHeap
 
     /// <summary>Marks the pages that no copy shares; null while even their list is shared.</summary>
     private object? _owner;
+    private object _identity = new();
     private int _highest;
     private int _firstFree;
     private int _tail;
@@ -38,22 +39,26 @@ internal sealed class ItemHeap
 
         /// <summary>The value of the segment's only item, if that is not inline.</summary>
         public object? Large;
+
+        /// <summary>Only this heap sets and trusts <see cref="Header.IsFreed"/> here. In a copy the record may still be live.</summary>
+        public object? Creator;
         public int Used;
         public int Live;
         public int NextFree;
     }
 
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
-    private readonly record struct Header(long Version, long Deadline, int KeyLength, ushort ValueLength, byte Type)
+    private record struct Header(long Version, long Deadline, int KeyLength, ushort ValueLength, byte Type)
     {
-        public int Length => HeaderBytes + KeyLength + ValueLength;
+        public bool IsFreed { get; set; }
+        public readonly int Length => HeaderBytes + KeyLength + ValueLength;
     }
 
     public ItemHeap Copy()
     {
         _owner = null;
         var copy = (ItemHeap)MemberwiseClone();
-        copy._tail = 0;
+        (copy._tail, copy._identity) = (0, new object());
         return copy;
     }
 
@@ -61,6 +66,13 @@ internal sealed class ItemHeap
     {
         var record = Get(at.Segment).Data.AsSpan(at.Offset);
         return record.Slice(HeaderBytes, MemoryMarshal.AsRef<Header>(record).KeyLength);
+    }
+
+    /// <summary>Reads from the first two cache lines of a record.</summary>
+    public uint Touch(ItemAddress at)
+    {
+        var record = Get(at.Segment).Data.AsSpan(at.Offset);
+        return (uint)(record[0] + record[Math.Min(64, record.Length - 1)]);
     }
 
     public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;
@@ -115,8 +127,11 @@ internal sealed class ItemHeap
 
     public void Free(ItemAddress at)
     {
-        var length = HeaderAt(at).Length;
+        ref var header = ref HeaderAt(at);
+        var length = header.Length;
         ref var segment = ref Own(at.Segment);
+        if (segment.Creator == _identity)
+            header.IsFreed = true;
         segment.Live -= length;
         (_live, _garbage) = (_live - length, _garbage + length);
         if (segment.Live == 0 && at.Segment != _tail)
@@ -124,30 +139,34 @@ internal sealed class ItemHeap
     }
 
     /// <summary>When there is too much garbage, looks at the next few segments for one that is worth evacuating.</summary>
-    /// <returns>The addresses of all its records, live or not.</returns>
+    /// <returns>The addresses of its records that may be live.</returns>
     public List<ItemAddress>? NextToCompact()
     {
         if (_garbage <= (_live / 2) + Math.Min(4 << 20, (4 * _live) + (2 * SegmentBytes)))
             return null;
-        for (var tries = 0; tries < 16; tries++)
+        var (victim, least) = (0, 2.0 / 3);
+        for (var tries = Math.Min(_highest, 128); tries > 0; tries--)
         {
-            _hand = (_hand % _highest) + 1;
-            var segment = Get(_hand);
-            if (_hand == _tail || segment.Live * 3L >= segment.Used * 2L)
-                continue;
-            if (segment.Live == 0)
-            {
-                Release(_hand);
-                continue;
-            }
-
-            var records = new List<ItemAddress>();
-            for (var offset = 0; offset < segment.Used; offset += HeaderAt(records[^1]).Length)
-                records.Add(new ItemAddress(_hand, offset));
-            return records;
+            _hand = _hand < _highest ? _hand + 1 : 1;
+            ref var candidate = ref Get(_hand);
+            if (_hand != _tail && candidate.Live < candidate.Used * least)
+                (victim, least) = (_hand, (double)candidate.Live / candidate.Used);
         }
 
-        return null;
+        if (victim == 0)
+            return null;
+        var (segment, records) = (Get(victim), new List<ItemAddress>());
+        if (segment.Live == 0)
+            Release(victim);
+        for (var at = new ItemAddress(victim, 0); segment.Live > 0 && at.Offset < segment.Used; )
+        {
+            ref var header = ref HeaderAt(at);
+            if (!header.IsFreed || segment.Creator != _identity)
+                records.Add(at);
+            at = at with { Offset = at.Offset + header.Length };
+        }
+
+        return records;
     }
 
     /// <summary>A slice would keep the rest of its array alive.</summary>
@@ -170,7 +189,12 @@ internal sealed class ItemHeap
         var id = _firstFree != 0 ? _firstFree : ++_highest;
         ref var segment = ref Own(id);
         _firstFree = segment.NextFree;
-        segment = new Segment { Data = GC.AllocateUninitializedArray<byte>(bytes), Large = large };
+        segment = new Segment
+        {
+            Data = GC.AllocateUninitializedArray<byte>(bytes),
+            Large = large,
+            Creator = _identity,
+        };
         return id;
     }
 

@@ -3,6 +3,11 @@ namespace Failover.Core.Store;
 /// <summary>Enumeration, paging and the search for expired keys.</summary>
 internal sealed partial class KeyTable
 {
+    public const int PrefetchedKeys = 32;
+
+    /// <summary>Keeps the compiler from removing the loads of <see cref="Prefetch"/>.</summary>
+    private uint _touched;
+
     /// <summary>No key has an earlier deadline.</summary>
     public long EarliestDeadline => Expiring == 0 ? long.MaxValue : _root.Earliest;
 
@@ -19,6 +24,32 @@ internal sealed partial class KeyTable
                 }
             }
         }
+    }
+
+    /// <summary>
+    /// Loads the slots and records of these hashes into the CPU cache. The misses of a tight loop overlap, while those of
+    /// consecutive lookups do not, and would dominate a pipeline.
+    /// </summary>
+    public void Prefetch(ReadOnlySpan<uint> hashes)
+    {
+        Span<ItemAddress> records = stackalloc ItemAddress[hashes.Length];
+        foreach (var hash in hashes)
+        {
+            var leaf = LeafOf(hash, out _);
+            _touched += leaf.Slots[leaf.Home(hash)].Hash;
+        }
+
+        for (var i = 0; i < hashes.Length; i++)
+        {
+            var leaf = LeafOf(hashes[i], out _);
+            var index = leaf.Home(hashes[i]);
+            while (leaf.Slots[index].Hash != hashes[i] && !leaf.Slots[index].IsEmpty)
+                index = leaf.Next(index);
+            records[i] = leaf.Slots[index].At;
+        }
+
+        foreach (var at in records)
+            _touched += at.Segment == 0 ? 0 : _heap.Touch(at);
     }
 
     /// <summary>A page in hash order, which is the same on every replica. Keys with equal hashes share a page.</summary>

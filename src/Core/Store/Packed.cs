@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Failover.Core.Store;
 
 /// <summary>Writes numbers with seven bits in a byte, the lowest first, and texts behind their lengths.</summary>
@@ -15,6 +17,7 @@ internal ref struct PackedWriter(Span<byte> to)
 
     public void Write(bool value) => Write((byte)(value ? 1 : 0));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(long number)
     {
         var rest = (ulong)number;
@@ -23,6 +26,7 @@ internal ref struct PackedWriter(Span<byte> to)
         Write((byte)rest);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(Bytes text)
     {
         Write((long)text.Length);
@@ -48,14 +52,23 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
 
     public readonly bool IsAtEnd => At == _span.Length;
 
-    public byte ReadByte() => At < _span.Length ? _span[At++] : throw Short;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public byte ReadByte()
+    {
+        if ((uint)At >= (uint)_span.Length)
+            ThrowTruncated();
+        return _span[At++];
+    }
 
     public bool ReadFlag() => ReadByte() != 0;
 
-    public long ReadNumber()
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long ReadNumber() => ReadByte() is var first && first <= 0x7F ? first : ReadLongNumber(first);
+
+    private long ReadLongNumber(byte first)
     {
-        var number = 0UL;
-        for (var shift = 0; shift < 70; shift += 7)
+        var number = first & 0x7FUL;
+        for (var shift = 7; shift < 70; shift += 7)
         {
             var next = ReadByte();
             number |= (ulong)(next & 0x7F) << shift;
@@ -67,9 +80,16 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
     }
 
     /// <summary>Of things that take a byte each at least.</summary>
-    public int ReadCount() =>
-        ReadNumber() is var count && count >= 0 && count <= _span.Length - At ? (int)count : throw Short;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public int ReadCount()
+    {
+        var count = ReadNumber();
+        if ((ulong)count > (ulong)(_span.Length - At))
+            ThrowTruncated();
+        return (int)count;
+    }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Bytes ReadText()
     {
         var length = ReadCount();
@@ -77,12 +97,5 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
         return new Bytes(from.Slice(At - length, length));
     }
 
-    public Bytes ReadRest()
-    {
-        var begin = At;
-        At = _span.Length;
-        return new Bytes(from[begin..]);
-    }
-
-    private static InvalidDataException Short => new("a record that ends too early");
+    private static void ThrowTruncated() => throw new InvalidDataException("a record that ends too early");
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 
 namespace Failover.Core.Store;
 
@@ -30,6 +31,7 @@ internal sealed class PackedBuffer : IBufferWriter<byte>
         return taken;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(byte value)
     {
         Reserve(1);
@@ -65,15 +67,19 @@ internal sealed class PackedBuffer : IBufferWriter<byte>
         return _bytes.AsMemory(Length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(Math.Max(1, sizeHint));
         return _bytes.AsSpan(Length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Reserve(int count)
     {
         if (_bytes.Length - Length < count)
-            Array.Resize(ref _bytes, Math.Max(Length + count + 64, _bytes.Length * 2));
+            Grow(count);
     }
+
+    private void Grow(int count) => Array.Resize(ref _bytes, Math.Max(Length + count + 64, _bytes.Length * 2));
 }

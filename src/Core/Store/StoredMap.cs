@@ -88,7 +88,11 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     /// <returns>0 unless the TTL is positive.</returns>
     internal static long DeadlineAfter(long now, TimeSpan ttl) =>
-        ttl <= TimeSpan.Zero ? 0 : now + Math.Min(ttl.Ticks, long.MaxValue - now);
+        ttl <= TimeSpan.Zero ? 0 : now + Math.Min(now == 0 ? ttl.Ticks : RoundUp(ttl.Ticks), long.MaxValue - now);
+
+    /// <summary>To the clock's resolution: a fraction of a millisecond would otherwise be cut off.</summary>
+    private static long RoundUp(long ticks) =>
+        Math.Max(ticks, (((ticks - 1) / TimeSpan.TicksPerMillisecond) + 1) * TimeSpan.TicksPerMillisecond);
 
     internal StoredMap Copy()
     {

@@ -34,6 +34,16 @@ internal sealed partial class NodeActors
             StartPartition(new PartitionId(i));
     }
 
+    private void Deliver(ReplicaEnvelope message)
+    {
+        if (Replica(message.Partition) is not { } actor)
+            return;
+        if (_local.Loop is { IsCurrent: true } && _local.Replicas[message.Partition.Value] is { } replica)
+            replica.AtEndOfTurn(new Core.Replication.ReplicaInput.Received(message.From, message.Message));
+        else
+            actor.Tell(message, ActorRefs.NoSender);
+    }
+
     private void StartPartition(PartitionId partition)
     {
         Volatile.Write(ref _replicas[partition.Value], StartReplica(partition));

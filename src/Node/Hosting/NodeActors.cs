@@ -43,7 +43,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly LogPositions _positions;
     private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly Knowledge _knowledge = new();
-    private readonly LocalRoutes _local = new();
+    private readonly LocalRoutes _local;
     private readonly PeerDirectory _directory;
     private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
     private readonly ActorLoop _loop;
@@ -81,6 +81,8 @@ internal sealed partial class NodeActors : IDisposable
         _board = new StatusBoard(NodeSettings.MostPartitions) { Count = 0, WasStopped = disk.WasStopped };
         _positions = new LogPositions(_board, _sights);
         _directory = new PeerDirectory(system);
+        var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
+        _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
         _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
             _knowledge.LearnPartitions(stored);
@@ -101,7 +103,7 @@ internal sealed partial class NodeActors : IDisposable
         _voter = StartVoter();
         _probe = ListenForProbes();
         HostPartitions(_knowledge.Partitions ?? settings.Partitions);
-        ReplicaChannel.Of(system).Received = message => Replica(message.Partition)?.Tell(message, ActorRefs.NoSender);
+        ReplicaChannel.Of(system).Received = Deliver;
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();

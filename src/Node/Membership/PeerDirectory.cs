@@ -44,7 +44,7 @@ internal sealed class PeerDirectory(ActorSystem system)
     /// <summary>To the replica of the same partition on another node. Lost while that node has not been met.</summary>
     public void Send(NodeId to, ReplicaEnvelope message)
     {
-        if (Find(to) is not { } info)
+        if (_lines.TryReply(to, message) || Find(to) is not { } info)
             return;
         var address = _addresses.GetOrAdd(info.Address, Address.Parse);
         if (!_lines.TrySend(address, message))

@@ -13,6 +13,9 @@ internal sealed partial class DataActor
     private readonly IActorContext _context = Context;
     private readonly RedisExecutor _executor;
     private readonly Dictionary<Address, ReplyWindow> _windows = [];
+    private readonly Queue<ReplicaInput> _batched = new();
+    private Action? _driveNext;
+    private (long Sequence, Instant At, TimeSpan After) _lastCommit;
     private Task _slowReads = Task.CompletedTask;
 
     /// <summary>The large replies that one node has not confirmed yet, and its requests that wait for them.</summary>
@@ -28,6 +31,25 @@ internal sealed partial class DataActor
     /// <summary>A request from this node's router, which gets the answer through <see cref="LocalRoutes"/>.</summary>
     public void Submit(Request.Write request) => Submit(request, sender: null);
 
+    /// <summary>Handles an input after the requests of this turn, so that a batch which it starts includes them.</summary>
+    public void AtEndOfTurn(ReplicaInput input)
+    {
+        if (_setup.Local.Loop is not { } loop)
+        {
+            _self.Tell(input);
+            return;
+        }
+
+        _batched.Enqueue(input);
+        loop.Batch(
+            _driveNext ??= () =>
+            {
+                if (_batched.TryDequeue(out var next))
+                    Drive(next);
+            }
+        );
+    }
+
     /// <inheritdoc cref="Replica.TryRead"/>
     public RequestOutcome? TryRead(Command read)
     {
@@ -39,18 +61,46 @@ internal sealed partial class DataActor
         return outcome;
     }
 
+    private void Send(ReplicaEffect.Send send)
+    {
+        var envelope = new ReplicaEnvelope(_setup.Options.Partition, _setup.Options.Self.Node, send.Message);
+        if (_replica.Commit != _lastCommit.Sequence && Now is var now)
+            _lastCommit = (_replica.Commit, now, now - _lastCommit.At);
+        if (_setup.Local.Notices is { } notices)
+            notices.Send(send.To, envelope, _lastCommit.After);
+        else
+            _setup.Directory.Send(send.To, envelope);
+    }
+
     private RedisExecutor NewExecutor(bool isDetached) =>
-        new(_setup.Limits) { Partition = _setup.Options.Partition.Value, Partitions = _setup.Board.Count, IsDetached = isDetached, Subscribers = _setup.Subscribers };
+        new(_setup.Limits)
+        {
+            Partition = _setup.Options.Partition.Value,
+            Partitions = _setup.Board.Count,
+            IsDetached = isDetached,
+            Subscribers = _setup.Subscribers,
+        };
 
     private void Submit(Request.Write request, IActorRef? sender)
     {
         _executor.Partitions = _setup.Board.Count;
-        Drive(new ReplicaInput.Write(TokenFor(sender, request.Id, isRead: request.Command.IsRead), request.Command, request.Session, request.Term));
+        Drive(
+            new ReplicaInput.Write(
+                TokenFor(sender, request.Id, isRead: request.Command.IsRead),
+                request.Command,
+                request.Session,
+                request.Term
+            )
+        );
     }
 
     private void OnWrite(Request.Write request)
     {
-        if (request.Command is not Command.Execute || !_windows.TryGetValue(Sender.Path.Address, out var window) || !window.IsFull)
+        if (
+            request.Command is not Command.Execute
+            || !_windows.TryGetValue(Sender.Path.Address, out var window)
+            || !window.IsFull
+        )
         {
             Submit(request, Sender);
             return;
@@ -66,7 +116,10 @@ internal sealed partial class DataActor
         if (!_windows.TryGetValue(receiver.Path.Address, out var window))
             _windows[receiver.Path.Address] = window = new ReplyWindow();
         window.Bytes += reply.Length;
-        _context.WatchWith(_context.ActorOf(PartSender.ForReply(receiver, id, reply)), new ReplySent(window, reply.Length));
+        _context.WatchWith(
+            _context.ActorOf(PartSender.ForReply(receiver, id, reply)),
+            new ReplySent(window, reply.Length)
+        );
     }
 
     private void OnReplySent(ReplySent sent)
@@ -93,7 +146,10 @@ internal sealed partial class DataActor
                     _self.Tell(new ReplicaInput.DetachedEnded(request));
                 }
             },
-            CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+            CancellationToken.None,
+            TaskContinuationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         if (isRead)
             _slowReads = task;
     }

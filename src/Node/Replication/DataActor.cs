@@ -56,6 +56,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         // The hot path first: the types are tried in this order.
         Receive<ReplicaEnvelope>(m => Drive(new ReplicaInput.Received(m.From, m.Message)));
         Receive<Request.Write>(OnWrite);
+        Receive<ReplicaInput.Persisted>(AtEndOfTurn, _ => setup.Local.Loop is not null);
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
@@ -99,6 +100,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     protected override void PostStop()
     {
         _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
+        _batched.Clear();
         _wakeUp.At(null);
         _station.End();
         _store?.Dispose();
@@ -174,10 +176,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         {
             case ReplicaEffect.Send send:
                 _setup.Metrics.MessageSent();
-                _setup.Directory.Send(
-                    send.To,
-                    new ReplicaEnvelope(_setup.Options.Partition, _setup.Options.Self.Node, send.Message)
-                );
+                Send(send);
                 break;
             case ReplicaEffect.Append append:
                 _setup.Metrics.Batch(append.Entries.Length);
@@ -190,7 +189,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 RunDetached(detached.Request);
                 break;
             case ReplicaEffect.ScheduleFlush:
-                _self.Tell(ReplicaInput.Flush.Instance);
+                AtEndOfTurn(ReplicaInput.Flush.Instance);
                 break;
             case ReplicaEffect.TruncateAfter truncate:
                 _store!.TruncateAfter(truncate.Sequence);

@@ -10,4 +10,10 @@ internal sealed class LocalRoutes
 {
     public DataActor?[] Replicas { get; } = new DataActor?[NodeSettings.MostPartitions];
     public RouterStation? Router { get; set; }
+
+    /// <summary>Null if the actors do not run on an event loop.</summary>
+    public ActorLoop? Loop { get; init; }
+
+    /// <inheritdoc cref="Loop"/>
+    public CommitNotices? Notices { get; init; }
 }

@@ -14,7 +14,10 @@ internal sealed class LogPositions(StatusBoard board, PeerSights sights)
     private const int LongestMark = 32_768;
 
     /// <returns>Null if nothing was heard of the partition.</returns>
-    public Position? Of(PartitionId partition) => board.FurthestOf(partition, sights.Peers.Values);
+    public Position? Of(PartitionId partition) =>
+        board.Of(partition) is { Role: Core.Replication.ReplicaRole.Primary } own
+            ? own.Last
+            : board.FurthestOf(partition, sights.Peers.Values);
 
     /// <summary>The positions of partitions 0, 1, …, as <c>Failover-Position</c> and <c>Failover-Since</c> spell them.</summary>
     public string Mark(int partitions) =>

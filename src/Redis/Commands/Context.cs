@@ -7,7 +7,7 @@ internal abstract class Context(RedisLimits limits)
     private const int MaxInlineWork = 2_000;
 
     private long _work;
-private long _replyBytes;
+    private long _replyBytes;
 
     public RedisLimits Limits => limits;
     public Keyspace Keys { get; private set; } = new();
@@ -17,6 +17,9 @@ private long _replyBytes;
 
     /// <summary>It runs on a worker thread, so nothing is too slow.</summary>
     public bool IsDetached { get; init; }
+
+    /// <summary>The elements that the current unit has handled.</summary>
+    protected long Work => _work;
 
     /// <summary>The command is part of a transaction or a script.</summary>
     public bool IsNested { get; protected set; }
@@ -29,7 +32,7 @@ private long _replyBytes;
 
     public long PublishedBytes { get; set; }
 
-/// <summary>Counts a channel's subscribers on this node.</summary>
+    /// <summary>Counts a channel's subscribers on this node.</summary>
     public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
 
     public long UnixTicks => Keys.Now + Keys.UnixOffset;
@@ -46,12 +49,16 @@ private long _replyBytes;
         return Keys.Find(Own(name));
     }
 
-    public Bytes Checked(Bytes value) => value.Length <= limits.ValueBytes ? value : throw new ErrorReplyException("ERR the value is too large (failover.limits.value)");
+    public Bytes Checked(Bytes value) =>
+        value.Length <= limits.ValueBytes
+            ? value
+            : throw new ErrorReplyException("ERR the value is too large (failover.limits.value)");
 
     /// <summary>Accounts for an element of an aggregate reply while it is built: reading a JSON value copies it.</summary>
-public Reply Counted(Reply element) => (_replyBytes += element.Size) <= limits.ReplyBytes ? element : throw ReplyTooLarge;
+    public Reply Counted(Reply element) =>
+        (_replyBytes += element.Size) <= limits.ReplyBytes ? element : throw ReplyTooLarge;
 
-/// <summary>Announces work on this many elements, before doing it.</summary>
+    /// <summary>Announces work on this many elements, before doing it.</summary>
     public void Spend(long elements)
     {
         if ((_work += elements) > MaxInlineWork && !IsDetached)
@@ -63,25 +70,43 @@ public Reply Counted(Reply element) => (_replyBytes += element.Size) <= limits.R
     {
         if (Partitions > 1)
             throw new OtherPartitionException(-1);
-        Spend(((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count) * (1L + (pattern.Pattern.Length / 32)));
+        Spend(
+            ((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count)
+                * (1L + (pattern.Pattern.Length / 32))
+        );
         var prefix = KeyList.PrefixOf(Database).Length;
-        var keys = Keys.ItemsIn(Database).Select(item => new Bytes(item.Key.Memory[prefix..])).Where(key => pattern.Matches(key.Span));
-        return [.. Remote is null ? keys : keys.Union(Remote.List(Database, pattern).Where(key => !Keys.Changed.ContainsKey(Key(key))))];
+        var keys = Keys.ItemsIn(Database)
+            .Select(item => new Bytes(item.Key.Memory[prefix..]))
+            .Where(key => pattern.Matches(key.Span));
+        return
+        [
+            .. Remote is null
+                ? keys
+                : keys.Union(Remote.List(Database, pattern).Where(key => !Keys.Changed.ContainsKey(Key(key)))),
+        ];
     }
 
     public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args);
 
     protected ErrorReplyException ReplyTooLarge => new($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
 
-protected void BeginCommand(int words) { _replyBytes = 0; Spend(words / 2); }
-
-protected void Begin(Keyspace keys)
+    protected void BeginCommand(int words)
     {
-        (Keys, _work, IsNested) = (keys, 0, false);
-        Published.Clear(); PublishedBytes = 0;
+        _replyBytes = 0;
+        Spend(words / 2);
     }
 
-    private Bytes Own(Bytes name) => HashSlot.PartitionOf(name, Partitions).Value is var owner && owner == Partition ? name : throw new OtherPartitionException(owner);
+    protected void Begin(Keyspace keys)
+    {
+        (Keys, _work, IsNested) = (keys, 0, false);
+        Published.Clear();
+        PublishedBytes = 0;
+    }
+
+    private Bytes Own(Bytes name) =>
+        HashSlot.PartitionOf(name, Partitions).Value is var owner && owner == Partition
+            ? name
+            : throw new OtherPartitionException(owner);
 }
 
 internal interface IRemoteKeys

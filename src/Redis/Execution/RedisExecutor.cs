@@ -23,6 +23,9 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     private readonly Bytes[] _words = new Bytes[32];
     private long _turnStart;
     private bool _isReadOnly;
+    private bool _isTurnOver;
+    private uint _units;
+    private int _prefetchedTo;
 
     /// <summary>Fails a whole unit. A script cannot catch it.</summary>
     private sealed class AbortException(string error) : Exception(error);
@@ -36,11 +39,14 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         }
     }
 
-    public bool IsTurnOver => IsDetached || Stopwatch.GetElapsedTime(_turnStart) > Turn;
+    /// <summary>Reading the clock costs as much as a tenth of a small command, so most of those skip it.</summary>
+    public bool IsTurnOver =>
+        IsDetached
+        || (_isTurnOver |= (IsNested || Work > 8 || ++_units % 16 == 0) && Stopwatch.GetElapsedTime(_turnStart) > Turn);
 
     int IScriptHost.Seed => Remote?.Seed ?? Random.Shared.Next();
 
-    public void BeginTurn() => _turnStart = Stopwatch.GetTimestamp();
+    public void BeginTurn() => (_turnStart, _isTurnOver) = (Stopwatch.GetTimestamp(), false);
 
     public UnitOutcome Execute(ref PackedReader payload, bool isReadOnly, Keyspace keys, PackedBuffer replies)
     {
@@ -49,6 +55,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         var (start, written) = (keys.Save(), replies.Length);
         try
         {
+            if (isReadOnly && (payload.At == 0 || payload.At == _prefetchedTo))
+                Prefetch(payload);
             var unit = Unit.Read(ref payload);
             Database = unit.Database;
             var reply = Run(unit.Kind, ref payload);
@@ -112,7 +120,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     }
 
     Reply IScriptHost.Call(ReadOnlySpan<Bytes> words) =>
-        CommandTable.Find(words[0]) is not { } spec || CommandTable.ArityOf(spec, words) is not { } arity ? Reply.Error("ERR Unknown Redis command called from script")
+        CommandTable.Find(words[0]) is not { } spec || CommandTable.ArityOf(spec, words) is not { } arity
+            ? Reply.Error("ERR Unknown Redis command called from script")
         : !CommandTable.Allows(arity, words.Length)
             ? Reply.Error("ERR Wrong number of args calling Redis command from script")
         : spec.Handler is null || spec.Has(Traits.NotInScripts)
@@ -158,6 +167,28 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             default:
                 throw new InvalidDataException($"a malformed unit of kind {kind}");
         }
+    }
+
+    private void Prefetch(PackedReader ahead)
+    {
+        Span<uint> hashes = stackalloc uint[KeyTable.PrefetchedKeys];
+        var count = 0;
+        while (
+            count < hashes.Length
+            && !ahead.IsAtEnd
+            && Unit.Read(ref ahead) is { Kind: UnitKind.Command, Database: 0 }
+            && ahead.ReadCount() is >= 2 and <= 8 and var words
+        )
+        {
+            ahead.ReadText();
+            hashes[count++] = Bytes.HashOf(ahead.ReadText().Span);
+            for (; words > 2; words--)
+                ahead.ReadText();
+        }
+
+        _prefetchedTo = ahead.At;
+        if (count > 2)
+            Keys.Committed.Database(0)?.Prefetch(hashes[..count]);
     }
 
     private Reply Transact(ReadOnlySpan<Bytes> watched, ref PackedReader payload)

@@ -26,7 +26,10 @@ internal enum UnitKind : byte
 internal readonly record struct Unit(UnitKind Kind, int Database = 0, bool IsResp3 = false)
 {
     public static Unit Read(ref PackedReader reader) =>
-        new Unit((UnitKind)reader.ReadByte(), reader.ReadByte(), reader.ReadFlag()) is { Database: < KeyList.Databases } unit ? unit : throw new InvalidDataException("an unknown database");
+        new Unit((UnitKind)reader.ReadByte(), reader.ReadByte(), reader.ReadFlag())
+            is { Database: < KeyList.Databases } unit
+            ? unit
+            : throw new InvalidDataException("an unknown database");
 
     /// <param name="buffer">Reused if it is large enough.</param>
     public static ReadOnlySpan<Bytes> ReadWords(scoped ref PackedReader reader, Bytes[] buffer)
@@ -86,19 +89,39 @@ internal readonly record struct UnitReply(UnitStatus Status, Bytes Body, Bytes[]
     {
         var header = replies.Span;
         var end = HeaderBytes + BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
+        if (header[end] == 0)
+        {
+            var plain = new UnitReply((UnitStatus)header[0], new Bytes(replies[HeaderBytes..end]), []);
+            replies = replies[(end + 1)..];
+            return plain;
+        }
+
         var reader = new PackedReader(replies[end..]);
-        var reply = new UnitReply((UnitStatus)header[0], new Bytes(replies[HeaderBytes..end]), Unit.ReadWords(ref reader, []).ToArray());
+        var reply = new UnitReply(
+            (UnitStatus)header[0],
+            new Bytes(replies[HeaderBytes..end]),
+            Unit.ReadWords(ref reader, []).ToArray()
+        );
         replies = replies[(end + reader.At)..];
         return reply;
     }
 
-    public static void Write(PackedBuffer replies, UnitStatus status, Reply body, bool isResp3, ReadOnlySpan<Bytes> published)
+    public static void Write(
+        PackedBuffer replies,
+        UnitStatus status,
+        Reply body,
+        bool isResp3,
+        ReadOnlySpan<Bytes> published
+    )
     {
         var start = replies.Length;
         replies.GetSpan(HeaderBytes)[0] = (byte)status;
         replies.Advance(HeaderBytes);
         body.WriteTo(replies, isResp3);
-        BinaryPrimitives.WriteInt32LittleEndian(replies.Written.Span[(start + 1)..], replies.Length - start - HeaderBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(
+            replies.Written.Span[(start + 1)..],
+            replies.Length - start - HeaderBytes
+        );
         Unit.WriteWords(replies, published);
     }
 }

@@ -136,6 +136,17 @@ internal sealed class RequestParser(long limit)
     )
     {
         number = 0;
+
+        // The usual case: a few digits and CRLF.
+        var end = at + 1;
+        for (; end < input.Length && end <= at + 8 && char.IsAsciiDigit((char)input[end]); end++)
+            number = (number * 10) + input[end] - '0';
+        if (end > at + 1 && input[end..] is [(byte)'\r', (byte)'\n', ..] && number <= max)
+        {
+            at = end + 2;
+            return true;
+        }
+
         if (!TryLine(input, ref at, out var line))
             return false;
         if (

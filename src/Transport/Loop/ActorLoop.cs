@@ -15,11 +15,14 @@ namespace Failover.Transport.Loop;
 /// </remarks>
 internal sealed class ActorLoop : IDisposable
 {
-    private const int WorkPerTurn = 64;
+    private const int WorkPerTurn = 256;
+    private static readonly TimeSpan WorkTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
     private readonly Action<Exception> _onFailure;
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _work = new();
+    private readonly Queue<Action> _batched = new();
+    private readonly Queue<Action> _sends = new();
     private readonly SocketPoller _sockets = SocketPoller.Create();
     private readonly Socket _waker = CreateWaker();
     private readonly Thread _thread;
@@ -43,6 +46,8 @@ internal sealed class ActorLoop : IDisposable
         _thread.Start();
     }
 
+    private bool IsIdle => _work.IsEmpty && _batched.Count == 0 && _sends.Count == 0;
+
     /// <summary>Whether the caller is on the loop's thread.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
@@ -59,6 +64,12 @@ internal sealed class ActorLoop : IDisposable
 
     /// <inheritdoc cref="Execute"/>
     public void Post(Action action) => Execute(new Posted(action));
+
+    /// <summary>Runs an action after the work of this turn, so that it finds all requests that were ready.</summary>
+    public void Batch(Action action) => Defer(_batched, action);
+
+    /// <summary>Runs an action after this turn's batches, but before the work that they post: peers are served before clients.</summary>
+    public void AfterBatch(Action action) => Defer(_sends, action);
 
     /// <summary>Runs <paramref name="action"/> on the loop's thread and waits until that is done.</summary>
     public void Run(Action action)
@@ -115,7 +126,11 @@ internal sealed class ActorLoop : IDisposable
         {
             RunAlarm();
             RunWork();
-            if (_stopping && _work.IsEmpty)
+            RunAll(_batched);
+            RunAll(_sends);
+            RunWork();
+            RunAll(_sends);
+            if (_stopping && IsIdle)
                 break;
             Wait();
         }
@@ -126,9 +141,40 @@ internal sealed class ActorLoop : IDisposable
         _waker.Dispose();
     }
 
+    private void Defer(Queue<Action> phase, Action action)
+    {
+        if (IsCurrent)
+            phase.Enqueue(action);
+        else
+            Post(action);
+    }
+
+    /// <summary>Actions that are added meanwhile wait for the next turn.</summary>
+    private void RunAll(Queue<Action> phase)
+    {
+        for (var left = phase.Count; left > 0; left--)
+        {
+            try
+            {
+                phase.Dequeue()();
+            }
+            catch (Exception e)
+            {
+                _onFailure(e);
+            }
+        }
+    }
+
     private void RunWork()
     {
-        for (var left = WorkPerTurn; left > 0 && _work.TryDequeue(out var work); left--)
+        if (_work.IsEmpty)
+            return;
+        var start = Stopwatch.GetTimestamp();
+        for (
+            var left = WorkPerTurn;
+            left > 0 && Stopwatch.GetElapsedTime(start) < WorkTime && _work.TryDequeue(out var work);
+            left--
+        )
         {
             try
             {
@@ -151,7 +197,7 @@ internal sealed class ActorLoop : IDisposable
 
     private TimeSpan MaxWait()
     {
-        if (!_work.IsEmpty || _stopping)
+        if (!IsIdle || _stopping)
             return TimeSpan.Zero;
         if (_alarmAt == long.MaxValue)
             return LongestSleep;

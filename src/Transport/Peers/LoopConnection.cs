@@ -16,6 +16,7 @@ internal sealed class LoopConnection : AssociationHandle
 {
     private const int Prefix = sizeof(int);
     private const int BufferBytes = 64 * 1024;
+    private const int MaxKeptBytes = 2 << 20;
     private const int DirectFlag = int.MinValue;
 
     private static readonly long MaxBacklogBytes = Math.Min(
@@ -35,6 +36,7 @@ internal sealed class LoopConnection : AssociationHandle
     private readonly SendQueue _toSend = new(MaxBacklogBytes);
     private bool _isWritingTls;
     private bool _willSend;
+    private Action? _send;
     private volatile bool _isClosed;
 
     /// <param name="secured">The TLS stream; null for plain TCP.</param>
@@ -130,7 +132,7 @@ internal sealed class LoopConnection : AssociationHandle
             return;
         // Messages written in the same turn share one send.
         _willSend = true;
-        _loop.Post(Send);
+        _loop.AfterBatch(_send ??= Send);
     }
 
     private void Send()
@@ -258,11 +260,14 @@ internal sealed class LoopConnection : AssociationHandle
             HasReceived = true;
             if (!isDirect)
                 _listener!.Notify(new InboundPayload(ByteString.CopyFrom(_received, at, length)));
-            else if (!_lines.TryTake(_received.AsSpan(at, length).ToArray()))
+            else if (!_lines.TryTake(_received.AsSpan(at, length).ToArray(), this))
                 return false;
             at += length;
         }
 
+        // A buffer that has grown for an ordinary batch is kept for the next one.
+        if (_received.Length <= MaxKeptBytes)
+            needed = Math.Max(needed, _received.Length);
         if (at == 0 && needed == _received.Length)
             return true;
         var rest = _received.AsSpan(at, _filled - at);

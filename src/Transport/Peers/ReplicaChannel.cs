@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using Akka.Actor;
+using Failover.Core;
 using Failover.Core.Membership;
+using Failover.Core.Replication;
 
 namespace Failover.Transport.Peers;
 
@@ -13,6 +15,9 @@ namespace Failover.Transport.Peers;
 internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 {
     private readonly ConcurrentDictionary<(string?, int?), LoopConnection> _open = new();
+
+    /// <summary>Acknowledgements return on the connection that brought the entries, so TCP's own need no packets.</summary>
+    private readonly ConcurrentDictionary<NodeId, LoopConnection> _inbound = new();
     private readonly WireSerializer _wire = new(system);
     private readonly Passport _passport = Passport.Of(system);
 
@@ -32,14 +37,28 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         && _open.TryGetValue((to.Host, to.Port), out var connection)
         && connection.Write(_wire.ToBinary(message));
 
+    /// <returns>False unless it is an acknowledgement, and the connection of the peer's last entries is open.</returns>
+    public bool TryReply(NodeId to, ReplicaEnvelope message) =>
+        message.Message is ReplicaMessage.Ack
+        && _inbound.TryGetValue(to, out var connection)
+        && connection.Write(_wire.ToBinary(message));
+
     /// <returns>False on a malformed message.</returns>
-    public bool TryTake(byte[] message)
+    public bool TryTake(byte[] message, LoopConnection? from = null)
     {
         try
         {
             // Messages from peers that are not admitted are dropped.
             if (_wire.FromBinary(message, WireSerializer.ReplicaManifest) is ReplicaEnvelope known)
+            {
+                if (
+                    from is not null
+                    && known.Message is ReplicaMessage.Replicate
+                    && (!_inbound.TryGetValue(known.From, out var last) || last != from)
+                )
+                    _inbound[known.From] = from;
                 Received(known);
+            }
             return true;
         }
         catch (SerializationException)
