@@ -13,16 +13,24 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFor
 
     public Task<int> CountPartitions() => OrError(node.CountPartitions(timeout, default));
 
-    public Bytes? TryRead(int partition, Bytes payload) => node.TryRead(new PartitionId(partition), new Command.Execute(payload, IsReadOnly: true));
+    public Bytes? TryRead(int partition, Bytes payload) =>
+        node.TryRead(new PartitionId(partition), new Command.Execute(payload, IsReadOnly: true));
 
     public void Submit(int partition, Command.Execute request, Action<Bytes, Failure?> done) =>
-        node.Execute(new PartitionId(partition), request, timeout, answer => done(answer.Value, answer.Refusal is { } refusal ? FailureOf(refusal) : null));
+        node.Execute(
+            new PartitionId(partition),
+            request,
+            timeout,
+            answer => done(answer.Value, answer.Refusal is { } refusal ? FailureOf(refusal) : null)
+        );
 
-    public Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale) => OrError(node.ListKeys(new PartitionId(partition), request, isStale, timeout));
+    public Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale) =>
+        OrError(node.ListKeys(new PartitionId(partition), request, isStale, timeout));
 
     public Task<StoredValue?> Read(Bytes key) => OrError(node.Read(key, stale: false, timeout, default));
 
-    public async Task<CommandResult> Write(Command command) => (await OrError(node.Write(command, session: null, timeout, default), writes: true)).Result;
+    public async Task<CommandResult> Write(Command command) =>
+        (await OrError(node.Write(command, session: null, timeout, default), writes: true)).Result;
 
     private static async Task<T> OrError<T>(Task<ServiceAnswer<T>> request, bool writes = false)
     {
@@ -31,12 +39,15 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFor
     }
 
     private static Failure FailureOf(Refusal refusal) =>
-        new(refusal.Reason switch
-        {
-            RefusalReason.NotEnoughReplicas => "NOREPLICAS",
-            RefusalReason.Conflict => "CROSSSLOT",
-            RefusalReason.StandbySite => "READONLY",
-            RefusalReason.Full => "OOM",
-            _ => "ERR",
-        }, refusal.Detail);
+        new(
+            refusal.Reason switch
+            {
+                RefusalReason.NotEnoughReplicas => "NOREPLICAS",
+                RefusalReason.Conflict => "CROSSSLOT",
+                RefusalReason.StandbySite => "READONLY",
+                RefusalReason.Full => "OOM",
+                _ => "ERR",
+            },
+            refusal.Detail
+        );
 }

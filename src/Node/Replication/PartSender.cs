@@ -39,16 +39,19 @@ internal sealed class PartSender : ReceiveActor
     }
 
     /// <summary>Its parent receives the reply.</summary>
-    public static Props ForRequest(IActorRef receiver, Request request) => Create(receiver, request.Id, RequestPart.Whole(request), RequestPartBytes);
+    public static Props ForRequest(IActorRef receiver, Request request) =>
+        Create(receiver, request.Id, RequestPart.Whole(request), RequestPartBytes);
 
     /// <summary>It stops when the receiver has confirmed the last part.</summary>
-    public static Props ForReply(IActorRef receiver, long id, Bytes reply) => Create(receiver, id, reply.Memory, ReplyPartBytes);
+    public static Props ForReply(IActorRef receiver, long id, Bytes reply) =>
+        Create(receiver, id, reply.Memory, ReplyPartBytes);
 
     public static bool IsLargeRequest(int size) => size > 2 * RequestPartBytes;
 
     public static bool IsLargeReply(int size) => size > 96 * 1024;
 
-    private static Props Create(IActorRef receiver, long id, ReadOnlyMemory<byte> whole, int partBytes) => Props.Create<PartSender>(receiver, id, whole, partBytes);
+    private static Props Create(IActorRef receiver, long id, ReadOnlyMemory<byte> whole, int partBytes) =>
+        Props.Create<PartSender>(receiver, id, whole, partBytes);
 }
 
 /// <summary>Joins the parts, and passes the message to its parent as if it had arrived in one piece.</summary>
@@ -64,7 +67,8 @@ internal sealed class PartCollector : ReceiveActor
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
     }
 
-    public static Answer Reply(long id, ReadOnlyMemory<byte> whole) => new(id, new Core.Replication.RequestOutcome.Written(new CommandResult.Reply(new Bytes(whole)), Epoch.None));
+    public static Answer Reply(long id, ReadOnlyMemory<byte> whole) =>
+        new(id, new Core.Replication.RequestOutcome.Written(new CommandResult.Reply(new Bytes(whole)), Epoch.None));
 
     private void OnPart(RequestPart part, bool isReply)
     {

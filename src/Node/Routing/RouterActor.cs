@@ -13,9 +13,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     private readonly PeerDirectory _directory;
     private readonly MonotonicClock _clock;
     private readonly WakeUp _wakeUp;
-private readonly IActorContext _context = Context;
-private readonly NodeId _node;
-private readonly LocalRoutes _local;
+    private readonly IActorContext _context = Context;
+    private readonly NodeId _node;
+    private readonly LocalRoutes _local;
 
     /// <param name="self">This node.</param>
     /// <param name="incarnation">The run of its process.</param>
@@ -27,14 +27,19 @@ private readonly LocalRoutes _local;
         Incarnation incarnation,
         PeerDirectory directory,
         MonotonicClock clock,
-        Func<PartitionId, Position?> reached, LocalRoutes local) { (_node, _directory, _clock, _local) = (self, directory, clock, local);
+        Func<PartitionId, Position?> reached,
+        LocalRoutes local
+    )
+    {
+        (_node, _directory, _clock, _local) = (self, directory, clock, local);
         var router = new Router(self, incarnation, node => directory.Find(node) is not null, reached);
         local.Router = _router = new RouterStation(router, this);
         _wakeUp = new WakeUp(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
 
         Receive<Answer>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
         Receive<RoutedRequest>(m => _router.Tell(new RouterInput.Submitted(m)));
-        Receive<RequestPart>(OnReplyPart); Receive<MapPart>(OnMapPart);
+        Receive<RequestPart>(OnReplyPart);
+        Receive<MapPart>(OnMapPart);
         Receive<RouterInput>(_router.Tell);
     }
 
@@ -49,20 +54,25 @@ private readonly LocalRoutes _local;
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _local.Router = null; _wakeUp.At(null);
+        _local.Router = null;
+        _wakeUp.At(null);
         foreach (var errand in _router.Router.Errands.ToArray())
             ((RoutedRequest)errand).End(new RoutedAnswer.TimedOut("this node is stopping"));
     }
 
     private void OnReplyPart(RequestPart part)
-{
-if (part.Content.Length < part.Length) { Context.ActorOf(Props.Create<PartCollector>(true)).Forward(part); return; }
+    {
+        if (part.Content.Length < part.Length)
+        {
+            Context.ActorOf(Props.Create<PartCollector>(true)).Forward(part);
+            return;
+        }
 
-Sender.Tell(new NextPart(part.Id));
-Self.Tell(PartCollector.Reply(part.Id, part.Content));
-}
+        Sender.Tell(new NextPart(part.Id));
+        Self.Tell(PartCollector.Reply(part.Id, part.Content));
+    }
 
-private void OnMapPart(MapPart part)
+    private void OnMapPart(MapPart part)
     {
         // Nobody waits for the rest of a map that was asked for anew.
         if (!part.Final && _router.Router.Awaits(part.Id))
@@ -76,8 +86,14 @@ private void OnMapPart(MapPart part)
         {
             case RouterEffect.Ask ask:
                 var request = ((RoutedRequest)ask.Errand).NextAttempt();
-if (ask.Node == _node && request is Request.Write write && _local.Replicas[request.Partition.Value] is { } local) local.Submit(write);
-else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica) Send(request, ask.Errand.Size, replica);
+                if (
+                    ask.Node == _node
+                    && request is Request.Write write
+                    && _local.Replicas[request.Partition.Value] is { } local
+                )
+                    local.Submit(write);
+                else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica)
+                    Send(request, ask.Errand.Size, replica);
                 break;
             case RouterEffect.End end:
                 ((RoutedRequest)end.Errand).End(end.Answer);
@@ -88,8 +104,14 @@ else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { 
     }
 
     private void Send(Request request, int size, IActorRef replica)
-{
-if (PartSender.IsLargeRequest(size) && !replica.Path.Address.HasLocalScope && Passport.Of(_context.System).Level >= Level.Named) _context.ActorOf(PartSender.ForRequest(replica, request));
-else replica.Tell(request, _context.Self);
+    {
+        if (
+            PartSender.IsLargeRequest(size)
+            && !replica.Path.Address.HasLocalScope
+            && Passport.Of(_context.System).Level >= Level.Named
+        )
+            _context.ActorOf(PartSender.ForRequest(replica, request));
+        else
+            replica.Tell(request, _context.Self);
     }
 }

@@ -1,7 +1,8 @@
 namespace Failover.Node.Routing;
 
 /// <summary>A request that entered at this node, while its router handles it.</summary>
-internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, TimeSpan timeout) : Errand(kind, partition, timeout)
+internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, TimeSpan timeout)
+    : Errand(kind, partition, timeout)
 {
     /// <summary>The message to send, with the current number and session.</summary>
     public abstract Request NextAttempt();
@@ -11,9 +12,16 @@ internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, Ti
 }
 
 /// <summary>A request whose caller awaits the answer, and continues on the thread pool.</summary>
-internal sealed class Submission(ErrandKind kind, PartitionId partition, TimeSpan patience, Func<Errand, Request> request) : RoutedRequest(kind, partition, patience)
+internal sealed class Submission(
+    ErrandKind kind,
+    PartitionId partition,
+    TimeSpan patience,
+    Func<Errand, Request> request
+) : RoutedRequest(kind, partition, patience)
 {
-    private readonly TaskCompletionSource<RoutedAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<RoutedAnswer> _answer = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     public Task<RoutedAnswer> Answer => _answer.Task;
 

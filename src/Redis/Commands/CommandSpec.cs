@@ -46,5 +46,6 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
         : key.Length > KeyBytes ? throw new ErrorReplyException("ERR the key is too long (failover.limits.key)")
         : Qualify(database, key);
 
-    public static Bytes Qualify(int database, Bytes key) => database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
+    public static Bytes Qualify(int database, Bytes key) =>
+        database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
 }

@@ -1,7 +1,14 @@
 namespace Failover.Redis.Commands;
 
 /// <summary>The four ways to give a deadline, named after the options of <c>SET</c>.</summary>
-internal enum TimeUnit { None, Ex, Px, ExAt, PxAt }
+internal enum TimeUnit
+{
+    None,
+    Ex,
+    Px,
+    ExAt,
+    PxAt,
+}
 
 internal static class Expiry
 {
@@ -12,17 +19,29 @@ internal static class Expiry
     private const long MaxMilliseconds = 29_000 * 365 * TimeSpan.MillisecondsPerDay;
 
     public static TimeUnit UnitOf(Bytes word) =>
-        word.Is("EX"u8) ? TimeUnit.Ex : word.Is("PX"u8) ? TimeUnit.Px : word.Is("EXAT"u8) ? TimeUnit.ExAt : word.Is("PXAT"u8) ? TimeUnit.PxAt : TimeUnit.None;
+        word.Is("EX"u8) ? TimeUnit.Ex
+        : word.Is("PX"u8) ? TimeUnit.Px
+        : word.Is("EXAT"u8) ? TimeUnit.ExAt
+        : word.Is("PXAT"u8) ? TimeUnit.PxAt
+        : TimeUnit.None;
 
     /// <returns>An instant of the replicated clock, or <see cref="Past"/>.</returns>
-    public static long Deadline(this Context context, Bytes time, TimeUnit unit, string command, bool mustBePositive = true)
+    public static long Deadline(
+        this Context context,
+        Bytes time,
+        TimeUnit unit,
+        string command,
+        bool mustBePositive = true
+    )
     {
         var now = context.UnixTicks / TimeSpan.TicksPerMillisecond;
         var given = (Int128)time.ToNumber() * (unit is TimeUnit.Ex or TimeUnit.ExAt ? 1000 : 1);
         var end = unit is TimeUnit.ExAt or TimeUnit.PxAt ? given : given + now;
         if (given < (mustBePositive ? 1 : long.MinValue) || end > long.MaxValue)
             throw new ErrorReplyException($"ERR invalid expire time in '{command}' command");
-        return end <= now ? Past : context.Keys.Now + (Math.Min((long)end - now, MaxMilliseconds) * TimeSpan.TicksPerMillisecond);
+        return end <= now
+            ? Past
+            : context.Keys.Now + (Math.Min((long)end - now, MaxMilliseconds) * TimeSpan.TicksPerMillisecond);
     }
 
     public static void Expire(this Context context, in Item item, long deadline)

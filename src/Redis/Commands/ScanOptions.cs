@@ -4,7 +4,9 @@ namespace Failover.Redis.Commands;
 internal sealed record ScanOptions(int Count, Glob Pattern, string? Type)
 {
     public static ulong ToCursor(Bytes text) =>
-        ulong.TryParse(text.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var cursor) ? cursor : throw new ErrorReplyException("ERR invalid cursor");
+        ulong.TryParse(text.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var cursor)
+            ? cursor
+            : throw new ErrorReplyException("ERR invalid cursor");
 
     public static ScanOptions Parse(ReadOnlySpan<Bytes> options, bool hasType)
     {
@@ -12,7 +14,11 @@ internal sealed record ScanOptions(int Count, Glob Pattern, string? Type)
         for (; options is [var name, var value, ..]; options = options[2..])
         {
             parsed =
-                name.Is("COUNT"u8) && value.ToNumber() is > 0 and var count ? parsed with { Count = (int)Math.Min(count, KeyList.LargestPage) }
+                name.Is("COUNT"u8) && value.ToNumber() is > 0 and var count
+                    ? parsed with
+                    {
+                        Count = (int)Math.Min(count, KeyList.LargestPage),
+                    }
                 : name.Is("MATCH"u8) ? parsed with { Pattern = new Glob(value) }
                 : name.Is("TYPE"u8) && hasType ? parsed with { Type = value.ToString().ToLowerInvariant() }
                 : throw Errors.Syntax;
@@ -21,5 +27,6 @@ internal sealed record ScanOptions(int Count, Glob Pattern, string? Type)
         return options.IsEmpty ? parsed : throw Errors.Syntax;
     }
 
-    public static Reply Page(ulong next, IEnumerable<Reply> items) => Reply.Array(Reply.Bulk(next.ToString(CultureInfo.InvariantCulture)), Reply.Array([.. items]));
+    public static Reply Page(ulong next, IEnumerable<Reply> items) =>
+        Reply.Array(Reply.Bulk(next.ToString(CultureInfo.InvariantCulture)), Reply.Array([.. items]));
 }

@@ -11,16 +11,60 @@ internal static class ServerCommands
     [
         new("EVAL", -3, Script, (c, a) => Evaluate(c, a[0], a)),
         new("EVALSHA", -3, Script, (c, a) => Evaluate(c, Source(c.Keys, a[0]), a)),
-        new("SCRIPT", -2) { Subcommands = new() { ["LOAD"] = 3, ["EXISTS"] = -3, ["FLUSH"] = -2 } },
+        new("SCRIPT", -2)
+        {
+            Subcommands = new()
+            {
+                ["LOAD"] = 3,
+                ["EXISTS"] = -3,
+                ["FLUSH"] = -2,
+            },
+        },
         new("PING", -1, Traits.None, (_, a) => Ping(a)),
         new("ECHO", 2, Traits.None, (_, a) => Reply.Bulk(a[0])),
         new("TIME", 1, Traits.None, (c, _) => Time(c.UnixTicks)),
         new("SELECT", 2, Traits.None, Select),
         new("PUBLISH", 3, Traits.AfterCommit, Publish),
-        new("PUBSUB", -2) { Subcommands = new() { ["CHANNELS"] = -2, ["NUMSUB"] = -2, ["NUMPAT"] = 2 } },
-        new("CONFIG", -2) { Subcommands = new() { ["GET"] = -3, ["SET"] = -4, ["RESETSTAT"] = 2 } },
-        new("COMMAND", -1) { Subcommands = new() { ["COUNT"] = 2, ["DOCS"] = -2, ["INFO"] = -2, ["LIST"] = -2 } },
-        new("CLIENT", -2) { Subcommands = new() { ["SETNAME"] = 3, ["GETNAME"] = 2, ["ID"] = 2, ["SETINFO"] = 4, ["NO-EVICT"] = 3, ["NO-TOUCH"] = 3 } },
+        new("PUBSUB", -2)
+        {
+            Subcommands = new()
+            {
+                ["CHANNELS"] = -2,
+                ["NUMSUB"] = -2,
+                ["NUMPAT"] = 2,
+            },
+        },
+        new("CONFIG", -2)
+        {
+            Subcommands = new()
+            {
+                ["GET"] = -3,
+                ["SET"] = -4,
+                ["RESETSTAT"] = 2,
+            },
+        },
+        new("COMMAND", -1)
+        {
+            Subcommands = new()
+            {
+                ["COUNT"] = 2,
+                ["DOCS"] = -2,
+                ["INFO"] = -2,
+                ["LIST"] = -2,
+            },
+        },
+        new("CLIENT", -2)
+        {
+            Subcommands = new()
+            {
+                ["SETNAME"] = 3,
+                ["GETNAME"] = 2,
+                ["ID"] = 2,
+                ["SETINFO"] = 4,
+                ["NO-EVICT"] = 3,
+                ["NO-TOUCH"] = 3,
+            },
+        },
         new("WAIT", 3),
         .. Local(1, "MULTI", "EXEC", "DISCARD", "UNWATCH", "DBSIZE", "RANDOMKEY", "RESET", "ROLE"),
         .. Local(-1, "HELLO", "QUIT", "INFO", "UNSUBSCRIBE", "PUNSUBSCRIBE"),
@@ -28,19 +72,30 @@ internal static class ServerCommands
     ];
 
     public static Reply Ping(ReadOnlySpan<Bytes> args) =>
-        args switch { [] => Reply.Simple("PONG"), [var text] => Reply.Bulk(text.Span.ToArray()), _ => throw Errors.Arity("ping") };
+        args switch
+        {
+            [] => Reply.Simple("PONG"),
+            [var text] => Reply.Bulk(text.Span.ToArray()),
+            _ => throw Errors.Arity("ping"),
+        };
 
     public static Reply Time(long unixTicks)
     {
         var (seconds, ticks) = Math.DivRem(unixTicks, TimeSpan.TicksPerSecond);
-        return Reply.Array(Reply.Bulk(Words.FromNumber(seconds)), Reply.Bulk(Words.FromNumber(ticks / TimeSpan.TicksPerMicrosecond)));
+        return Reply.Array(
+            Reply.Bulk(Words.FromNumber(seconds)),
+            Reply.Bulk(Words.FromNumber(ticks / TimeSpan.TicksPerMicrosecond))
+        );
     }
 
-    public static Bytes Normalize(Bytes digest) => digest.Span.ContainsAnyInRange((byte)'A', (byte)'F') ? digest.ToString().ToLowerInvariant() : digest;
+    public static Bytes Normalize(Bytes digest) =>
+        digest.Span.ContainsAnyInRange((byte)'A', (byte)'F') ? digest.ToString().ToLowerInvariant() : digest;
 
-    public static Bytes? Source(Keyspace keys, Bytes digest) => keys.Scripts.TryGetValue(Normalize(digest), out var source) ? source : default(Bytes?);
+    public static Bytes? Source(Keyspace keys, Bytes digest) =>
+        keys.Scripts.TryGetValue(Normalize(digest), out var source) ? source : default(Bytes?);
 
-    private static IEnumerable<CommandSpec> Local(int arity, params string[] names) => names.Select(name => new CommandSpec(name, arity));
+    private static IEnumerable<CommandSpec> Local(int arity, params string[] names) =>
+        names.Select(name => new CommandSpec(name, arity));
 
     private static Reply Evaluate(Context context, Bytes? source, ReadOnlySpan<Bytes> args)
     {

@@ -35,7 +35,8 @@ internal static class HashCommands
         return HashType.Read(value) ?? throw Errors.WrongType;
     }
 
-    private static Bytes? Get(Context context, ReadOnlySpan<Bytes> args) => HashType.Find(Hash(context, args[0]), args[1])?.Value;
+    private static Bytes? Get(Context context, ReadOnlySpan<Bytes> args) =>
+        HashType.Find(Hash(context, args[0]), args[1])?.Value;
 
     private static IEnumerable<Reply> Pair(Field field) => [Reply.Bulk(field.Name), Reply.Bulk(field.Value)];
 
@@ -87,7 +88,12 @@ internal static class HashCommands
 
     private static Reply Add(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = Words.Add(args[2].ToNumber(), Get(context, args) is { } value ? Words.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer") : 0);
+        var sum = Words.Add(
+            args[2].ToNumber(),
+            Get(context, args) is { } value
+                ? Words.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer")
+                : 0
+        );
         Set(context, [args[0], args[1], new Bytes(Words.FromNumber(sum))]);
         return Reply.Integer(sum);
     }

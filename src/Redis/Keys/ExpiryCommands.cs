@@ -14,7 +14,12 @@ internal static class ExpiryCommands
         new("TTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerSecond)),
         new("PTTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerMillisecond)),
         new("EXPIRETIME", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerSecond)),
-        new("PEXPIRETIME", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerMillisecond)),
+        new(
+            "PEXPIRETIME",
+            2,
+            Traits.Key,
+            (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerMillisecond)
+        ),
     ];
 
     private static Reply Expire(Context context, ReadOnlySpan<Bytes> args, TimeUnit unit, string name)
@@ -22,11 +27,16 @@ internal static class ExpiryCommands
         var (nx, xx, gt, lt) = (false, false, false, false);
         foreach (var option in args[2..])
         {
-            if (option.Is("NX"u8)) nx = true;
-            else if (option.Is("XX"u8)) xx = true;
-            else if (option.Is("GT"u8)) gt = true;
-            else if (option.Is("LT"u8)) lt = true;
-            else throw new ErrorReplyException($"ERR Unsupported option {Encoding.UTF8.GetString(option.Span)}");
+            if (option.Is("NX"u8))
+                nx = true;
+            else if (option.Is("XX"u8))
+                xx = true;
+            else if (option.Is("GT"u8))
+                gt = true;
+            else if (option.Is("LT"u8))
+                lt = true;
+            else
+                throw new ErrorReplyException($"ERR Unsupported option {Encoding.UTF8.GetString(option.Span)}");
         }
 
         if (nx && (xx || gt || lt))
@@ -36,7 +46,12 @@ internal static class ExpiryCommands
         var deadline = context.Deadline(args[1], unit, name, mustBePositive: false);
         var item = context.Find(args[0]);
         var current = item.Deadline == 0 ? long.MaxValue : item.Deadline;
-        if (!item.Exists || (item.Deadline == 0 ? xx : nx) || (gt && deadline <= current) || (lt && deadline >= current))
+        if (
+            !item.Exists
+            || (item.Deadline == 0 ? xx : nx)
+            || (gt && deadline <= current)
+            || (lt && deadline >= current)
+        )
             return Reply.Flag(false);
         context.Expire(item, deadline);
         return Reply.Flag(true);
@@ -51,5 +66,9 @@ internal static class ExpiryCommands
     }
 
     private static Reply Report(in Item item, long offset, long unit) =>
-        Reply.Integer(!item.Exists ? -2 : item.Deadline == 0 ? -1 : (long)(((Int128)item.Deadline + offset + (unit / 2)) / unit));
+        Reply.Integer(
+            !item.Exists ? -2
+            : item.Deadline == 0 ? -1
+            : (long)(((Int128)item.Deadline + offset + (unit / 2)) / unit)
+        );
 }

@@ -24,9 +24,12 @@ internal static class KeyCommands
 
     /// <summary>The databases that <c>FLUSHDB</c> empties, or <c>FLUSHALL</c> if none is given.</summary>
     public static IEnumerable<int> Flushed(ReadOnlySpan<Bytes> args, int? database) =>
-        !IsFlushMode(args) ? throw Errors.Syntax : database is { } one ? [one] : Enumerable.Range(0, KeyList.Databases);
+        !IsFlushMode(args) ? throw Errors.Syntax
+        : database is { } one ? [one]
+        : Enumerable.Range(0, KeyList.Databases);
 
-    public static bool IsFlushMode(ReadOnlySpan<Bytes> args) => args.IsEmpty || (args is [var mode] && (mode.Is("SYNC"u8) || mode.Is("ASYNC"u8)));
+    public static bool IsFlushMode(ReadOnlySpan<Bytes> args) =>
+        args.IsEmpty || (args is [var mode] && (mode.Is("SYNC"u8) || mode.Is("ASYNC"u8)));
 
     private static string TypeOf(in Item item) => item.Exists ? item.Value.Type.Name : "none";
 
@@ -66,9 +69,12 @@ internal static class KeyCommands
         var (database, replaces) = (context.Database, false);
         for (var i = 2; i < args.Length; i++)
         {
-            if (args[i].Is("REPLACE"u8)) replaces = true;
-            else if (args[i].Is("DB"u8) && i + 1 < args.Length) database = args[++i].ToDatabase();
-            else throw Errors.Syntax;
+            if (args[i].Is("REPLACE"u8))
+                replaces = true;
+            else if (args[i].Is("DB"u8) && i + 1 < args.Length)
+                database = args[++i].ToDatabase();
+            else
+                throw Errors.Syntax;
         }
 
         if (database == context.Database && args[0] == args[1])
@@ -84,7 +90,13 @@ internal static class KeyCommands
     {
         ScanOptions.ToCursor(args[0]);
         var options = ScanOptions.Parse(args[1..], hasType: true);
-        return ScanOptions.Page(0, context.Matching(options.Pattern).Where(key => options.Type is null || TypeOf(context.Find(key)) == options.Type).Select(Reply.Bulk));
+        return ScanOptions.Page(
+            0,
+            context
+                .Matching(options.Pattern)
+                .Where(key => options.Type is null || TypeOf(context.Find(key)) == options.Type)
+                .Select(Reply.Bulk)
+        );
     }
 
     private static Reply Flush(Context context, IEnumerable<int> databases)

@@ -29,8 +29,12 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
     {
         var (header, commands) = Parse(unit);
         // Of many clients that increment one counter, only one would pass the version check.
-        if (header.Kind == UnitKind.Command && AmountOf(commands[0]) is { } amount
-            && await formation.Write(new Command.Add(executor.Limits.KeyIn(header.Database, commands[0][1]), amount)) is CommandResult.Added added)
+        if (
+            header.Kind == UnitKind.Command
+            && AmountOf(commands[0]) is { } amount
+            && await formation.Write(new Command.Add(executor.Limits.KeyIn(header.Database, commands[0][1]), amount))
+                is CommandResult.Added added
+        )
             return UnitReply.Of(Reply.Integer(added.Sum));
 
         var scripts = new StoredMap();
@@ -71,7 +75,8 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
             Keep(name, formation.Read(name).GetAwaiter().GetResult());
     }
 
-    IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) => _listed.TryAdd((database, pattern), null) ? [] : _listed[(database, pattern)] ?? [];
+    IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) =>
+        _listed.TryAdd((database, pattern), null) ? [] : _listed[(database, pattern)] ?? [];
 
     private static (Unit Header, List<Bytes[]> Commands) Parse(Bytes unit)
     {
@@ -113,7 +118,8 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         _missing.Clear();
         foreach (var keys in chunks)
         {
-            var values = await Task.WhenAll(keys.Select(formation.Read)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var values = await Task.WhenAll(keys.Select(formation.Read))
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             foreach (var (key, value) in keys.Zip(values))
                 Keep(key, value);
         }
@@ -133,7 +139,10 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         ImmutableArray<KeyChange> changes = [.. _keys.Changed.Select(change => Change(change.Key, change.Value))];
         if (changes.Sum(change => change.Key.Length + (change.Value?.Length ?? 0L)) > executor.Limits.BodyBytes)
             throw Errors.TooMuch;
-        return new Command.Transaction([.. _read.Select(read => KeyValuePair.Create(read.Key, read.Value?.Version ?? 0))], changes);
+        return new Command.Transaction(
+            [.. _read.Select(read => KeyValuePair.Create(read.Key, read.Value?.Version ?? 0))],
+            changes
+        );
     }
 
     private KeyChange Change(Bytes key, Item item)
@@ -141,6 +150,10 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         if (!item.Exists)
             return new KeyChange(key, null);
         var ttl = new TimeSpan(item.Deadline);
-        return new KeyChange(key, item.Value.ToJson(), ttl == _read.GetValueOrDefault(key)?.Ttl ? TimeToLive.GoingOn(ttl) : TimeToLive.Anew(ttl));
+        return new KeyChange(
+            key,
+            item.Value.ToJson(),
+            ttl == _read.GetValueOrDefault(key)?.Ttl ? TimeToLive.GoingOn(ttl) : TimeToLive.Anew(ttl)
+        );
     }
 }

@@ -20,7 +20,11 @@ internal static class EncodedReplies
         if (reply.Span is not [(byte)'*', not (byte)'-', ..])
             return null;
         var elements = new List<Reply>();
-        for (var rest = reply.Memory[(reply.Span.IndexOf((byte)'\n') + 1)..]; !rest.IsEmpty; rest = rest[elements[^1].Text.Length..])
+        for (
+            var rest = reply.Memory[(reply.Span.IndexOf((byte)'\n') + 1)..];
+            !rest.IsEmpty;
+            rest = rest[elements[^1].Text.Length..]
+        )
             elements.Add(Reply.Encoded(new Bytes(rest[..LengthOf(rest.Span)])));
         return elements;
     }
@@ -35,7 +39,12 @@ internal static class EncodedReplies
             if ((int?)Words.TryNumber(line[1..]) is not (>= 0 and var count))
                 continue;
             at += (char)line[0] is '$' or '=' ? count + 2 : 0;
-            missing += (char)line[0] switch { '*' or '~' => count, '%' => 2 * count, _ => 0 };
+            missing += (char)line[0] switch
+            {
+                '*' or '~' => count,
+                '%' => 2 * count,
+                _ => 0,
+            };
         }
 
         return at;

@@ -1,11 +1,10 @@
-
 namespace Failover.Redis.Protocol;
 
 /// <summary>A request as people and load balancers send it: words on one line, optionally quoted.</summary>
 internal static class InlineRequest
 {
-/// <exception cref="FormatException">The line is malformed.</exception>
-public static byte[][] Split(byte[] line)
+    /// <exception cref="FormatException">The line is malformed.</exception>
+    public static byte[][] Split(byte[] line)
     {
         var words = new List<byte[]>();
         for (var i = 0; i < line.Length; )

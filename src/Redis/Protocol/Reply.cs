@@ -69,15 +69,16 @@ internal sealed class Reply
     public static Reply Several(IReadOnlyCollection<Reply> items) => new('\0', items: items);
 
     /// <summary>An array of bulk strings, encoded at once: an object per element would survive garbage collections.</summary>
-public static Reply Strings(IReadOnlyCollection<Bytes> items)
-{
-var buffer = new PackedBuffer();
-buffer.Advance(Header(buffer.GetSpan(MaxFraming), '*', items.Count));
-foreach (var item in items) Bulk(item).WriteTo(buffer, isResp3: false);
-return Encoded(new Bytes(buffer.Written));
-}
+    public static Reply Strings(IReadOnlyCollection<Bytes> items)
+    {
+        var buffer = new PackedBuffer();
+        buffer.Advance(Header(buffer.GetSpan(MaxFraming), '*', items.Count));
+        foreach (var item in items)
+            Bulk(item).WriteTo(buffer, isResp3: false);
+        return Encoded(new Bytes(buffer.Written));
+    }
 
-/// <summary>A reply that the primary has already encoded.</summary>
+    /// <summary>A reply that the primary has already encoded.</summary>
     public static Reply Encoded(Bytes resp) => new('\0', resp);
 
     public void WriteTo(IBufferWriter<byte> output, bool isResp3)

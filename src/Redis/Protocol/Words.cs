@@ -10,12 +10,14 @@ internal static class Words
 
     public static long ToNumber(this Bytes text) => ToNumber(text.Span);
 
-    public static long ToNumber(ReadOnlySpan<byte> text) => TryNumber(text) ?? throw new ErrorReplyException("ERR value is not an integer or out of range");
+    public static long ToNumber(ReadOnlySpan<byte> text) =>
+        TryNumber(text) ?? throw new ErrorReplyException("ERR value is not an integer or out of range");
 
     /// <returns>Null unless it is canonical: no plus sign and no leading zeros.</returns>
     public static long? TryNumber(ReadOnlySpan<byte> text) =>
         text is [>= (byte)'1' and <= (byte)'9', ..] or [(byte)'-', >= (byte)'1' and <= (byte)'9', ..] or [(byte)'0']
-        && System.Buffers.Text.Utf8Parser.TryParse(text, out long number, out var length) && length == text.Length
+        && System.Buffers.Text.Utf8Parser.TryParse(text, out long number, out var length)
+        && length == text.Length
             ? number
             : null;
 
@@ -27,12 +29,17 @@ internal static class Words
     }
 
     public static long Add(long left, long right) =>
-        (Int128)left + right == left + right ? left + right : throw new ErrorReplyException("ERR increment or decrement would overflow");
+        (Int128)left + right == left + right
+            ? left + right
+            : throw new ErrorReplyException("ERR increment or decrement would overflow");
 
     public static decimal ToDecimal(this Bytes text, string error = "ERR value is not a valid float")
     {
-        const NumberStyles style = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
-        return decimal.TryParse(text.Span, style, CultureInfo.InvariantCulture, out var number) && text.Span[^1] != 0 ? number : throw new ErrorReplyException(error);
+        const NumberStyles style =
+            NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
+        return decimal.TryParse(text.Span, style, CultureInfo.InvariantCulture, out var number) && text.Span[^1] != 0
+            ? number
+            : throw new ErrorReplyException(error);
     }
 
     /// <returns>Without an exponent or trailing zeros.</returns>
@@ -42,7 +49,9 @@ internal static class Words
             : (left + right).ToString("0.#################", CultureInfo.InvariantCulture);
 
     public static int ToDatabase(this Bytes number) =>
-        number.ToNumber() is >= 0 and < KeyList.Databases and var database ? (int)database : throw new ErrorReplyException("ERR DB index is out of range");
+        number.ToNumber() is >= 0 and < KeyList.Databases and var database
+            ? (int)database
+            : throw new ErrorReplyException("ERR DB index is out of range");
 
     public static Bytes[] Wrap(IEnumerable<byte[]> words) => [.. words.Select(word => new Bytes(word))];
 }
@@ -50,8 +59,10 @@ internal static class Words
 internal static class Errors
 {
     public static ErrorReplyException Syntax => new("ERR syntax error");
-    public static ErrorReplyException WrongType => new("WRONGTYPE Operation against a key holding the wrong kind of value");
+    public static ErrorReplyException WrongType =>
+        new("WRONGTYPE Operation against a key holding the wrong kind of value");
     public static ErrorReplyException TooMuch => new("ERR too much at once (failover.limits.body)");
 
-    public static ErrorReplyException Arity(string command) => new($"ERR wrong number of arguments for '{command.ToLowerInvariant()}' command");
+    public static ErrorReplyException Arity(string command) =>
+        new($"ERR wrong number of arguments for '{command.ToLowerInvariant()}' command");
 }

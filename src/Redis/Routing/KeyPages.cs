@@ -37,7 +37,11 @@ internal static class KeyPages
     }
 
     /// <param name="isStale">Counts this node's replicas, without waiting for a primary.</param>
-    public static async Task<(long Keys, long Expiring)> Count(this IFormation formation, int database, bool isStale = false)
+    public static async Task<(long Keys, long Expiring)> Count(
+        this IFormation formation,
+        int database,
+        bool isStale = false
+    )
     {
         var (keys, expiring) = (0L, 0L);
         var partitions = isStale ? formation.Partitions : await formation.CountPartitions();

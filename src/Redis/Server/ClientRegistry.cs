@@ -29,7 +29,9 @@ internal sealed class ClientRegistry(long maxBytes)
         while (Held > maxBytes && _connections.MaxBy(connection => connection.Held) is { } largest)
         {
             Evicted++;
-            largest.Evict($"ERR client buffers exceed {maxBytes >> 20} MiB on this node, and this client holds the most: read replies sooner. Later requests were not executed");
+            largest.Evict(
+                $"ERR client buffers exceed {maxBytes >> 20} MiB on this node, and this client holds the most: read replies sooner. Later requests were not executed"
+            );
         }
     }
 }

@@ -1,12 +1,11 @@
 using Failover.Redis.Execution;
 using Failover.Redis.Routing;
 
-
 namespace Failover.Redis.Server;
 
 /// <summary>The handshake, and commands about the connection or the server.</summary>
-internal sealed class ConnectionCommands(IFormation formation, RedisOptions options, ServerInfo info) {
-
+internal sealed class ConnectionCommands(IFormation formation, RedisOptions options, ServerInfo info)
+{
     /// <returns>Null if it is no such command.</returns>
     public async Task<Reply?> Run(string name, byte[][] args, RedisClient client)
     {

@@ -15,7 +15,11 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         {
             "DBSIZE" => Reply.Integer((await formation.Count(database)).Keys),
             "KEYS" => Reply.Strings(await formation.Matching(database, new Glob(args[0]), limits.ReplyBytes)),
-            "SCAN" => await Scan(ScanOptions.ToCursor(args[0]), ScanOptions.Parse(args.AsSpan(1), hasType: true), database),
+            "SCAN" => await Scan(
+                ScanOptions.ToCursor(args[0]),
+                ScanOptions.Parse(args.AsSpan(1), hasType: true),
+                database
+            ),
             "RANDOMKEY" => await RandomKey(database),
             "FLUSHDB" => await Flush(KeyCommands.Flushed(args, database)),
             "FLUSHALL" => await Flush(KeyCommands.Flushed(args, null)),
@@ -32,11 +36,18 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         var keys = Array.FindAll(page.Keys, key => options.Pattern.Matches(key.Span));
         if (options.Type is { } type)
         {
-            var types = await Task.WhenAll(keys.Select(key => router.Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), (int)partition)));
+            var types = await Task.WhenAll(
+                keys.Select(key =>
+                    router.Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), (int)partition)
+                )
+            );
             keys = [.. keys.Where((_, i) => types[i] == new Bytes(type))];
         }
 
-        return ScanOptions.Page(page.Next != 0 ? (partition << 32) + page.Next : ((partition + 1) % partitions) << 32, keys.Select(Reply.Bulk));
+        return ScanOptions.Page(
+            page.Next != 0 ? (partition << 32) + page.Next : ((partition + 1) % partitions) << 32,
+            keys.Select(Reply.Bulk)
+        );
     }
 
     private async Task<Reply> RandomKey(int database)
@@ -61,7 +72,12 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
             await foreach (var page in formation.Pages(database))
             {
                 foreach (var keys in page.Chunk(1000))
-                    await formation.Write(new Command.Transaction([], [.. keys.Select(key => new KeyChange(RedisLimits.Qualify(database, key), null))]));
+                    await formation.Write(
+                        new Command.Transaction(
+                            [],
+                            [.. keys.Select(key => new KeyChange(RedisLimits.Qualify(database, key), null))]
+                        )
+                    );
             }
         }
 

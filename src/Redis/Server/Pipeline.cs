@@ -34,7 +34,8 @@ internal sealed class Pipeline(RedisServer server, Action wake)
     private struct Slot
     {
         /// <summary>The unit in <see cref="Units"/>; empty if the client's node replies.</summary>
-        public int Start, End;
+        public int Start,
+            End;
         public int Partition;
         public Access Access;
         public bool IsAnswered;
@@ -56,7 +57,16 @@ internal sealed class Pipeline(RedisServer server, Action wake)
 
     private Span<Slot> Slots => CollectionsMarshal.AsSpan(_slots);
 
-    public void AddUnit(int start, int partition, Access access) => _slots.Add(new Slot { Start = start, End = Units.Length, Partition = partition, Access = access });
+    public void AddUnit(int start, int partition, Access access) =>
+        _slots.Add(
+            new Slot
+            {
+                Start = start,
+                End = Units.Length,
+                Partition = partition,
+                Access = access,
+            }
+        );
 
     public void Add(Reply reply) => _slots.Add(new Slot { Local = reply, IsAnswered = true });
 
@@ -152,11 +162,15 @@ internal sealed class Pipeline(RedisServer server, Action wake)
     private void Forward(int partition, int end, Command.Execute request)
     {
         _inFlight++;
-        server.Formation.Submit(partition, request, (replies, failure) =>
-        {
-            Answer(partition, end, replies.Memory, failure);
-            Completed();
-        });
+        server.Formation.Submit(
+            partition,
+            request,
+            (replies, failure) =>
+            {
+                Answer(partition, end, replies.Memory, failure);
+                Completed();
+            }
+        );
     }
 
     private void Answer(int partition, int end, ReadOnlyMemory<byte> replies, Failure? failure)
@@ -167,7 +181,9 @@ internal sealed class Pipeline(RedisServer server, Action wake)
                 return;
             if (slot.IsAnswered || slot.Partition != partition)
                 continue;
-            slot.Remote = failure is null ? UnitReply.Take(ref replies) : UnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
+            slot.Remote = failure is null
+                ? UnitReply.Take(ref replies)
+                : UnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
             slot.IsAnswered = true;
         }
     }
@@ -192,12 +208,15 @@ internal sealed class Pipeline(RedisServer server, Action wake)
     {
         var slot = Slots[index];
         var unit = new Bytes(Units.Written[slot.Start..slot.End].ToArray());
-        RunTask(index, async () =>
-        {
-            var reply = await server.Router.Run(unit, partition, slot.Access != Access.Read);
-            server.PubSub.Publish(reply.Published);
-            return Reply.Encoded(reply.Body);
-        });
+        RunTask(
+            index,
+            async () =>
+            {
+                var reply = await server.Router.Run(unit, partition, slot.Access != Access.Read);
+                server.PubSub.Publish(reply.Published);
+                return Reply.Encoded(reply.Body);
+            }
+        );
     }
 
     private void RunTask(int index, Func<Task<Reply>> task)
@@ -212,7 +231,9 @@ internal sealed class Pipeline(RedisServer server, Action wake)
             }
             catch (Exception failure)
             {
-                reply = Reply.Error(failure is ErrorReplyException ? failure.Message : $"ERR internal error: {failure.Message}");
+                reply = Reply.Error(
+                    failure is ErrorReplyException ? failure.Message : $"ERR internal error: {failure.Message}"
+                );
             }
 
             server.Loop.Post(() =>

@@ -5,28 +5,31 @@ namespace Failover.Redis.Server;
 /// <summary>The subscriptions at this node, and the messages that are published here or at another one. Any thread may publish.</summary>
 internal sealed class PubSub
 {
-private readonly ConcurrentDictionary<long, RedisClient> _subscribers = new();
+    private readonly ConcurrentDictionary<long, RedisClient> _subscribers = new();
 
-/// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
-public Action<byte[], byte[]>? TellOthers { get; set; }
+    /// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
+    public Action<byte[], byte[]>? TellOthers { get; set; }
 
-/// <summary>Collects the <see cref="Answer"/> of each other node that replies.</summary>
-public Func<byte[][], Task<byte[][][]>>? AskOthers { get; set; }
+    /// <summary>Collects the <see cref="Answer"/> of each other node that replies.</summary>
+    public Func<byte[][], Task<byte[][][]>>? AskOthers { get; set; }
 
-/// <summary>The subscriptions on this node that match a channel.</summary>
-public int Count(Bytes channel)
-{
-var name = Encoding.Latin1.GetString(channel.Span);
-return _subscribers.Sum(s => (s.Value.Channels.Contains(name) ? 1 : 0) + s.Value.Patterns.Values.Count(p => p.Matches(channel.Span)));
-}
+    /// <summary>The subscriptions on this node that match a channel.</summary>
+    public int Count(Bytes channel)
+    {
+        var name = Encoding.Latin1.GetString(channel.Span);
+        return _subscribers.Sum(s =>
+            (s.Value.Channels.Contains(name) ? 1 : 0) + s.Value.Patterns.Values.Count(p => p.Matches(channel.Span))
+        );
+    }
 
-/// <param name="pairs">Alternating channels and messages.</param>
-public void Publish(ReadOnlySpan<Bytes> pairs)
-{
-for (var i = 0; i < pairs.Length; i += 2) Publish(pairs[i].Span.ToArray(), pairs[i + 1].Span.ToArray());
-}
+    /// <param name="pairs">Alternating channels and messages.</param>
+    public void Publish(ReadOnlySpan<Bytes> pairs)
+    {
+        for (var i = 0; i < pairs.Length; i += 2)
+            Publish(pairs[i].Span.ToArray(), pairs[i + 1].Span.ToArray());
+    }
 
-/// <summary>This node's part of an answer to <c>PUBSUB</c>: the channels, how many listen to each that is named, or the patterns.</summary>
+    /// <summary>This node's part of an answer to <c>PUBSUB</c>: the channels, how many listen to each that is named, or the patterns.</summary>
     public byte[][] Answer(byte[][] question)
     {
         var subscribers = _subscribers.Values;
@@ -58,20 +61,21 @@ for (var i = 0; i < pairs.Length; i += 2) Publish(pairs[i].Span.ToArray(), pairs
     public Reply? Run(string name, byte[][] args, RedisClient client) =>
         (name, args) switch
         {
-            ("PUBLISH", [var channel, var message]) => Reply.Integer(Publish(channel, message)), ("SUBSCRIBE" or "PSUBSCRIBE", [_, ..]) => Subscribe(name, args, client),
+            ("PUBLISH", [var channel, var message]) => Reply.Integer(Publish(channel, message)),
+            ("SUBSCRIBE" or "PSUBSCRIBE", [_, ..]) => Subscribe(name, args, client),
             ("UNSUBSCRIBE" or "PUNSUBSCRIBE", _) => Unsubscribe(name, args, client),
             _ => null,
         };
 
     private int Publish(byte[] channel, byte[] message)
-{
-var count = Count(new Bytes(channel));
-Deliver(channel, message);
-TellOthers?.Invoke(channel, message);
-return count;
-}
+    {
+        var count = Count(new Bytes(channel));
+        Deliver(channel, message);
+        TellOthers?.Invoke(channel, message);
+        return count;
+    }
 
-/// <summary>To the subscribers on this node.</summary>
+    /// <summary>To the subscribers on this node.</summary>
     public void Deliver(byte[] channel, byte[] message)
     {
         var text = Encoding.Latin1.GetString(channel);
@@ -88,7 +92,8 @@ return count;
     public void Leave(RedisClient client)
     {
         client.Channels = client.Channels.Clear();
-        client.Patterns = client.Patterns.Clear(); client.SubscriptionBytes = 0;
+        client.Patterns = client.Patterns.Clear();
+        client.SubscriptionBytes = 0;
         _subscribers.TryRemove(client.Id, out _);
     }
 
@@ -126,7 +131,9 @@ return count;
             .. args.Select(channel =>
             {
                 var text = Encoding.Latin1.GetString(channel);
-                return name == "SUBSCRIBE" ? Change(name, text, client, client.Channels.Add(text), client.Patterns) : Change(name, text, client, client.Channels, client.Patterns.SetItem(text, Glob.Parse(channel)));
+                return name == "SUBSCRIBE"
+                    ? Change(name, text, client, client.Channels.Add(text), client.Patterns)
+                    : Change(name, text, client, client.Channels, client.Patterns.SetItem(text, Glob.Parse(channel)));
             }),
         ]);
     }
@@ -141,22 +148,31 @@ return count;
         Reply[] replies =
         [
             .. channels.Select(channel =>
-            isPattern ? Change(name, channel, client, client.Channels, client.Patterns.Remove(channel)) : Change(name, channel, client, client.Channels.Remove(channel), client.Patterns)),
+                isPattern
+                    ? Change(name, channel, client, client.Channels, client.Patterns.Remove(channel))
+                    : Change(name, channel, client, client.Channels.Remove(channel), client.Patterns)
+            ),
         ];
         if (!client.IsSubscribed)
             _subscribers.TryRemove(client.Id, out _);
         return replies is [] ? Confirm(name, null, client) : Reply.Several(replies);
     }
 
-    private static Reply Change(string command, string name, RedisClient client, ImmutableHashSet<string> channels, ImmutableDictionary<string, Glob> patterns)
-{
-var added = channels.Count + patterns.Count - client.Channels.Count - client.Patterns.Count;
-client.SubscriptionBytes += added * ((2L * name.Length) + 100);
-(client.Channels, client.Patterns) = (channels, patterns);
-return Confirm(command, name, client);
-}
+    private static Reply Change(
+        string command,
+        string name,
+        RedisClient client,
+        ImmutableHashSet<string> channels,
+        ImmutableDictionary<string, Glob> patterns
+    )
+    {
+        var added = channels.Count + patterns.Count - client.Channels.Count - client.Patterns.Count;
+        client.SubscriptionBytes += added * ((2L * name.Length) + 100);
+        (client.Channels, client.Patterns) = (channels, patterns);
+        return Confirm(command, name, client);
+    }
 
-private static Reply Confirm(string command, string? channel, RedisClient client) =>
+    private static Reply Confirm(string command, string? channel, RedisClient client) =>
         Reply.Push(
             Reply.Bulk(command.ToLowerInvariant()),
             channel is null ? Reply.Null : ToReply(channel),

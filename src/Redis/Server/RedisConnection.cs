@@ -36,7 +36,11 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     {
         (_server, _link) = (server, link);
         _parser = new RequestParser(server.Options.Limits.BodyBytes);
-        _client = new RedisClient(Schedule) { Id = server.NextClientId(), IsAuthenticated = server.Options.IsPassword is null };
+        _client = new RedisClient(Schedule)
+        {
+            Id = server.NextClientId(),
+            IsAuthenticated = server.Options.IsPassword is null,
+        };
         _pipeline = new Pipeline(server, Schedule);
         _dispatcher = new Dispatcher(server, _client, _pipeline);
         server.Loop.Post(() => server.Clients.Add(this));
@@ -223,8 +227,12 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
 
     private void Account()
     {
-        
-        var held = _parser.Buffered + _backlogBytes + _output.Length + _pipeline.Units.Length + (_client.IsLeaving ? 0 : _client.HeldBytes);
+        var held =
+            _parser.Buffered
+            + _backlogBytes
+            + _output.Length
+            + _pipeline.Units.Length
+            + (_client.IsLeaving ? 0 : _client.HeldBytes);
         _server.Clients.Held += held - Held;
         Held = held;
     }

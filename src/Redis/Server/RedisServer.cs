@@ -55,15 +55,19 @@ internal sealed class RedisServer
             PubSub.Leave(client);
         try
         {
-            return Options.Extension?.Invoke(name, args) ?? name switch
-            {
-                "WATCH" => await Watch(Words.Wrap(args), client),
-                "UNWATCH" => Reply.Ok,
-                "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
-                "SCRIPT" => await Scripts.Run(Words.Wrap(args)),
-                "PUBSUB" => await PubSub.Describe(args),
-                _ => PubSub.Run(name, args, client) ?? await _connection.Run(name, args, client) ?? await _keyspace.Run(name, Words.Wrap(args), client.Database) ?? throw Errors.Arity(name),
-            };
+            return Options.Extension?.Invoke(name, args)
+                ?? name switch
+                {
+                    "WATCH" => await Watch(Words.Wrap(args), client),
+                    "UNWATCH" => Reply.Ok,
+                    "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
+                    "SCRIPT" => await Scripts.Run(Words.Wrap(args)),
+                    "PUBSUB" => await PubSub.Describe(args),
+                    _ => PubSub.Run(name, args, client)
+                        ?? await _connection.Run(name, args, client)
+                        ?? await _keyspace.Run(name, Words.Wrap(args), client.Database)
+                        ?? throw Errors.Arity(name),
+                };
         }
         catch (ErrorReplyException error)
         {
@@ -75,7 +79,10 @@ internal sealed class RedisServer
     {
         foreach (var key in keys)
         {
-            var (name, partition) = (Options.Limits.KeyIn(client.Database, key), Router.PartitionOf(client.Database, key));
+            var (name, partition) = (
+                Options.Limits.KeyIn(client.Database, key),
+                Router.PartitionOf(client.Database, key)
+            );
             var version = await Router.Scalar(new Unit(UnitKind.Version).Encode(name), partition);
             client.Transaction.Watch(name, version.GetValueOrDefault(), partition);
         }

@@ -1,14 +1,15 @@
-using Failover.Redis.Routing;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Failover.Core.Store;
+using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
 
 /// <summary>The server's description of itself: <c>INFO</c> and <c>CONFIG</c>.</summary>
-internal sealed class ServerInfo(RedisOptions options, IFormation formation, ClientRegistry clients) {
-/// <summary>Every node accepts writes. A client that knew only one master would take a minute to look for its successor.</summary>
-public const string Role = "master";
+internal sealed class ServerInfo(RedisOptions options, IFormation formation, ClientRegistry clients)
+{
+    /// <summary>Every node accepts writes. A client that knew only one master would take a minute to look for its successor.</summary>
+    public const string Role = "master";
 
     private readonly long _started = Stopwatch.GetTimestamp();
 
@@ -42,7 +43,9 @@ public const string Role = "master";
                 );
                 return Reply.Map([
                     .. _configuration
-                        .Where(setting => patterns.Any(pattern => pattern.Matches(Encoding.ASCII.GetBytes(setting.Key))))
+                        .Where(setting =>
+                            patterns.Any(pattern => pattern.Matches(Encoding.ASCII.GetBytes(setting.Key)))
+                        )
                         .SelectMany(setting => new[] { Reply.Bulk(setting.Key), Reply.Bulk(setting.Value) }),
                 ]);
             case ("RESETSTAT", []):
@@ -104,14 +107,20 @@ public const string Role = "master";
                 $"used_memory:{memory}",
                 FormattableString.Invariant($"used_memory_human:{memory / 1048576.0:0.00}M"),
                 $"used_memory_rss:{Environment.WorkingSet}",
-                $"mem_clients_normal:{clients.Held}", "maxmemory:0",
+                $"mem_clients_normal:{clients.Held}",
+                "maxmemory:0",
                 "maxmemory_policy:noeviction",
             ]
         );
         yield return ("Persistence", ["loading:0", $"aof_enabled:{(options.IsDurable ? 1 : 0)}"]);
         yield return (
             "Stats",
-            [$"total_connections_received:{connections}", $"total_commands_processed:{requests}", "evicted_keys:0", $"evicted_clients:{clients.Evicted}"]
+            [
+                $"total_connections_received:{connections}",
+                $"total_commands_processed:{requests}",
+                "evicted_keys:0",
+                $"evicted_clients:{clients.Evicted}",
+            ]
         );
         yield return ("Replication", [$"role:{Role}", "connected_slaves:0"]);
         var used = Environment.CpuUsage;

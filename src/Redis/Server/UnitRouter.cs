@@ -33,17 +33,28 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     }
 
     /// <inheritdoc cref="EncodedReplies.Scalar"/>
-    public async Task<Bytes?> Scalar(Bytes unit, int partition, bool writes = false) => EncodedReplies.Scalar((await Run(unit, partition, writes)).Body);
+    public async Task<Bytes?> Scalar(Bytes unit, int partition, bool writes = false) =>
+        EncodedReplies.Scalar((await Run(unit, partition, writes)).Body);
 
-    public async Task<Bytes?> FindScript(Bytes digest) => formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
+    public async Task<Bytes?> FindScript(Bytes digest) =>
+        formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
 
     /// <summary>A read of keys in several partitions. Each partition's share is atomic.</summary>
     public async Task<Reply> Split(Unit header, Bytes[] request)
     {
         var (values, count, bytes) = (new Reply[request.Length - 1], 0L, 0L);
-        foreach (var shares in Enumerable.Range(1, values.Length).GroupBy(i => PartitionOf(header.Database, request[i])).Chunk(Pipeline.MaxFanOut))
+        foreach (
+            var shares in Enumerable
+                .Range(1, values.Length)
+                .GroupBy(i => PartitionOf(header.Database, request[i]))
+                .Chunk(Pipeline.MaxFanOut)
+        )
         {
-            var replies = await Task.WhenAll(shares.Select(share => Run(header.Encode([request[0], .. share.Select(i => request[i])]), share.Key, writes: false)));
+            var replies = await Task.WhenAll(
+                shares.Select(share =>
+                    Run(header.Encode([request[0], .. share.Select(i => request[i])]), share.Key, writes: false)
+                )
+            );
             foreach (var (share, reply) in shares.Zip(replies))
             {
                 if ((bytes += reply.Body.Length) > limits.ReplyBytes)
@@ -59,7 +70,9 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     }
 
     public int PartitionOf(int database, Bytes key) =>
-        formation.Partitions is > 1 and var partitions ? HashSlot.PartitionOf(RedisLimits.Qualify(database, key), partitions).Value : 0;
+        formation.Partitions is > 1 and var partitions
+            ? HashSlot.PartitionOf(RedisLimits.Qualify(database, key), partitions).Value
+            : 0;
 
     /// <returns>Null if the request names no key.</returns>
     public int? PartitionOf(int database, CommandSpec spec, ReadOnlySpan<Bytes> request) =>
@@ -67,16 +80,23 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
         : spec.Has(Traits.RunsScript) && request.Length > 3 && !request[2].Is("0"u8) ? PartitionOf(database, request[3])
         : null;
 
-    public static int PartitionIn(UnitReply redirection) => (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
+    public static int PartitionIn(UnitReply redirection) =>
+        (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
 
     private Task<UnitReply> Submit(Bytes unit, int partition, bool writes)
     {
         var done = new TaskCompletionSource<UnitReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        formation.Submit(partition, new Command.Execute(unit, !writes), (replies, failure) =>
-        {
-            var rest = replies.Memory;
-            done.SetResult(failure is null ? UnitReply.Take(ref rest) : UnitReply.Of(Reply.Error(failure.Error(writes))));
-        });
+        formation.Submit(
+            partition,
+            new Command.Execute(unit, !writes),
+            (replies, failure) =>
+            {
+                var rest = replies.Memory;
+                done.SetResult(
+                    failure is null ? UnitReply.Take(ref rest) : UnitReply.Of(Reply.Error(failure.Error(writes)))
+                );
+            }
+        );
         return done.Task;
     }
 }

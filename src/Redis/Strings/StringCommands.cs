@@ -32,7 +32,9 @@ internal static class StringCommands
     ];
 
     private static Bytes? Get(Context context, Bytes key) =>
-        context.Find(key).Value is { Exists: true } value ? Read(context, value) ?? throw Errors.WrongType : default(Bytes?);
+        context.Find(key).Value is { Exists: true } value
+            ? Read(context, value) ?? throw Errors.WrongType
+            : default(Bytes?);
 
     private static Bytes? Read(Context context, in Value value)
     {
@@ -62,13 +64,20 @@ internal static class StringCommands
         var (nx, xx, get, keep, unit, time) = (false, false, false, false, TimeUnit.None, default(Bytes));
         for (var i = 2; i < args.Length; i++)
         {
-            if (args[i].Is("NX"u8) && !xx) nx = true;
-            else if (args[i].Is("XX"u8) && !nx) xx = true;
-            else if (args[i].Is("GET"u8)) get = true;
-            else if (unit != TimeUnit.None) throw Errors.Syntax;
-            else if (args[i].Is("KEEPTTL"u8)) keep = true;
-            else if (!keep && (unit = Expiry.UnitOf(args[i])) != TimeUnit.None && ++i < args.Length) time = args[i];
-            else throw Errors.Syntax;
+            if (args[i].Is("NX"u8) && !xx)
+                nx = true;
+            else if (args[i].Is("XX"u8) && !nx)
+                xx = true;
+            else if (args[i].Is("GET"u8))
+                get = true;
+            else if (unit != TimeUnit.None)
+                throw Errors.Syntax;
+            else if (args[i].Is("KEEPTTL"u8))
+                keep = true;
+            else if (!keep && (unit = Expiry.UnitOf(args[i])) != TimeUnit.None && ++i < args.Length)
+                time = args[i];
+            else
+                throw Errors.Syntax;
         }
 
         var deadline = unit == TimeUnit.None ? 0 : context.Deadline(time, unit, "set");
@@ -150,18 +159,37 @@ internal static class StringCommands
         return Overwrite(context, args[0], (int)offset, args[2]);
     }
 
-    private static Reply Append(Context context, ReadOnlySpan<Bytes> args) => Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1]);
+    private static Reply Append(Context context, ReadOnlySpan<Bytes> args) =>
+        Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1]);
 
     private static Reply Overwrite(Context context, Bytes key, int offset, Bytes part) =>
-        Reply.Integer(context.Checked(context.Keys.Edit(context.Key(key), DataType.String, StringType.Overwrite, StringType.Offset(offset), part).Bytes).Length);
+        Reply.Integer(
+            context
+                .Checked(
+                    context
+                        .Keys.Edit(
+                            context.Key(key),
+                            DataType.String,
+                            StringType.Overwrite,
+                            StringType.Offset(offset),
+                            part
+                        )
+                        .Bytes
+                )
+                .Length
+        );
 
-    private static long Negate(long amount) => amount != long.MinValue ? -amount : throw new ErrorReplyException("ERR decrement would overflow");
+    private static long Negate(long amount) =>
+        amount != long.MinValue ? -amount : throw new ErrorReplyException("ERR decrement would overflow");
 
     private static Reply Add(Context context, Bytes key, long amount)
     {
         var sum = Words.Add(Get(context, key)?.ToNumber() ?? 0, amount);
         // As released: HTTP shows a counter as a JSON number, but as a string after a transaction or a script.
-        context.Keys.Replace(context.Key(key), new Value(context.IsNested ? DataType.String : DataType.Json, new Bytes(Words.FromNumber(sum))));
+        context.Keys.Replace(
+            context.Key(key),
+            new Value(context.IsNested ? DataType.String : DataType.Json, new Bytes(Words.FromNumber(sum)))
+        );
         return Reply.Integer(sum);
     }
 

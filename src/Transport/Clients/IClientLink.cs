@@ -7,10 +7,10 @@ internal interface IClientLink
     bool IsReading { set; }
 
     /// <summary>Starts the calls to the protocol, from any thread.</summary>
-/// <returns>Completes when the link is closed.</returns>
-Task Run(IClientProtocol protocol);
+    /// <returns>Completes when the link is closed.</returns>
+    Task Run(IClientProtocol protocol);
 
-/// <returns>The bytes accepted. If that is not all, <see cref="IClientProtocol.Writable"/> follows.</returns>
+    /// <returns>The bytes accepted. If that is not all, <see cref="IClientProtocol.Writable"/> follows.</returns>
     int Send(ReadOnlySpan<byte> bytes);
 
     void Close();

@@ -27,7 +27,11 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
     /// <summary>For middleware that refuses the connection instead of calling <see cref="Run"/>.</summary>
     public override IDuplexPipe Transport
     {
-        get => field ??= new Pipes(PipeReader.Create(new NetworkStream(socket)), PipeWriter.Create(new NetworkStream(socket)));
+        get =>
+            field ??= new Pipes(
+                PipeReader.Create(new NetworkStream(socket)),
+                PipeWriter.Create(new NetworkStream(socket))
+            );
         set;
     }
 
@@ -47,7 +51,6 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
         }
     }
 
-    
     public Task Run(IClientProtocol protocol)
     {
         (_protocol, socket.Blocking, socket.NoDelay) = (protocol, false, true);
@@ -83,22 +86,27 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
 
     public override async ValueTask DisposeAsync()
     {
-        if (_protocol is not null) await Linger().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); socket.Dispose();
+        if (_protocol is not null)
+            await Linger().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        socket.Dispose();
         await _disposed.CancelAsync();
         await base.DisposeAsync();
     }
 
     /// <summary>Closing with unread input resets the connection, and the client would lose its last replies.</summary>
-private async Task Linger()
-{
-socket.Shutdown(SocketShutdown.Send);
-using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-using var quiet = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
-var discarded = new byte[4096];
-do { quiet.CancelAfter(TimeSpan.FromMilliseconds(250)); } while (await socket.ReceiveAsync(discarded, quiet.Token) > 0);
-}
+    private async Task Linger()
+    {
+        socket.Shutdown(SocketShutdown.Send);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var quiet = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
+        var discarded = new byte[4096];
+        do
+        {
+            quiet.CancelAfter(TimeSpan.FromMilliseconds(250));
+        } while (await socket.ReceiveAsync(discarded, quiet.Token) > 0);
+    }
 
-private void Receive()
+    private void Receive()
     {
         var buffer = _buffer ??= new byte[64 * 1024];
         var count = socket.Receive(buffer.AsSpan(), SocketFlags.None, out var error);

@@ -10,7 +10,9 @@ internal sealed class PipeLink(IDuplexPipe pipe, ActorLoop loop) : IClientLink
 {
     private const int ChunkBytes = 64 * 1024;
 
-    private readonly Channel<byte[]> _output = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(2) { FullMode = BoundedChannelFullMode.Wait });
+    private readonly Channel<byte[]> _output = Channel.CreateBounded<byte[]>(
+        new BoundedChannelOptions(2) { FullMode = BoundedChannelFullMode.Wait }
+    );
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Completing it lets the next read begin.</summary>
@@ -27,12 +29,14 @@ internal sealed class PipeLink(IDuplexPipe pipe, ActorLoop loop) : IClientLink
         }
     } = true;
 
-    
     public async Task Run(IClientProtocol protocol)
     {
         using var reading = new CancellationTokenSource();
         using var writing = new CancellationTokenSource();
-        var pumps = Task.WhenAll(Guard(Read(protocol, reading.Token), protocol), Guard(Write(protocol, writing.Token), protocol));
+        var pumps = Task.WhenAll(
+            Guard(Read(protocol, reading.Token), protocol),
+            Guard(Write(protocol, writing.Token), protocol)
+        );
         await _closed.Task;
         writing.CancelAfter(TimeSpan.FromSeconds(5));
         await reading.CancelAsync();

@@ -79,28 +79,41 @@ internal sealed class FakeService : INodeService
     }
 
     /// <summary>When set, replaces the single map for reads and writes, and executes Redis commands.</summary>
-public Redis.FakePrimaries? Primaries { get; init; }
+    public Redis.FakePrimaries? Primaries { get; init; }
 
-public ActorLoop? Loop { get; init; }
-public int KnownPartitions => Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
-public bool Executes => Primaries is not null;
+    public ActorLoop? Loop { get; init; }
+    public int KnownPartitions => Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
+    public bool Executes => Primaries is not null;
 
-public void Put(string key, string json) => Apply(new Command.Put(key, json));
+    public void Put(string key, string json) => Apply(new Command.Put(key, json));
 
-public StoredValue? Find(Bytes key) { lock (_gate) return Primaries is null ? _map.Find(key) : Primaries.Find(key); }
+    public StoredValue? Find(Bytes key)
+    {
+        lock (_gate)
+            return Primaries is null ? _map.Find(key) : Primaries.Find(key);
+    }
 
-/// <summary>This node is the primary of partition 0.</summary>
-public Bytes? TryRead(PartitionId partition, Command.Execute read) => Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
+    /// <summary>This node is the primary of partition 0.</summary>
+    public Bytes? TryRead(PartitionId partition, Command.Execute read) =>
+        Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
 
-public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done) =>
-Loop!.Post(() => done(Refusal is { } refusal ? refusal : Run(partition, command)));
+    public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done) =>
+        Loop!.Post(() => done(Refusal is { } refusal ? refusal : Run(partition, command)));
 
-public async Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, bool stale, TimeSpan timeout) =>
-Executes ? KeyPage.Decode(Run(partition, request)) : await Node.Api.Legacy.NamedPages.Read(this, partition, request, timeout);
+    public async Task<ServiceAnswer<KeyPage>> ListKeys(
+        PartitionId partition,
+        Command.ListKeys request,
+        bool stale,
+        TimeSpan timeout
+    ) =>
+        Executes
+            ? KeyPage.Decode(Run(partition, request))
+            : await Node.Api.Legacy.NamedPages.Read(this, partition, request, timeout);
 
-private Bytes Run(PartitionId partition, Command command) => ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;
+    private Bytes Run(PartitionId partition, Command command) =>
+        ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;
 
-private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(command) : Primaries.Write(command);
+    private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(command) : Primaries.Write(command);
 
     public Task<ServiceAnswer<WriteDone>> Write(
         Command command,
@@ -117,7 +130,11 @@ private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(
         BeforeWrite?.Invoke();
         lock (_gate)
         {
-            return Task.FromResult<ServiceAnswer<WriteDone>>(Apply(command) is { } result ? new WriteDone(result, new Epoch(3)) : new Refusal(RefusalReason.Conflict, "several partitions"));
+            return Task.FromResult<ServiceAnswer<WriteDone>>(
+                Apply(command) is { } result
+                    ? new WriteDone(result, new Epoch(3))
+                    : new Refusal(RefusalReason.Conflict, "several partitions")
+            );
         }
     }
 

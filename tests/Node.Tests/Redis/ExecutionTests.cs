@@ -55,13 +55,19 @@ public sealed class ExecutionTests
 
     // With four partitions, a is in 3, b in 0, c in 1 and d in 2.
     [Theory]
-    [InlineData("SET a 1|SET b 2|SET a 3|PING|GET b|GET a|GET c|INCR b|INCR a", "+OK|+OK|+OK|+PONG|$1|2|$1|3|$-1|:3|:4")]
+    [InlineData(
+        "SET a 1|SET b 2|SET a 3|PING|GET b|GET a|GET c|INCR b|INCR a",
+        "+OK|+OK|+OK|+PONG|$1|2|$1|3|$-1|:3|:4"
+    )]
     [InlineData("SET a 1|SET c 2|MGET c b a c|EXISTS a b c a", "+OK|+OK|*4|$1|2|$-1|$1|1|$1|2|:3")]
     [InlineData("MSET a 1 b 2|EXISTS a b", "-CROSSSLOT several partitions|:0")]
     [InlineData("MULTI|SET a 1|SET b 1|EXEC|GET a", "+OK|+QUEUED|+QUEUED|-CROSSSLOT several partitions|$-1")]
     [InlineData("SET b 1|EVAL \"return redis.call('incr', 'a')\" 0|INCR b|GET a", "+OK|:1|:2|$1|1")]
     [InlineData("SET a 1|SET b 1|EVAL \"return #redis.call('keys', '*')\" 0|FLUSHDB|DBSIZE", "+OK|+OK|:2|+OK|:0")]
-    [InlineData("SCRIPT LOAD \"return 'hi'\"|EVALSHA 2f31ba2bb6d6a0f42cc159d2e2dad55440778de3 1 d", "$40|2f31ba2bb6d6a0f42cc159d2e2dad55440778de3|$2|hi")]
+    [InlineData(
+        "SCRIPT LOAD \"return 'hi'\"|EVALSHA 2f31ba2bb6d6a0f42cc159d2e2dad55440778de3 1 d",
+        "$40|2f31ba2bb6d6a0f42cc159d2e2dad55440778de3|$2|hi"
+    )]
     public void Requests_find_their_partitions(string requests, string replies)
     {
         using var server = new TestServer(partitions: 4);
@@ -91,7 +97,10 @@ public sealed class ExecutionTests
 
         var replies = server.Run("EXPIRE a 60|SET a x|SET b x|HSET h f 3|HSET h k 1|HDEL h g|EXISTS b");
 
-        Assert.Equal([":1", "+OK", "-OOM", ":0", "-OOM", ":1", ":0"], replies.Split('|').Select(reply => reply.Split(' ')[0]));
+        Assert.Equal(
+            [":1", "+OK", "-OOM", ":0", "-OOM", ":1", ":0"],
+            replies.Split('|').Select(reply => reply.Split(' ')[0])
+        );
     }
 
     [Fact]
@@ -135,5 +144,6 @@ public sealed class ExecutionTests
         Assert.Throws<EndOfStreamException>(subscriber.Read);
     }
 
-    private static IEnumerable<string> Fields(int count) => Enumerable.Range(0, count).SelectMany(i => new[] { $"f{i}", "value" });
+    private static IEnumerable<string> Fields(int count) =>
+        Enumerable.Range(0, count).SelectMany(i => new[] { $"f{i}", "value" });
 }

@@ -1,5 +1,5 @@
-using Failover.Core.Store;
 using Failover.Core.Replication;
+using Failover.Core.Store;
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
 
@@ -10,7 +10,8 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
 {
     private readonly Lock _gate = new();
     private readonly ReplicatedMap[] _maps = [.. Enumerable.Range(0, count).Select(_ => new ReplicatedMap())];
-    private readonly long _unixOffset = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1) * TimeSpan.TicksPerMillisecond;
+    private readonly long _unixOffset =
+        (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1) * TimeSpan.TicksPerMillisecond;
 
     public int Count => count;
     public bool IsFull { get; set; }
@@ -27,8 +28,12 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
     /// <returns>Null if its keys are in several partitions.</returns>
     public CommandResult? Write(Command command)
     {
-        var keys = command is Command.Transaction t ? t.Changes.Select(c => c.Key).Concat(t.Expected.Select(e => e.Key)) : [((Command.Put)command).Key];
-        return keys.Select(key => HashSlot.PartitionOf(key, count)).Distinct().ToArray() is [var one] ? Run(one, command) : null;
+        var keys = command is Command.Transaction t
+            ? t.Changes.Select(c => c.Key).Concat(t.Expected.Select(e => e.Key))
+            : [((Command.Put)command).Key];
+        return keys.Select(key => HashSlot.PartitionOf(key, count)).Distinct().ToArray() is [var one]
+            ? Run(one, command)
+            : null;
     }
 
     public CommandResult Run(PartitionId partition, Command command)
@@ -38,7 +43,9 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
             var (map, batch) = (_maps[partition.Value], new Batch());
             batch.Open(map.Entries, TimeSpan.TicksPerMillisecond, new Position(new Epoch(1), Log.Count + 1), 0);
             (batch.Keys.UnixOffset, batch.Keys.IsFull) = (_unixOffset, IsFull);
-            var outcome = batch.Run(command, null, Executor(partition, isDetached: false)) ?? batch.Run(command, null, Executor(partition, isDetached: true));
+            var outcome =
+                batch.Run(command, null, Executor(partition, isDetached: false))
+                ?? batch.Run(command, null, Executor(partition, isDetached: true));
             foreach (var entry in batch.Entries)
                 map.Apply(entry.Command, entry.Sequence);
             Log.AddRange(batch.Entries);
@@ -48,7 +55,13 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
 
     private RedisExecutor Executor(PartitionId partition, bool isDetached)
     {
-        var executor = new RedisExecutor(limits) { Partition = partition.Value, Partitions = count, IsDetached = isDetached, Subscribers = subscribers };
+        var executor = new RedisExecutor(limits)
+        {
+            Partition = partition.Value,
+            Partitions = count,
+            IsDetached = isDetached,
+            Subscribers = subscribers,
+        };
         executor.BeginTurn();
         return executor;
     }

@@ -3,7 +3,8 @@ using Failover.Core.Store;
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>During an upgrade, the client's node executes commands.</summary>
-public sealed class OptimisticCommandsTests() : RedisCommandsTests(partitions: 0) {
+public sealed class OptimisticCommandsTests() : RedisCommandsTests(partitions: 0)
+{
     [Fact]
     public void Changes_by_another_client_meanwhile_are_not_lost()
     {
@@ -63,12 +64,27 @@ public sealed class OptimisticCommandsTests() : RedisCommandsTests(partitions: 0
         Assert.Equal("a", Run("KEYS a").Split('|')[^1]);
     }
 
-[Fact] public void A_script_reads_all_keys_as_of_one_moment() { Run("MSET a 1 b 1");
-// After the script has read both, and before it replies.
-Server.Node.BeforeWrite = () => { Server.Node.BeforeWrite = null; Server.Node.Put("a", "2"); Server.Node.Put("b", "2"); };
+    [Fact]
+    public void A_script_reads_all_keys_as_of_one_moment()
+    {
+        Run("MSET a 1 b 1");
+        // After the script has read both, and before it replies.
+        Server.Node.BeforeWrite = () =>
+        {
+            Server.Node.BeforeWrite = null;
+            Server.Node.Put("a", "2");
+            Server.Node.Put("b", "2");
+        };
 
-Assert.Equal("$2|22", Server.Client.Ask("EVAL", "return redis.call('get', 'a') .. redis.call('get', 'b')", "0")); }
+        Assert.Equal(
+            "$2|22",
+            Server.Client.Ask("EVAL", "return redis.call('get', 'a') .. redis.call('get', 'b')", "0")
+        );
+    }
 
-[Theory] [InlineData("'n' .. math.random(1e9)")] [InlineData("table.concat(redis.call('time'))")]
-public void A_script_may_name_its_key_unpredictably(string key) => Assert.Equal(":1", Server.Client.Ask("EVAL", $"return redis.call('incr', {key})", "0"));
+    [Theory]
+    [InlineData("'n' .. math.random(1e9)")]
+    [InlineData("table.concat(redis.call('time'))")]
+    public void A_script_may_name_its_key_unpredictably(string key) =>
+        Assert.Equal(":1", Server.Client.Ask("EVAL", $"return redis.call('incr', {key})", "0"));
 }

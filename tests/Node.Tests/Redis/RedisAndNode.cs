@@ -13,7 +13,11 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
 
     private EndPoint Node => _node!.EndPoint;
 
-public Task InitializeAsync() { if (RealRedis.IsInstalled) (_redis, _node) = (new RealRedis(), new TestServer()); return Task.CompletedTask;
+    public Task InitializeAsync()
+    {
+        if (RealRedis.IsInstalled)
+            (_redis, _node) = (new RealRedis(), new TestServer());
+        return Task.CompletedTask;
     }
 
     /// <returns>A new connection to each, both emptied.</returns>
@@ -26,7 +30,10 @@ public Task InitializeAsync() { if (RealRedis.IsInstalled) (_redis, _node) = (ne
         return (redis, node);
     }
 
-    public Task DisposeAsync() { _node?.Dispose(); return Task.CompletedTask;
+    public Task DisposeAsync()
+    {
+        _node?.Dispose();
+        return Task.CompletedTask;
     }
 
     public void Dispose() => _redis?.Dispose();

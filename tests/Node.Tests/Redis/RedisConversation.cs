@@ -27,14 +27,15 @@ internal sealed class RedisConversation : IDisposable
 
     public static Task<RedisConversation> With(System.Net.EndPoint server) => Task.Run(() => Open(server));
 
-public static RedisConversation Open(System.Net.EndPoint server)
+    public static RedisConversation Open(System.Net.EndPoint server)
     {
         var socket = new Socket(
             server.AddressFamily,
             SocketType.Stream,
             server is UnixDomainSocketEndPoint ? ProtocolType.Unspecified : ProtocolType.Tcp
         );
-        socket.Connect(server); socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
+        socket.Connect(server);
+        socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
         return new RedisConversation(socket);
     }
 

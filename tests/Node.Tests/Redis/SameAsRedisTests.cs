@@ -25,7 +25,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         ":0",
         "-ERR This Redis command is not allowed from script"
     )]
-    
     [InlineData(
         "scripts have no struct and no coroutine",
         "EVAL \"return type(rawget(_G, 'struct'))\" 0",

@@ -1,4 +1,3 @@
-
 namespace Failover.Node.Tests.Redis;
 
 public sealed class ScriptsTests : IDisposable
@@ -8,7 +7,7 @@ public sealed class ScriptsTests : IDisposable
 
     private readonly TestServer _server = new();
 
-public void Dispose() => _server.Dispose();
+    public void Dispose() => _server.Dispose();
 
     [Fact]
     public void A_lock_is_freed_by_who_has_it_and_by_nobody_else()
@@ -92,11 +91,7 @@ public void Dispose() => _server.Dispose();
 
     [Fact]
     public void A_script_that_is_no_Lua_is_refused_when_it_is_loaded() =>
-        Assert.StartsWith(
-            "-ERR Error compiling script",
-            Run("SCRIPT", "LOAD", "return 1+"),
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("-ERR Error compiling script", Run("SCRIPT", "LOAD", "return 1+"), StringComparison.Ordinal);
 
     private string Run(params string[] words) => _server.Client.Ask(words);
 }

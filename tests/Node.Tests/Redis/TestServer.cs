@@ -1,6 +1,6 @@
-using Failover.Node.Configuration;
 using System.Collections.Concurrent;
 using System.Net;
+using Failover.Node.Configuration;
 using Failover.Node.Redis;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
@@ -23,10 +23,23 @@ internal sealed class TestServer : IDisposable
         var settings = Defaults with { Http = Defaults.Http with { AuthToken = token } };
         var (pubSub, limits) = (new PubSub(), RedisConnections.LimitsOf(settings) with { MemoryBytes = memoryBytes });
         Loop = new ActorLoop("clients", _failures.Enqueue);
-        Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub.Count) };
+        Node = new FakeService
+        {
+            Loop = Loop,
+            Primaries = partitions == 0 ? null : new(partitions, limits, pubSub.Count),
+        };
         Connections = new RedisConnections(Node, settings, "test", pubSub, Loop);
         _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
-        var server = new RedisServer(Connections.Server.Options with { Limits = limits }, Connections.Server.Formation, pubSub, Loop, TimeProvider.System);
+        var server = new RedisServer(
+            Connections.Server.Options with
+            {
+                Limits = limits,
+            },
+            Connections.Server.Formation,
+            pubSub,
+            Loop,
+            TimeProvider.System
+        );
         _ = Task.Run(async () =>
         {
             while (await _listener.AcceptAsync() is LoopClient client)
@@ -49,7 +62,14 @@ internal sealed class TestServer : IDisposable
 
     /// <summary>Sends requests that are separated by <c>|</c> as one pipeline.</summary>
     public string Run(string requests) =>
-        string.Join('|', [Client.Say(requests.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n"), .. requests.Split('|')[1..].Select(_ => Client.Read())]).TrimEnd();
+        string.Join(
+                '|',
+                [
+                    Client.Say(requests.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n"),
+                    .. requests.Split('|')[1..].Select(_ => Client.Read()),
+                ]
+            )
+            .TrimEnd();
 
     public void Dispose()
     {

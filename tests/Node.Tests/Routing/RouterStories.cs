@@ -23,7 +23,9 @@ public abstract class RouterStories : Akka.TestKit.Xunit2.TestKit
         Directory = new PeerDirectory(Sys);
         var (replica, clock) = (Replica.Ref, new MonotonicClock(Time));
         Sys.ActorOf(Props.Create(() => new Forwarder(replica)), ActorNames.Data(P0));
-        Router = Sys.ActorOf(Props.Create(() => new RouterActor(App1, new Incarnation(7), Directory, clock, Reached, new())));
+        Router = Sys.ActorOf(
+            Props.Create(() => new RouterActor(App1, new Incarnation(7), Directory, clock, Reached, new()))
+        );
     }
 
     private protected ManualTime Time { get; } = new();
