@@ -15,7 +15,7 @@ public sealed class RedisSpecs : IDisposable
         var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.redis.port = {Ports.Next()}");
         await using var app = node.App;
 
-        var news = await node.System.ActorSelection($"/user/{PeerNews.Name}").ResolveOne(patience);
+        var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(patience);
         var answer = await news.Ask<byte[]>("*1\r\n$8\r\nCHANNELS\r\n"u8.ToArray(), patience);
 
         Assert.Equal("*0\r\n", Encoding.ASCII.GetString(answer));
