@@ -17,7 +17,7 @@ internal sealed class Etcd(params string[] options) : Contestant
             new(
                 "etcd",
                 "defaults: three copies, every write on two disks, heartbeat 100 ms, election timeout 1000 ms",
-                [Measure.Kill, Measure.Freeze, Measure.Others],
+                [Measure.Others],
                 () => new Etcd()
             ),
             new(

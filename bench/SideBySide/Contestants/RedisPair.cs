@@ -5,12 +5,10 @@ namespace Failover.Bench.SideBySide.Contestants;
 /// <summary>A primary and one replica of Redis or Valkey: the program in <c>REDIS_SERVER</c>, or <c>redis-server</c>.</summary>
 /// <param name="persistence">Lines of the servers' configuration.</param>
 /// <param name="sentinels">None, or three for failover.</param>
-/// <param name="waits">See <see cref="RespClient"/>.</param>
-internal sealed class RedisPair(string persistence, int sentinels = 0, bool waits = false) : Contestant
+internal sealed class RedisPair(string persistence, int sentinels = 0) : Contestant
 {
     public const string Always = "appendonly yes\nappendfsync always";
     public const string InMemory = "appendonly no";
-    private const string EverySecond = "appendonly yes\nappendfsync everysec";
     private const int DownAfterMilliseconds = 200;
 
     private int[] _ports = [];
@@ -21,13 +19,7 @@ internal sealed class RedisPair(string persistence, int sentinels = 0, bool wait
                 "Redis, WAIT 1",
                 $"two copies, three Sentinels, down-after {DownAfterMilliseconds} ms, appendfsync always",
                 [Measure.Kill, Measure.Freeze],
-                () => new RedisPair(Always, sentinels: 3, waits: true)
-            ),
-            new(
-                "Redis, asynchronous",
-                $"two copies, three Sentinels, down-after {DownAfterMilliseconds} ms, appendfsync everysec",
-                [Measure.Freeze],
-                () => new RedisPair(EverySecond, sentinels: 3)
+                () => new RedisPair(Always, sentinels: 3)
             ),
         ];
 
@@ -72,7 +64,7 @@ internal sealed class RedisPair(string persistence, int sentinels = 0, bool wait
     }
 
     /// <summary>A promoted replica has no replica to wait for. Like our promoted standby, it continues with one copy.</summary>
-    public override IClient Connect(int server) => new RespClient(_ports[server], waits && server == 0);
+    public override IClient Connect(int server) => new RespClient(_ports[server], waits: server == 0);
 
     public async Task<string> Version(CancellationToken cancellation) =>
         Regex

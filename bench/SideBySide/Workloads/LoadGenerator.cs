@@ -15,6 +15,7 @@ internal sealed record Throughput(double PerSecond, TimeSpan P99, double Generat
 internal sealed class LoadGenerator(Workload workload, int port, params string[][] suffix)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(3);
 
     private readonly byte[][] _operations =
     [
@@ -53,16 +54,13 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
     private Throughput Measure(Dictionary<Socket, Connection> connections, TimeSpan duration)
     {
         var (latencies, ready) = (new List<TimeSpan>(), new List<Socket>());
+        using var prompter = suffix is [["WAITAOF", ..]] ? new TcpClient("127.0.0.1", port) { NoDelay = true } : null;
         var (clock, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         foreach (var (socket, connection) in connections)
             Send(socket, connection);
         while (clock.Elapsed < duration || _sent < workload.Keys || latencies.Count == 0)
         {
-            ready.Clear();
-            ready.AddRange(connections.Keys);
-            Socket.Select(ready, null, null, Timeout);
-            if (ready.Count == 0)
-                throw new TimeoutException($"no reply within {Timeout.TotalSeconds} s");
+            Await(connections.Keys, ready, prompter);
             foreach (var socket in ready)
             {
                 var connection = connections[socket];
@@ -79,6 +77,25 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
             Quantile.Of(latencies, 0.99),
             used / elapsed
         );
+    }
+
+    /// <summary>
+    /// A Redis replica reports its fsync once a second, or when another client starts to wait. If all connections wait for the same
+    /// fsync, Redis idles. An unsatisfiable WAIT on a spare connection then requests the report.
+    /// </summary>
+    private static void Await(IEnumerable<Socket> sockets, List<Socket> ready, TcpClient? prompter)
+    {
+        ready.Clear();
+        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < Timeout; )
+        {
+            ready.AddRange(sockets);
+            Socket.Select(ready, null, null, prompter is null ? Timeout : Stall);
+            if (ready.Count > 0)
+                return;
+            prompter?.Client.Send("WAIT 2 1\r\n"u8);
+        }
+
+        throw new TimeoutException($"no reply within {Timeout.TotalSeconds} s");
     }
 
     private void Send(Socket socket, Connection connection)

@@ -5,7 +5,7 @@ namespace Failover.Bench.SideBySide.Workloads;
 /// <summary>Compares us with Redis on every workload. Both acknowledge a write once two copies have it.</summary>
 internal static class WorkloadTable
 {
-    private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.6);
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.5);
 
     /// <summary>The time that the JIT compiler needs for the paths that all workloads share.</summary>
     private static readonly TimeSpan FirstWarmUp = TimeSpan.FromSeconds(6);
