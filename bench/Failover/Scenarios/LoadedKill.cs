@@ -48,7 +48,12 @@ internal static class LoadedKill
                 await Task.Delay(pause);
                 var before = await formation.Whole(Stage.Patience);
                 resident = BulkData.Resident(formation.Node(before.Primary()!));
+                var huge = File.ReadLines($"/proc/{formation.Node(before.Primary()!).Pid}/smaps_rollup")
+                    .FirstOrDefault(l => l.StartsWith("AnonHugePages", StringComparison.Ordinal));
                 gaps.Add((await Losses.Lose("kill", formation, crowd, entry, before.Primary()!, before.Epoch())).Gap);
+                Console.Error.WriteLine(
+                    $"{Row.Ms(gaps[^1])} with {resident}, {huge}: {await Losses.Why(formation, entry, before.Epoch() + 1)}"
+                );
             }
             if (crowd.Failures > 0)
                 broken.Add($"{crowd.Failures} requests failed");

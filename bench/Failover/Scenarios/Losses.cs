@@ -117,7 +117,7 @@ internal static class Losses
     }
 
     /// <summary>What the formation's own history says of the change that led to an epoch.</summary>
-    private static async Task<string> Why(LocalFormation formation, string entry, long epoch)
+    public static async Task<string> Why(LocalFormation formation, string entry, long epoch)
     {
         var history = await formation.Http.GetFromJsonAsync<JsonElement>($"{formation.Node(entry).Http}/history");
         var entries = history.GetProperty("events").EnumerateArray();
