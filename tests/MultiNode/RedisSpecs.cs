@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using Failover.Node.Redis;
 
 namespace Failover.MultiNode;
 
