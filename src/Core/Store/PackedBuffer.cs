@@ -4,9 +4,11 @@ using System.Runtime.CompilerServices;
 namespace Failover.Core.Store;
 
 /// <summary>A reusable, growing buffer in the encoding of <see cref="PackedWriter"/>.</summary>
-internal sealed class PackedBuffer : IBufferWriter<byte>
+/// <param name="maxRetainedBytes">A larger array is released when the buffer is cleared.</param>
+internal sealed class PackedBuffer(int maxRetainedBytes = 256 * 1024) : IBufferWriter<byte>
 {
-    private const int MaxRetainedBytes = 256 * 1024;
+    /// <summary>For a buffer that each of thousands of idle clients keeps.</summary>
+    public const int PerClient = 16 * 1024;
 
     private byte[] _bytes = [];
 
@@ -19,14 +21,14 @@ internal sealed class PackedBuffer : IBufferWriter<byte>
     public void Clear()
     {
         Length = 0;
-        if (_bytes.Length > MaxRetainedBytes)
+        if (_bytes.Length > maxRetainedBytes)
             _bytes = [];
     }
 
     /// <summary>Returns the content in memory of its own, and clears the buffer.</summary>
     public Bytes Take()
     {
-        var taken = new Bytes(_bytes.Length > MaxRetainedBytes ? Written : _bytes.AsSpan(0, Length).ToArray());
+        var taken = new Bytes(_bytes.Length > maxRetainedBytes ? Written : _bytes.AsSpan(0, Length).ToArray());
         Clear();
         return taken;
     }

@@ -13,7 +13,7 @@ internal sealed class RequestParser(long limit)
     /// <summary>Lengths don't count towards the limit, so leading zeros must not fill the buffer.</summary>
     private const int MaxDigits = 20;
 
-    private readonly PackedBuffer _buffer = new();
+    private readonly PackedBuffer _buffer = new(PackedBuffer.PerClient);
     private readonly List<(int Offset, int Length)> _ranges = [];
     private Bytes[] _words = [];
 
@@ -91,7 +91,7 @@ internal sealed class RequestParser(long limit)
     /// <summary>An idle client does not keep the memory of its largest request.</summary>
     private void Release()
     {
-        if (_start > MaxLine || _words.Length > MaxRetainedWords)
+        if (_start > PackedBuffer.PerClient / 2 || _words.Length > MaxRetainedWords)
             (_words, _ranges.Capacity) = ([], 0);
         _buffer.Clear();
         _start = 0;

@@ -47,7 +47,7 @@ internal sealed class Pipeline(RedisServer server, Action wake)
     }
 
     /// <summary>Write a unit here, then call <see cref="AddUnit"/>.</summary>
-    public PackedBuffer Units { get; } = new();
+    public PackedBuffer Units { get; } = new(PackedBuffer.PerClient);
 
     public bool IsEmpty => _slots.Count == 0;
     public bool IsWaiting => _inFlight > 0;
@@ -92,6 +92,7 @@ internal sealed class Pipeline(RedisServer server, Action wake)
         if (_head < _slots.Count)
             return;
         _slots.Clear();
+        _slots.Capacity = Math.Min(_slots.Capacity, MaxSlots / 4);
         Units.Clear();
         _head = 0;
     }

@@ -9,7 +9,7 @@ internal sealed class Transaction
     private const int EntryOverhead = 100;
 
     private readonly Dictionary<Bytes, Bytes> _watched = [];
-    private readonly PackedBuffer _commands = new();
+    private readonly PackedBuffer _commands = new(PackedBuffer.PerClient);
     private int _count;
 
     public bool IsOpen { get; private set; }
