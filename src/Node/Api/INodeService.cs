@@ -37,6 +37,9 @@ internal interface INodeService
     /// <inheritdoc cref="Core.Views.FormationState.Executes"/>
     bool Executes { get; }
 
+    /// <summary>Completes when this process first learns the formation's state, and with it <see cref="Executes"/>.</summary>
+    Task StateKnown { get; }
+
     /// <summary>On the event loop only. Null unless this node is the primary and can reply at once.</summary>
     Bytes? TryRead(PartitionId partition, Command.Execute read);
 

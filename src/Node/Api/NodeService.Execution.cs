@@ -11,6 +11,8 @@ internal sealed partial class NodeService
 
     public bool Executes => parts.Knowledge.State?.Executes == true;
 
+    public Task StateKnown => parts.Knowledge.StateKnown;
+
     public int KnownPartitions => parts.Knowledge.Partitions ?? 0;
 
     public Bytes? TryRead(PartitionId partition, Command.Execute read) =>

@@ -11,7 +11,15 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFor
     public bool Executes => node.Executes;
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
 
-    public Task<int> CountPartitions() => OrError(node.CountPartitions(timeout, default));
+    public async Task<int> CountPartitions()
+    {
+        await node.StateKnown.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return node.StateKnown.IsCompleted
+            ? node.KnownPartitions
+            : throw new ErrorReplyException(
+                $"TRYAGAIN {node.Self} has not joined a formation yet: is a majority of the voters alive?"
+            );
+    }
 
     public Bytes? TryRead(int partition, Bytes payload) =>
         node.TryRead(new PartitionId(partition), new Command.Execute(payload, IsReadOnly: true));

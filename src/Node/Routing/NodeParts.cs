@@ -38,6 +38,7 @@ internal sealed record NodeParts(
 internal sealed class Knowledge
 {
     private readonly TaskCompletionSource<int> _partitions = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _learned = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile int _count;
     private volatile FormationState? _state;
 
@@ -45,6 +46,8 @@ internal sealed class Knowledge
 
     /// <summary>The formation's partition count, which never changes; null until it is known.</summary>
     public int? Partitions => _count > 0 ? _count : null;
+
+    public Task StateKnown => _learned.Task;
 
     public Task<int> PartitionsKnown => _partitions.Task;
 
@@ -55,6 +58,7 @@ internal sealed class Knowledge
     {
         _state = state;
         LearnPartitions(state);
+        _learned.TrySetResult();
     }
 
     public void LearnPartitions(FormationState state)

@@ -14,6 +14,9 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     {
         try
         {
+            // A node that has just started does not know yet whether primaries execute.
+            await formation.CountPartitions();
+
             // A script need not declare its keys, so the first key that it touches may correct the guess.
             for (var tries = 0; tries < 2 && partition >= 0 && formation.Executes; tries++)
             {
@@ -36,8 +39,11 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     public async Task<Bytes?> Scalar(Bytes unit, int partition, bool writes = false) =>
         EncodedReplies.Scalar((await Run(unit, partition, writes)).Body);
 
-    public async Task<Bytes?> FindScript(Bytes digest) =>
-        formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
+    public async Task<Bytes?> FindScript(Bytes digest)
+    {
+        await formation.CountPartitions();
+        return formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
+    }
 
     /// <summary>A read of keys in several partitions. Each partition's share is atomic.</summary>
     public async Task<Reply> Split(Unit header, Bytes[] request)

@@ -83,7 +83,19 @@ internal sealed class FakeService : INodeService
 
     public ActorLoop? Loop { get; init; }
     public int KnownPartitions => Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
-    public bool Executes => Primaries is not null;
+    public bool Executes => Primaries is not null && !IsStarting;
+
+    /// <summary>It learns the formation's state only when somebody waits for that.</summary>
+    public bool IsStarting { get; set; }
+
+    public Task StateKnown
+    {
+        get
+        {
+            IsStarting = false;
+            return Task.CompletedTask;
+        }
+    }
 
     public void Put(string key, string json) => Apply(new Command.Put(key, json));
 

@@ -44,6 +44,16 @@ public sealed class ExecutionTests
     }
 
     [Fact]
+    public void A_node_that_has_just_started_finds_loaded_scripts()
+    {
+        using var server = new TestServer();
+        var digest = server.Client.Ask("SCRIPT", "LOAD", "return 7").Split('|')[1];
+        server.Node.IsStarting = true;
+
+        Assert.Equal(":7", server.Run($"EVALSHA {digest} 0"));
+    }
+
+    [Fact]
     public void Reads_write_nothing_to_the_log()
     {
         using var server = new TestServer();
