@@ -38,6 +38,8 @@ public sealed class SeedTests
     [InlineData(513536)] // Each copy of an acknowledgement started one more conversation that sent the same entries.
     [InlineData(1005155)] // Four proposers 300 ms apart gave up before their back-offs had separated them.
     [InlineData(2030758)] // A voter of an older release was added while the proposal to raise the level was in flight.
+    [InlineData(3004213)] // A follower received no more entries per round trip than the primary executed.
+    [InlineData(3008222)] // Each retry ended its batch, and the queue grew for good.
     public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
         Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);
 }

@@ -14,6 +14,9 @@ public sealed partial class Replica
     /// <summary>The session table learns of these only when the batch is applied.</summary>
     private readonly HashSet<(Bytes Client, long Request)> _inBatch = [];
 
+    /// <summary>Retries of those wait for the next batch. If each ended its batch, retries would cause ever more retries.</summary>
+    private readonly Queue<ReplicaInput.Write> _duplicates = new();
+
     /// <summary>The first queued write, while it runs on a worker thread. Nothing is appended meanwhile.</summary>
     private (DetachedRequest Request, bool HasEnded)? _detached;
     private bool _mayExecute;
@@ -127,6 +130,8 @@ public sealed partial class Replica
         var time = _clock.Read(_map.Entries, now);
         Open(_batch, _map.Entries, time);
         var slow = ExecuteQueued();
+        while (_duplicates.TryDequeue(out var duplicate))
+            _unflushed.Enqueue(duplicate);
 
         // A slow request runs once the log is committed. Expiries wait for it, or a steady stream of them would starve it.
         if (slow is not null && (_batch.Entries.Count == 0 || Mutant.DetachEarly))
@@ -155,9 +160,12 @@ public sealed partial class Replica
             CommandResult? known = null;
             if (write.Session is { } session && !Mutant.ForgetSession)
             {
-                if (!_inBatch.Add((session.Client, session.Request)) && !Mutant.DuplicateInBatch)
-                    break;
                 known = _sessions.Find(session, write.Command.Fingerprint);
+                if (known is null && !_inBatch.Add((session.Client, session.Request)) && !Mutant.DuplicateInBatch)
+                {
+                    _duplicates.Enqueue(_unflushed.Dequeue());
+                    continue;
+                }
             }
 
             var first = _batch.Entries.Count;

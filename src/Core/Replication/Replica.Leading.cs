@@ -87,8 +87,11 @@ public sealed partial class Replica
         var previous = _log.PositionAt(follower.Next - 1);
         if (SendPlace(follower, previous, now, effects))
             return;
-        var most = Math.Min(_options.BatchEntries, EntriesBeforeParcel(follower));
-        var entries = behind ? _log.Slice(follower.Next, most, _options.BatchBytes) : [];
+
+        // A follower catches up only if a message holds more than the primary executes in one round trip.
+        var batches = Executes ? 4 : 1;
+        var most = Math.Min(batches * _options.BatchEntries, EntriesBeforeParcel(follower));
+        var entries = behind ? _log.Slice(follower.Next, most, batches * _options.BatchBytes) : [];
         effects.Add(
             new ReplicaEffect.Send(
                 follower.Id.Node,
