@@ -36,10 +36,15 @@ public sealed class SeedTests
     [InlineData(4595)] // A replica whose node had come back with other data had a deadline that nothing could meet.
     [InlineData(29011)] // A primary died before it announced that a standby was in sync, and no survivor read the register.
     [InlineData(513536)] // Each copy of an acknowledgement started one more conversation that sent the same entries.
-    [InlineData(1005155)] // Four proposers 300 ms apart gave up before their back-offs had separated them.
     [InlineData(2030758)] // A voter of an older release was added while the proposal to raise the level was in flight.
     [InlineData(3004213)] // A follower received no more entries per round trip than the primary executed.
     [InlineData(3008222)] // Each retry ended its batch, and the queue grew for good.
     public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
         Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);
+
+    /// <summary>Its history has so many overlapping pipelines that checking it takes long.</summary>
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public void Four_distant_proposers_do_not_give_up_before_their_back_offs_separate_them() =>
+        Seeds_that_once_found_a_fault_stay_clean(1005155);
 }

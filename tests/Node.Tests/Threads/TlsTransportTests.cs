@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -17,11 +18,16 @@ public sealed class TlsTransportTests : IDisposable
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
     private readonly TestCertificates _ours = new();
-    private readonly FakeLogCollector _log = new();
+    private readonly FakeLogCollector _log;
+    private readonly Channel<string> _logged = Channel.CreateUnbounded<string>();
     private readonly List<ActorSystem> _systems = [];
     private readonly ActorSystem _node;
 
-    public TlsTransportTests() => _node = Start(_ours.Pkcs12());
+    public TlsTransportTests()
+    {
+        _log = FakeLogCollector.Create(new() { OutputSink = line => _logged.Writer.TryWrite(line) });
+        _node = Start(_ours.Pkcs12());
+    }
 
     public void Dispose()
     {
@@ -66,6 +72,9 @@ public sealed class TlsTransportTests : IDisposable
 
         await FailToReach(_node, expired);
         await FailToReach(expired, _node);
+        // The caller may see the refusal before the node has logged it.
+        while (!Said("a connection from there is refused: its certificate has expired").Any())
+            await _logged.Reader.ReadAsync().AsTask().WaitAsync(Soon);
 
         Assert.Single(Said($"127.0.0.1:{PortOf(expired)}: it cannot be reached: its certificate has expired on"));
         Assert.Single(Said("127.0.0.1: a connection from there is refused: its certificate has expired on"));
