@@ -39,6 +39,7 @@ public sealed class SeedTests
     [InlineData(2030758)] // A voter of an older release was added while the proposal to raise the level was in flight.
     [InlineData(3004213)] // A follower received no more entries per round trip than the primary executed.
     [InlineData(3008222)] // Each retry ended its batch, and the queue grew for good.
+    [InlineData(4004423)] // Each retry of a large request was sent ahead again, although its result was known.
     public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
         Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);
 

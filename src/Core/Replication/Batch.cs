@@ -40,10 +40,7 @@ internal sealed class Batch
         if (Keys.Overflows)
         {
             Keys.Rollback(start);
-            return new RequestOutcome.Refused(
-                RefusalKind.Full,
-                $"the data takes {Keys.Committed.Size >> 20} MiB of memory, which is all that it may take"
-            );
+            return new RequestOutcome.Refused(RefusalKind.Full, Keys.FullReason);
         }
 
         if (!command.IsRead)

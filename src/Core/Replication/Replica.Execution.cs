@@ -204,6 +204,7 @@ public sealed partial class Replica
         var current = _clock.Read(map, Now);
         batch.Open(map, time, new Position(Epoch, _log.Last.Sequence + 1), _clock.WallOffset(map, current, Now));
         batch.Keys.UnixOffset = _clock.UnixOffset(map, current, Now);
+        batch.Keys.MaxBytes = _options.MaxMapBytes;
         batch.Keys.IsFull = map.Size >= _options.MaxMapBytes;
     }
 

@@ -17,7 +17,11 @@ public sealed partial class Replica
     private IEnumerable<RequestToken> WaitingParcels =>
         _large.Select(w => w.Token).Concat(_parcel is { At: null, IsQueued: false } parcel ? [parcel.Write.Token] : []);
 
-    private bool IsLarge(ReplicaInput.Write write) => write.Command.Size > 2 * _options.PartBytes;
+    private bool IsLarge(ReplicaInput.Write write) => write.Command.Size > 2 * _options.PartBytes && !IsAnswered(write);
+
+    /// <summary>A retry whose result is known logs nothing. Sending it ahead again would delay others until they retry too.</summary>
+    private bool IsAnswered(ReplicaInput.Write write) =>
+        Executes && write.Session is { } session && _sessions.Find(session, fingerprint: 0) is not null;
 
     /// <summary>How much a follower has of the parcel; null if it was sent nothing of this one.</summary>
     private static Delivery? Of(Parcel parcel, Follower follower) =>
@@ -58,6 +62,12 @@ public sealed partial class Replica
     {
         if (_parcel?.At?.Sequence <= _commit)
             _parcel = null;
+        while (_large.TryPeek(out var retry) && IsAnswered(retry))
+        {
+            _unflushed.Enqueue(_large.Dequeue());
+            ScheduleFlush(effects);
+        }
+
         if (_parcel is null && _large.TryDequeue(out var next))
             _parcel = new Parcel(++_parcels, next);
         if (_parcel is not { At: null } parcel)

@@ -35,6 +35,11 @@ internal sealed class Keyspace
     /// <summary>The map has reached its memory limit.</summary>
     public bool IsFull { get; set; }
 
+    public long MaxBytes { get; set; }
+
+    public string FullReason =>
+        $"the data takes {Committed.Size >> 20} MiB of memory, and may take {MaxBytes >> 20} MiB";
+
     /// <summary>The store is full and the current entry would grow it: it must be rolled back.</summary>
     public bool Overflows => Growth > 0;
 

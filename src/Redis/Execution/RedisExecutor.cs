@@ -61,9 +61,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             Database = unit.Database;
             var reply = Run(unit.Kind, ref payload);
             if (keys.Overflows)
-                throw new AbortException(
-                    $"OOM the data takes {keys.Committed.Size >> 20} MiB of memory, which is all that it may take"
-                );
+                throw new AbortException($"OOM {keys.FullReason}");
             var size = Bounded(reply.Size + PublishedBytes);
             Spend(size >> 12);
             replies.GetSpan((int)size);
