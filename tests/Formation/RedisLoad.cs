@@ -30,6 +30,7 @@ public sealed class RedisLoad : IAsyncDisposable
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly Signal _changed = new();
     private readonly Task[] _work;
+    private readonly bool _usesHashes;
     private int _rounds;
     private int _repeated;
 
@@ -40,8 +41,10 @@ public sealed class RedisLoad : IAsyncDisposable
 
     /// <param name="nodes">Where the nodes take clients of Redis; each client begins with another.</param>
     /// <param name="clients">How many clients there are.</param>
-    public RedisLoad(IReadOnlyList<string> nodes, int clients)
+    /// <param name="usesHashes">False if a node may run 3f90a65, which has none.</param>
+    public RedisLoad(IReadOnlyList<string> nodes, int clients, bool usesHashes = true)
     {
+        _usesHashes = usesHashes;
         var run = Guid.NewGuid().ToString("N")[..6];
         _work =
         [
@@ -146,7 +149,8 @@ public sealed class RedisLoad : IAsyncDisposable
                 scripts,
                 async () => (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
             );
-            await EditHash(map, $"{name}-hash", value);
+            if (_usesHashes)
+                await EditHash(map, $"{name}-hash", value);
             // The first key was written before any restart or upgrade.
             var (ttl, _) = await Send(
                 async () => await map.KeyTimeToLiveAsync($"{name}-ex-1") ?? TimeSpan.Zero,

@@ -42,7 +42,12 @@ internal sealed class Upgrade
 
     private static async Task<Row> Run(Order order, LocalFormation formation, string from, string to)
     {
-        await using var redis = new RedisLoad([.. formation.Nodes.Select(node => node.Redis)], order.Writers);
+        var start = await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Patience);
+        await using var redis = new RedisLoad(
+            [.. formation.Nodes.Select(node => node.Redis)],
+            order.Writers,
+            usesHashes: start.Level() is not null
+        );
         await using var http = new SessionLoad(Stage.Endpoints(formation), 1);
         await using var locks = new LockLoad(Stage.Endpoints(formation));
         var upgrade = new Upgrade(formation, redis, http, locks, [.. formation.Settings]);

@@ -163,7 +163,7 @@ public sealed class RecoveryTests
             return;
         }
 
-        var pattern = damage == Damage.BitInSnapshot ? "*.snapshot" : "*.segment";
+        var pattern = damage == Damage.BitInSnapshot ? "0*.snapshot" : "*.segment";
         var file = Directory.GetFiles(Path.Combine(data, "partition-0"), pattern).Max()!;
         var bytes = File.ReadAllBytes(file);
         var end = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
