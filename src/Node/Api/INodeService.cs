@@ -19,7 +19,7 @@ internal interface INodeService
     /// Carries out a write on the primary, wherever it is. During a failover the request is held and sent again
     /// under the same session until <paramref name="timeout"/> runs out.
     /// </summary>
-    /// <param name="command">What to do.</param>
+    /// <param name="command">The write to execute.</param>
     /// <param name="session">The client's own mark; null lets the node make one.</param>
     Task<ServiceAnswer<WriteDone>> Write(
         Command command,

@@ -8,7 +8,7 @@ internal readonly record struct ServiceAnswer<T>(T? Value, Refusal? Refusal)
     public static implicit operator ServiceAnswer<T>(Refusal refusal) => new(default, refusal);
 }
 
-/// <summary>Why a request was not carried out.</summary>
+/// <summary>Why a request was refused.</summary>
 /// <param name="Reason">A stable word for programs.</param>
 /// <param name="Detail">One sentence for people.</param>
 internal sealed record Refusal(RefusalReason Reason, string Detail)
@@ -31,7 +31,7 @@ internal enum RefusalReason
     /// <summary>Of two sites, the other one is active: 503.</summary>
     StandbySite,
 
-    /// <summary>The data takes all the memory that it may take: 507. What deletes is carried out.</summary>
+    /// <summary>The store is full, and the write would grow it: 507.</summary>
     Full,
 
     /// <summary>The named node is not part of the formation: 404.</summary>
