@@ -86,6 +86,16 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
+    public async Task Sees_the_creation_of_a_key_that_the_oldest_nodes_never_report()
+    {
+        _nodes.StaysSilent();
+        _nodes.Responds(HttpStatusCode.NotFound, """{"reason":"not-found"}""");
+        _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
+
+        Assert.Equal([null, 1], await Values(2));
+    }
+
+    [Fact]
     public async Task Polls_a_key_if_every_node_refuses_the_stream()
     {
         for (var node = 0; node < 3; node++)

@@ -18,6 +18,10 @@ internal sealed class UnorderedWatch(
 )
 {
     private const int RereadsPerProbe = 8;
+
+    /// <summary>No key has this version, so the key is polled until the node reports it. A node of 3f90a65 never does.</summary>
+    private const long Unreported = -1;
+
     private static readonly TimeSpan RereadEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
@@ -36,7 +40,7 @@ internal sealed class UnorderedWatch(
     {
         await deliver(new(MapChangeKind.Gap), cancel).ConfigureAwait(false);
         if (!target.IsPrefix)
-            await SettleAsync(target.Text, 0, cancel).ConfigureAwait(false);
+            await SettleAsync(target.Text, Unreported, cancel).ConfigureAwait(false);
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var events = parser.EnumerateAsync(stop.Token).GetAsyncEnumerator(stop.Token);
