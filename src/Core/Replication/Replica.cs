@@ -116,7 +116,7 @@ public sealed partial class Replica
 
     private bool IsFollowing => Role is ReplicaRole.Joining or ReplicaRole.Standby;
 
-    private bool IsLeading => Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining;
+    internal bool IsLeading => Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining;
 
     public void Step(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects)
     {

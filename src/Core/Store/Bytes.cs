@@ -38,7 +38,7 @@ public readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable<B
     /// <summary>The text, or the name of what is none.</summary>
     public override string ToString() => IsText ? Encoding.UTF8.GetString(Span) : Named + Convert.ToBase64String(Span);
 
-    /// <summary>The same in every process. Its last step spreads what differs in one character only.</summary>
+    /// <summary>Part of format 6, because sets are stored in its order. Its last step spreads what differs in one character only.</summary>
     internal static uint HashOf(ReadOnlySpan<byte> bytes)
     {
         var hash = (uint)bytes.Length;

@@ -1,4 +1,8 @@
 using Failover.Core.Store.Hashes;
+using Failover.Core.Store.Lists;
+using Failover.Core.Store.Sets;
+using Failover.Core.Store.SortedSets;
+using Failover.Core.Store.Streams;
 using Failover.Core.Store.Strings;
 
 namespace Failover.Core.Store;
@@ -6,17 +10,23 @@ namespace Failover.Core.Store;
 /// <summary>A kind of value and its edits. Replication, storage and the change feed know types only through this class.</summary>
 /// <param name="tag">Identifies it in logs and snapshots.</param>
 /// <param name="name">As Redis' <c>TYPE</c> reports it.</param>
-internal abstract class DataType(byte tag, string name)
+/// <param name="events">The class of its keyspace notifications.</param>
+internal abstract class DataType(byte tag, string name, KeyEvents events)
 {
     /// <summary>A JSON document, stored through HTTP or by an older release.</summary>
     public static readonly DataType Json = new JsonType(0);
     public static readonly DataType String = new StringType(1);
     public static readonly DataType Hash = new HashType(2);
+    public static readonly DataType List = new ListType(3);
+    public static readonly DataType UnorderedSet = new SetType(4);
+    public static readonly DataType SortedSet = new SortedSetType(5);
+    public static readonly DataType Stream = new StreamType(6);
 
-    private static readonly DataType[] ByTag = [Json, String, Hash];
+    private static readonly DataType[] ByTag = [Json, String, Hash, List, UnorderedSet, SortedSet, Stream];
 
     public byte Tag => tag;
     public string Name => name;
+    public KeyEvents Events => events;
 
     public static DataType Of(byte tag) =>
         tag < ByTag.Length ? ByTag[tag] : throw new InvalidDataException($"an unknown type of value ({tag})");
@@ -39,7 +49,7 @@ internal abstract class DataType(byte tag, string name)
     /// <returns>Null if the document is not of this type.</returns>
     public abstract Effect? FromJson(Bytes key, Bytes json);
 
-    private sealed class JsonType(byte tag) : DataType(tag, "string")
+    private sealed class JsonType(byte tag) : DataType(tag, "string", KeyEvents.String)
     {
         public override Bytes ToJson(in Value value) => value.Bytes;
 

@@ -32,6 +32,12 @@ internal enum EffectKind : byte
 
     /// <summary>In snapshots: the replicated clock.</summary>
     Time = 11,
+
+    /// <summary>Encoded <see cref="StoreSettings"/>.</summary>
+    Settings = 12,
+
+    /// <summary>Key, event name. A keyspace notification, which changes nothing.</summary>
+    Event = 13,
 }
 
 /// <summary>One deterministic change of a map. Log entries and snapshots are sequences of effects.</summary>
@@ -51,9 +57,9 @@ internal readonly record struct Effect(
     public static Effect Read(ref PackedReader reader)
     {
         var kind = (EffectKind)reader.ReadByte();
-        if (kind > EffectKind.Time)
+        if (kind > EffectKind.Event)
             throw new InvalidDataException($"an unknown kind of effect ({kind})");
-        var key = kind <= EffectKind.AddScript ? reader.ReadText() : default;
+        var key = HasKey(kind) ? reader.ReadText() : default;
         var type = kind <= EffectKind.Edit ? DataType.Of(reader.ReadByte()).Tag : default;
         var operand = HasOperand(kind) ? reader.ReadText() : default;
         var number = HasNumber(kind) ? reader.ReadNumber() : 0;
@@ -74,7 +80,7 @@ internal readonly record struct Effect(
     public void WriteTo(PackedBuffer buffer)
     {
         buffer.Write((byte)Kind);
-        if (Kind <= EffectKind.AddScript)
+        if (HasKey(Kind))
             buffer.Write(Key);
         if (Kind <= EffectKind.Edit)
             buffer.Write(Type);
@@ -108,7 +114,10 @@ internal readonly record struct Effect(
             case EffectKind.Time:
                 map.Time = Number;
                 return default;
-            case EffectKind.Version:
+            case EffectKind.Settings:
+                map.Settings = StoreSettings.Decode(Operand);
+                return default;
+            case EffectKind.Version or EffectKind.Event:
                 return default;
             default:
                 var after = Kind is EffectKind.Delete or EffectKind.Expire
@@ -137,9 +146,20 @@ internal readonly record struct Effect(
             _ => default,
         };
 
+    private static bool HasKey(EffectKind kind) => kind is <= EffectKind.AddScript or EffectKind.Event;
+
     private static bool HasOperand(EffectKind kind) =>
-        kind is EffectKind.Set or EffectKind.Replace or EffectKind.Copy or EffectKind.AddScript;
+        kind
+            is EffectKind.Set
+                or EffectKind.Replace
+                or EffectKind.Copy
+                or EffectKind.AddScript
+                or >= EffectKind.Settings;
 
     private static bool HasNumber(EffectKind kind) =>
-        kind is EffectKind.Set or EffectKind.Edit or EffectKind.Deadline or >= EffectKind.WallOffset;
+        kind
+            is EffectKind.Set
+                or EffectKind.Edit
+                or EffectKind.Deadline
+                or (>= EffectKind.WallOffset and <= EffectKind.Time);
 }

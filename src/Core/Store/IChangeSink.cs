@@ -14,6 +14,9 @@ internal interface IChangeSink
     /// <param name="item">May be kept. After a deletion it has the key and the entry's version, but no value.</param>
     void Changed(ChangeKind kind, in Item item);
 
+    /// <summary>A keyspace notification. Both arguments are valid only during the call.</summary>
+    void Notified(Bytes key, Bytes name) { }
+
     /// <summary>All changes of this entry have been reported.</summary>
     void Applied(Position entry);
 

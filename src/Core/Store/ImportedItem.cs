@@ -34,6 +34,8 @@ internal readonly record struct ImportedItem(Effect Content, long ExpiresAt, Tim
             keys.Set(key, new Value(type, Content.Operand), StoredMap.DeadlineAfter(keys.Now, ttl));
         if (Content.Kind == EffectKind.Edit)
             keys.Edit(key, type, (byte)Content.Number, Content.Arguments);
+        if (!Continues)
+            keys.Notify(KeyEvents.Generic, "restore", key);
         return !Continues;
     }
 }

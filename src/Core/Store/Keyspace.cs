@@ -18,7 +18,8 @@ internal sealed class Keyspace
         int EffectBytes,
         long Growth,
         long Allocated,
-        ImmutableDictionary<Bytes, Bytes> Scripts
+        ImmutableDictionary<Bytes, Bytes> Scripts,
+        StoreSettings Settings
     );
 
     public StoredMap Committed { get; private set; } = StoredMap.Empty;
@@ -51,6 +52,8 @@ internal sealed class Keyspace
 
     public ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
 
+    public StoreSettings Settings { get; private set; } = StoreSettings.Default;
+
     /// <summary>The current entry's effects; valid until <see cref="NextEntry"/>.</summary>
     public Bytes Effects => new(_effects.Written);
 
@@ -73,6 +76,7 @@ internal sealed class Keyspace
         }
 
         (Committed, Scripts, Now, DependsOnTime) = (committed, committed.Scripts, now, false);
+        Settings = committed.Settings;
     }
 
     public void NextEntry()
@@ -82,7 +86,7 @@ internal sealed class Keyspace
         (Growth, Allocated) = (0, 0);
     }
 
-    public Savepoint Save() => new(_undo.Count, _effects.Length, Growth, Allocated, Scripts);
+    public Savepoint Save() => new(_undo.Count, _effects.Length, Growth, Allocated, Scripts, Settings);
 
     public void Rollback(in Savepoint to)
     {
@@ -95,11 +99,12 @@ internal sealed class Keyspace
         }
 
         _undo.RemoveRange(to.Changes, _undo.Count - to.Changes);
-        (_effects.Length, Growth, Allocated, Scripts) = (
+        (_effects.Length, Growth, Allocated, Scripts, Settings) = (
             Mutant.LogRolledBack ? _effects.Length : to.EffectBytes,
             to.Growth,
             to.Allocated,
-            to.Scripts
+            to.Scripts,
+            to.Settings
         );
     }
 
@@ -156,12 +161,15 @@ internal sealed class Keyspace
     /// <param name="source">As <see cref="Find"/> has just returned it.</param>
     public void Copy(in Item source, Bytes to) => Change(new(EffectKind.Copy, to, Operand: source.Key), source);
 
+    /// <param name="notification">Null if the caller reports it otherwise.</param>
     /// <returns>Whether it existed.</returns>
-    public bool Delete(Bytes key)
+    public bool Delete(Bytes key, string? notification = "del")
     {
         if (!Reclaim(key).Exists)
             return false;
         Change(new(EffectKind.Delete, key), default);
+        if (notification is not null)
+            Notify(KeyEvents.Generic, notification, key);
         return true;
     }
 
@@ -169,7 +177,24 @@ internal sealed class Keyspace
     public Item Reclaim(Bytes key)
     {
         var item = Lookup(key);
-        return item.IsExpiredAt(Now) ? Change(new(EffectKind.Expire, key), default) : item;
+        if (!item.IsExpiredAt(Now))
+            return item;
+        Change(new(EffectKind.Expire, key), default);
+        Notify(KeyEvents.Expired, "expired", key);
+        return default;
+    }
+
+    /// <summary>Logs a keyspace notification, if its class is enabled.</summary>
+    public void Notify(KeyEvents kind, string name, Bytes key)
+    {
+        if (Settings.Notifies(kind))
+            new Effect(EffectKind.Event, key, Operand: name).WriteTo(_effects);
+    }
+
+    public void Configure(StoreSettings settings)
+    {
+        Settings = settings;
+        new Effect(EffectKind.Settings, Operand: settings.Encode()).WriteTo(_effects);
     }
 
     public void AddScript(Bytes digest, Bytes source)
@@ -207,9 +232,12 @@ internal sealed class Keyspace
         var after = effect.Result(before, Version);
         if (IsFull)
             Growth += after.Size - Lookup(effect.Key).Size;
+        var isNew = Settings.Notifies(KeyEvents.New) && after.Exists && !Find(effect.Key).Exists;
         ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_overlay, effect.Key, out var existed);
         _undo.Add((effect.Key, slot, existed));
         effect.WriteTo(_effects);
+        if (isNew)
+            Notify(KeyEvents.New, "new", effect.Key);
         return slot = after;
     }
 }

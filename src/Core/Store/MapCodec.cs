@@ -39,6 +39,8 @@ internal static class MapCodec
     {
         yield return new(EffectKind.Time, Number: map.Time);
         yield return new(EffectKind.WallOffset, Number: map.WallOffset);
+        if (map.Settings != StoreSettings.Default)
+            yield return new(EffectKind.Settings, Operand: map.Settings.Encode());
         foreach (var (digest, source) in map.Scripts)
             yield return new(EffectKind.AddScript, digest, Operand: source);
         foreach (var (key, value, version, deadline) in map.Items)

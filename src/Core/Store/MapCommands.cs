@@ -54,6 +54,7 @@ internal static class MapCommands
         if (sum != (long)sum)
             return CommandResult.NotAdded.Instance;
         keys.Replace(add.Key, new Value(DataType.Json, sum.ToString(CultureInfo.InvariantCulture)));
+        keys.Notify(KeyEvents.String, "incrby", add.Key);
         return new CommandResult.Added((long)sum);
     }
 
@@ -92,5 +93,6 @@ internal static class MapCommands
             keys.Replace(key, JsonValues.Parse(json));
         else
             keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(keys.Now, TimeToLive.Anew(ttl)));
+        keys.Notify(KeyEvents.String, "set", key);
     }
 }

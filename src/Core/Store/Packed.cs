@@ -97,5 +97,14 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
         return new Bytes(from.Slice(At - length, length));
     }
 
+    /// <summary>Bytes that have no length prefix.</summary>
+    public ReadOnlySpan<byte> Read(int length)
+    {
+        if (length > _span.Length - At)
+            ThrowTruncated();
+        At += length;
+        return _span.Slice(At - length, length);
+    }
+
     private static void ThrowTruncated() => throw new InvalidDataException("a record that ends too early");
 }

@@ -115,6 +115,8 @@ public sealed class ReplicatedMap
                         : ChangeKind.Deleted,
                     item
                 );
+            else if (effect.Kind == EffectKind.Event)
+                Changes?.Notified(effect.Key, effect.Operand);
         }
     }
 }

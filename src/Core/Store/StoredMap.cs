@@ -39,6 +39,8 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     /// <summary>Unix time in ticks, minus <see cref="Time"/>.</summary>
     internal long WallOffset { get; set; }
 
+    internal StoreSettings Settings { get; set; } = StoreSettings.Default;
+
     /// <summary>Loaded scripts, by digest.</summary>
     internal ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
 

@@ -1,20 +1,21 @@
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
+using Failover.Core.Store.Records;
 using Failover.Simulation.Execution;
 
 namespace Failover.Simulation.Checks;
 
-/// <summary>A text or a hash in the reference model.</summary>
+/// <summary>A text or a hash in the reference model. A list is a text with commas.</summary>
 internal sealed record ModelItem(string? Text, ImmutableDictionary<string, string>? Fields, long Version, long Deadline)
 {
     public bool Matches(in Item item) =>
         item.Exists
         && (item.Version, item.Deadline) == (Version, Deadline)
         && (
-            Fields is null
-                ? $"{item.Value.Bytes}" == Text
-                : HashType.Count(item.Value) == Fields.Count
-                    && HashType.Fields(item.Value).All(f => Fields.GetValueOrDefault($"{f.Name}") == $"{f.Value}")
+            item.Value.Type == DataType.List ? string.Join(',', new RecordSequence(item.Value).All) == Text
+            : Fields is null ? $"{item.Value.Bytes}" == Text
+            : HashType.Count(item.Value) == Fields.Count
+                && HashType.Fields(item.Value).All(f => Fields.GetValueOrDefault($"{f.Name}") == $"{f.Value}")
         );
 }
 
@@ -70,6 +71,17 @@ internal sealed class ModelMap(ImmutableDictionary<string, ModelItem> items, lon
         var fields = text is null ? before.Remove(field) : before.SetItem(field, text);
         if (text is not null || before.ContainsKey(field))
             Store(key, fields.IsEmpty ? null : new(null, fields, version, Get(key).Deadline));
+    }
+
+    public string? Shift(string key, string? text)
+    {
+        var before = Get(key).Text?.Split(',') ?? [];
+        string[] after = text is null ? [.. before.Skip(1)] : [.. before, text];
+        if (after is [])
+            Delete(key);
+        else
+            Set(key, string.Join(',', after), ttl: null);
+        return before.FirstOrDefault();
     }
 
     public CommandResult Execute(Command command)

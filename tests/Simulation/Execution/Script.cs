@@ -20,6 +20,10 @@ internal interface IScriptKeys
 
     /// <param name="text">Null removes the field.</param>
     void SetField(string key, string field, string? text);
+
+    /// <summary>Appends to a list, and removes its first element if <paramref name="text"/> is null.</summary>
+    /// <returns>The first element before the change.</returns>
+    string? Shift(string key, string? text);
 }
 
 /// <summary>The simulator's command language: an atomic list of statements, such as <c>get a;set b 1 0</c>.</summary>
@@ -30,6 +34,9 @@ internal sealed class Script(string text)
 
     /// <summary>Enough for a hash to leave its packed form, and for its trie to split.</summary>
     private const int ManyFields = 20;
+
+    /// <summary>A list of four such elements is a tree.</summary>
+    private const int ElementBytes = 260;
 
     public string[][] Statements { get; } = Array.ConvertAll(text.Split(';'), statement => statement.Split(' '));
 
@@ -103,6 +110,10 @@ internal sealed class Script(string text)
             case ["hset", var key, var field, var value]:
                 keys.SetField(key, field, value == Nil ? null : value);
                 break;
+            case ["push", var key]:
+                return keys.Shift(key, nonce.PadRight(ElementBytes, '.'))?.TrimEnd('.');
+            case ["pop", var key]:
+                return keys.Shift(key, null)?.TrimEnd('.');
             case ["hfill", var key]:
                 for (var i = 0; i < ManyFields; i++)
                     keys.SetField(key, $"f{i}", nonce.PadRight(60, '.'));

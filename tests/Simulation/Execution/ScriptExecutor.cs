@@ -1,6 +1,7 @@
 using Failover.Core.Execution;
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
+using Failover.Core.Store.Records;
 
 namespace Failover.Simulation.Execution;
 
@@ -58,6 +59,19 @@ internal sealed class ScriptExecutor(SeededRandom random, bool isDetached = fals
 
         public string? GetField(string key, string field) =>
             HashType.Find(keys.Find(key).Value, field)?.Value.ToString();
+
+        public string? Shift(string key, string? text)
+        {
+            var list = new RecordSequence(keys.Find(key).Value);
+            var edit = new RecordEdit(list);
+            if (text is null)
+                edit.Remove(0, Math.Min(1, list.Count));
+            else
+                edit.Insert(list.Count, text);
+            if (!edit.IsEmpty)
+                keys.Edit(key, DataType.List, RecordType.Splice, edit.Encode());
+            return list.Count > 0 ? $"{list[0]}" : null;
+        }
 
         public void SetField(string key, string field, string? text)
         {

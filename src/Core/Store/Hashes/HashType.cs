@@ -7,7 +7,7 @@ using Failover.Core.Legacy;
 namespace Failover.Core.Store.Hashes;
 
 /// <summary>Fields in insertion order. A small hash is a sequence of packed fields, a large one a <see cref="FieldTrie"/>.</summary>
-internal sealed class HashType(byte tag) : DataType(tag, "hash")
+internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
 {
     /// <summary>Arguments: alternating names and values.</summary>
     public const byte Set = 0;

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Failover.Core.Store.Strings;
 
 /// <summary>Raw bytes.</summary>
-internal sealed class StringType(byte tag) : DataType(tag, "string")
+internal sealed class StringType(byte tag) : DataType(tag, "string", KeyEvents.String)
 {
     /// <summary>Arguments: an <see cref="Offset"/> and the bytes to write there. A gap is filled with zeros.</summary>
     public const byte Overwrite = 0;

@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using Failover.Core.Store.Records;
+
+namespace Failover.Core.Store.Sets;
+
+/// <summary>Each record is a member behind its hash. Records are sorted, so a hash is a stable cursor for <c>SSCAN</c>.</summary>
+internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
+{
+    /// <summary>Redis lists a small set of integers in numeric order, and programs come to rely on that.</summary>
+    private const int MaxOrderedMembers = 512;
+
+    public static Bytes MemberOf(Bytes record) => new(record.Memory[sizeof(uint)..]);
+
+    public static Bytes RecordOf(Bytes member)
+    {
+        var record = new byte[sizeof(uint) + member.Length];
+        BinaryPrimitives.WriteUInt32BigEndian(record, Bytes.HashOf(member.Span));
+        member.Span.CopyTo(record.AsSpan(sizeof(uint)));
+        return new Bytes(record);
+    }
+
+    /// <param name="index">Where the record is, or belongs.</param>
+    public static bool Contains(RecordSequence set, Bytes record, out int index) =>
+        set.Find(record.Span, out index)?.Length == record.Length;
+
+    /// <returns>The number of new members.</returns>
+    public static int Add(RecordEdit edit, IEnumerable<Bytes> members)
+    {
+        var added = 0;
+        foreach (var record in members.Distinct().Select(RecordOf))
+        {
+            if (Contains(edit.Before, record, out var index))
+                continue;
+            edit.Add(record, index);
+            added++;
+        }
+
+        return added;
+    }
+
+    public static IEnumerable<Bytes> Members(RecordSequence set) =>
+        set.Count > MaxOrderedMembers
+            ? set.All.Select(MemberOf)
+            : set
+                .All.Select(MemberOf)
+                .OrderBy(member => long.TryParse(member.Span, out var number) ? number : long.MaxValue)
+                .ThenBy(member => member);
+
+    protected override IEnumerable<Bytes> Exported(RecordSequence records) => Members(records);
+
+    protected override void Write(Utf8JsonWriter json, RecordSequence whole, IEnumerable<Bytes> part) =>
+        WriteArray(json, part);
+
+    protected override IEnumerable<Bytes> Parse(JsonElement json) => json.EnumerateArray().Select(ReadBytes);
+
+    protected override void Merge(RecordEdit edit, Bytes[] records) => Add(edit, records);
+}
