@@ -15,6 +15,9 @@ internal static class Corpus
         "SET k \"\\x00\\n\" NX PX 1500\nAPPEND k 'a b'\nSETRANGE k 9 x\nGETRANGE k -3 99\n",
         "MSET a 1 b 2\nEXPIRE a 922337203685 NX\nPEXPIREAT b 9000\nRENAME a c\nCOPY c d DB 1\nPTTL c\nKEYS [a-c]*\n",
         "HSET h a 1 b 2\nHINCRBY h a 5\nHDEL h b\nHSCAN h 0 MATCH * COUNT 1\nHGETALL h\n",
+        "RPUSH l a b c\nLINSERT l BEFORE b x\nLREM l -1 a\nBLMOVE l m LEFT RIGHT 0.1\nSORT l ALPHA LIMIT 0 2 STORE s\n",
+        "SADD s a b\nZADD z GT CH 1.5 a inf c\nZUNIONSTORE u 2 s z WEIGHTS 2 0\nZRANGE u (1 +inf BYSCORE LIMIT 0 5\nZSCAN u 0\n",
+        "XADD x MAXLEN ~ 5 1-* f v\nXGROUP CREATE x g 0\nXREADGROUP GROUP g c COUNT 1 STREAMS x >\nXAUTOCLAIM x g d 0 -\nXINFO STREAM x FULL\n",
         "EVAL \"redis.call('hset','h','a',1,'b',('x'):rep(1030))\" 0\nHDEL h a\nSCAN 0 TYPE hash\n",
     ];
 

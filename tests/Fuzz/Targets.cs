@@ -4,6 +4,7 @@ using Failover.Core.Execution;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
+using Failover.Core.Store.Records;
 using Failover.Redis.Execution;
 using Failover.Redis.Protocol;
 
@@ -131,7 +132,7 @@ internal static class Targets
 
     private static HashSet<string> Describe(StoredMap map) =>
         [
-            $"{map.Time} {map.WallOffset} {map.Count}",
+            $"{map.Time} {map.WallOffset} {map.Count} {map.Settings}",
             .. map.Items.Select(Describe),
             .. map.Scripts.Select(script => $"{script}"),
         ];
@@ -144,7 +145,11 @@ internal static class Targets
             item.Value.Type == DataType.Hash
                 ? HashType.Fields(item.Value).Select(field => (field.Name, field.Content, field.IsJson))
                 : [];
-        return $"{item.Key} {item.Version} {item.Deadline} {item.Value.Type.Tag} {item.Value.Bytes} {string.Concat(fields)}";
+        var content =
+            item.Value.Type is RecordType
+                ? string.Join('|', new RecordSequence(item.Value).All)
+                : $"{item.Value.Bytes} {string.Concat(fields)}";
+        return $"{item.Key} {item.Version} {item.Deadline} {item.Value.Type.Tag} {content}";
     }
 
     private static bool IsRejected(Action decode)

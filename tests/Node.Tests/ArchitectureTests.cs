@@ -28,8 +28,9 @@ public sealed class ArchitectureTests
     [InlineData(
         "Redis",
         "Protocol",
+        "Blocking",
         "Commands Routing Scripting",
-        "Hashes Keys Strings",
+        "Hashes Keys Lists Sets SortedSets Streams Strings",
         "Execution",
         "Legacy",
         "Server"

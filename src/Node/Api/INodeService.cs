@@ -44,7 +44,14 @@ internal interface INodeService
     Bytes? TryRead(PartitionId partition, Command.Execute read);
 
     /// <summary>Like <see cref="Write"/>, for a command with an encoded reply. The callback runs on the event loop.</summary>
-    void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done);
+    /// <param name="substitute">Asked on the event loop before each attempt. A read-only payload that it returns is sent instead.</param>
+    void Execute(
+        PartitionId partition,
+        Command command,
+        TimeSpan timeout,
+        Action<ServiceAnswer<Bytes>> done,
+        Func<Bytes?>? substitute = null
+    );
 
     Task<ServiceAnswer<KeyPage>> ListKeys(
         PartitionId partition,

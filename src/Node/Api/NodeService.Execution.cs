@@ -21,9 +21,15 @@ internal sealed partial class NodeService
             ? reply.Bytes
             : default(Bytes?);
 
-    public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done)
+    public void Execute(
+        PartitionId partition,
+        Command command,
+        TimeSpan timeout,
+        Action<ServiceAnswer<Bytes>> done,
+        Func<Bytes?>? substitute = null
+    )
     {
-        var request = new Execution(this, partition, command, timeout, done) { Size = command.Size };
+        var request = new Execution(this, partition, command, timeout, done, substitute) { Size = command.Size };
         if (_loop.IsCurrent && parts.Local.Router is { } router)
             router.Tell(new RouterInput.Submitted(request));
         else
@@ -60,7 +66,8 @@ internal sealed partial class NodeService
         PartitionId partition,
         Command command,
         TimeSpan timeout,
-        Action<ServiceAnswer<Bytes>> done
+        Action<ServiceAnswer<Bytes>> done,
+        Func<Bytes?>? substitute
     ) : RoutedRequest(command.IsRead ? ErrandKind.Read : ErrandKind.Write, partition, timeout)
     {
         private int _attempts;
@@ -68,7 +75,9 @@ internal sealed partial class NodeService
         public override Request NextAttempt()
         {
             _attempts++;
-            return new Request.Write(Id, Partition, command, Stamp);
+            return substitute?.Invoke() is { } payload
+                ? new Request.Write(Id, Partition, new Command.Execute(payload, IsReadOnly: true), null)
+                : new Request.Write(Id, Partition, command, Stamp);
         }
 
         public override void End(RoutedAnswer answer)

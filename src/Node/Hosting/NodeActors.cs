@@ -271,7 +271,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             Local = _local,
             Limits = RedisConnections.LimitsOf(_settings),
-            Subscribers = PubSub.Count,
+            PubSub = PubSub,
             SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
         };

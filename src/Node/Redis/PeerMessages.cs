@@ -12,14 +12,17 @@ namespace Failover.Node.Redis;
 /// subscribed to anything. A question is a request as clients write it: its first bytes would be the length of a channel that is longer
 /// than any message.
 /// </remarks>
-internal sealed class PeerMessages : ReceiveActor
+internal sealed class PeerMessages : ReceiveActor, IWithTimers
 {
     public const string Name = "redis-news";
 
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
+    private sealed record Refresh;
+
     public PeerMessages(PubSub pubSub)
     {
+        Receive<Refresh>(_ => pubSub.Peers.Refresh());
         Receive<byte[]>(
             message =>
             {
@@ -38,29 +41,42 @@ internal sealed class PeerMessages : ReceiveActor
         );
     }
 
+    /// <summary>Akka.NET sets it before the actor starts.</summary>
+    public ITimerScheduler Timers { get; set; } = null!;
+
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
     public static Props Connect(ActorSystem system, INodeService node, PubSub pubSub)
     {
         var provider = ((ExtendedActorSystem)system).Provider;
-        // Scripts publish on the event loop, where listing the members each time would cost too much.
-        var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
-        pubSub.TellOthers = (channel, text) =>
-        {
-            if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
-                (peers, listedAt) = ([.. Others(onlyReachable: false)], TimeProvider.System.GetTimestamp());
-            var message = Pack(channel, text);
-            foreach (var peer in peers)
-                peer.Tell(message, ActorRefs.NoSender);
-        };
-        pubSub.AskOthers = question => Ask(Others(onlyReachable: true), question);
+        pubSub.TellOthers = Broadcast(_ => true);
+        pubSub.TellNodesWithoutData = Broadcast(other => !other.Roles.Contains(NodeInfo.DataRole));
+        pubSub.Others = () =>
+            Others(other => other.Reachability == "reachable")
+                .Select<IActorRef, AskPeer>(peer => question => Ask(peer, Pack(question)));
         return Props.Create(() => new PeerMessages(pubSub));
 
-        IEnumerable<IActorRef> Others(bool onlyReachable) =>
+        // It is called on the event loop, where listing the members each time would cost too much.
+        Action<byte[], byte[]> Broadcast(Func<NodeView, bool> filter)
+        {
+            var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
+            return (channel, text) =>
+            {
+                if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
+                    (peers, listedAt) = ([.. Others(filter)], TimeProvider.System.GetTimestamp());
+                var message = Pack(channel, text);
+                foreach (var peer in peers)
+                    peer.Tell(message, ActorRefs.NoSender);
+            };
+        }
+
+        IEnumerable<IActorRef> Others(Func<NodeView, bool> filter) =>
             from other in node.Current.Nodes
-            where other.Node != node.Self && other is { Redis: not null, Address: not null }
-            where !onlyReachable || other.Reachability == "reachable"
+            where other.Node != node.Self && other is { Redis: not null, Address: not null } && filter(other)
             select provider.ResolveActorRef($"{other.Address}/user/{Name}");
     }
+
+    protected override void PreStart() =>
+        Timers.StartPeriodicTimer(nameof(Refresh), new Refresh(), PeerSubscriptions.RefreshEvery);
 
     private static byte[] Pack(byte[] channel, byte[] text)
     {
@@ -69,13 +85,6 @@ internal sealed class PeerMessages : ReceiveActor
         channel.CopyTo(message, 4);
         text.CopyTo(message, 4 + channel.Length);
         return message;
-    }
-
-    /// <returns>The answers that came in time.</returns>
-    public static async Task<byte[][][]> Ask(IEnumerable<IActorRef> nodes, byte[][] question)
-    {
-        var answers = await Task.WhenAll(nodes.Select(node => Ask(node, Pack(question))));
-        return [.. answers.OfType<byte[][]>()];
     }
 
     private static async Task<byte[][]?> Ask(IActorRef node, byte[] question)

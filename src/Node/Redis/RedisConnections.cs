@@ -47,7 +47,7 @@ internal sealed class RedisConnections(
     public async Task Serve(ConnectionContext context)
     {
         var link = context as IClientLink ?? new PipeLink(context.Transport, loop);
-        var connection = new RedisConnection(Server, link);
+        var connection = new RedisConnection(Server, link, context.RemoteEndPoint, context.LocalEndPoint);
         var served = link.Run(connection);
         var stopping = context
             .Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()

@@ -24,12 +24,18 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFor
     public Bytes? TryRead(int partition, Bytes payload) =>
         node.TryRead(new PartitionId(partition), new Command.Execute(payload, IsReadOnly: true));
 
-    public void Submit(int partition, Command.Execute request, Action<Bytes, Failure?> done) =>
+    public void Submit(
+        int partition,
+        Command.Execute request,
+        Action<Bytes, Failure?> done,
+        Func<Bytes?>? substitute
+    ) =>
         node.Execute(
             new PartitionId(partition),
             request,
             timeout,
-            answer => done(answer.Value, answer.Refusal is { } refusal ? FailureOf(refusal) : null)
+            answer => done(answer.Value, answer.Refusal is { } refusal ? FailureOf(refusal) : null),
+            substitute
         );
 
     public Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale) =>

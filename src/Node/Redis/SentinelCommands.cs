@@ -75,7 +75,9 @@ internal sealed class SentinelCommands(INodeService node, string service, PubSub
                     ? Reply.Error("ERR No such master with that name")
                     : Master(primary, replicas, others);
             case ("REPLICAS" or "SLAVES", 1):
-                return Reply.Array([.. replicas.Select(n => Describe(n, n.Redis!.Authority, "slave"))]);
+                return Reply.Array([
+                    .. replicas.Select(n => Describe(n, n.Redis!.Authority, "slave", Following(primary))),
+                ]);
             case ("SENTINELS", 1):
                 return Reply.Array([.. others.Select(n => Describe(n, n.Node.Value, "sentinel"))]);
             default:
@@ -92,6 +94,20 @@ internal sealed class SentinelCommands(INodeService node, string service, PubSub
             "master",
             ["num-slaves", $"{replicas.Length}", "num-other-sentinels", $"{others.Length}", "quorum", "1"]
         );
+
+    private static string[] Following(NodeView? primary)
+    {
+        var address = primary?.Redis is { } redis ? AddressOf(redis) : ["?", "0"];
+        return
+        [
+            "master-host",
+            address[0],
+            "master-port",
+            address[1],
+            "master-link-status",
+            IsThere(primary) ? "ok" : "err",
+        ];
+    }
 
     private static Reply Describe(NodeView node, string name, string kind, params string[] more)
     {

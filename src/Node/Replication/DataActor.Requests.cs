@@ -78,11 +78,19 @@ internal sealed partial class DataActor
             Partition = _setup.Options.Partition.Value,
             Partitions = _setup.Board.Count,
             IsDetached = isDetached,
-            Subscribers = _setup.Subscribers,
+            Subscribers = _setup.PubSub.Count,
+            Waiting = isDetached ? null : _waiting,
+            SlowLog = _slowLog,
         };
 
     private void Submit(Request.Write request, IActorRef? sender)
     {
+        if (Polls.IsPoll(request.Command))
+        {
+            OnPoll(request, sender);
+            return;
+        }
+
         _executor.Partitions = _setup.Board.Count;
         Drive(
             new ReplicaInput.Write(

@@ -6,7 +6,9 @@ using Failover.Core.Voting;
 using Failover.Node.Feed;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
+using Failover.Redis.Blocking;
 using Failover.Redis.Commands;
+using Failover.Redis.Server;
 
 namespace Failover.Node.Replication;
 
@@ -44,7 +46,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             setup.Board.LeaseOf(setup.Options.Partition),
             setup.Clock.Now
         );
-        _replica.Changes = _feed = setup.Feed.History.Attach(
+        _replica.Changes = this;
+        _waiting = new WaitQueues(() => Now);
+        _sweep = new WakeUp(Context.System.Scheduler, setup.Clock, _self, new Sweep());
+        _feed = setup.Feed.History.Attach(
             setup.Options.Partition,
             _replica.LastApplied,
             key => _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
@@ -65,6 +70,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
         Receive<Request.Switchover>(m => Drive(Asked(m)));
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
+        Receive<Sweep>(OnSweep);
         Receive<ReplySent>(OnReplySent);
         Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
         Receive<CheckpointEnded>(OnCheckpointEnded);
@@ -102,6 +108,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
         _batched.Clear();
         _wakeUp.At(null);
+        _sweep.At(null);
         _station.End();
         _store?.Dispose();
     }
@@ -152,6 +159,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         }
 
         _feed.Publish();
+        ServeWaiting();
 
         // It only waits for the others of its batch: what comes of it shows when that is flushed.
         if (input is ReplicaInput.Write)
@@ -348,8 +356,7 @@ internal sealed record DataSetup(
 
     public required RedisLimits Limits { get; init; }
 
-    /// <summary>Counts a channel's subscribers, for <c>PUBLISH</c> in scripts.</summary>
-    public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
+    public PubSub PubSub { get; init; } = new();
 
     public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
 }

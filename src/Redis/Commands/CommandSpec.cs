@@ -9,7 +9,7 @@ internal enum Traits
 {
     None = 0,
 
-    /// <summary>Its first argument is a key, which routes it.</summary>
+    /// <summary>The key at <see cref="CommandSpec.KeyAt"/> routes it.</summary>
     Key = 1,
     Writes = 2,
     WritesKey = Key | Writes,
@@ -21,16 +21,34 @@ internal enum Traits
 
     /// <summary>In a transaction, the client's node executes it after the commit.</summary>
     AfterCommit = 32,
+
+    /// <summary>It may wait for data, except in a transaction or a script.</summary>
+    Blocks = 64,
+
+    /// <summary>Consumers need it to empty a queue, so it may grow a full store by its bookkeeping.</summary>
+    Drains = 128,
 }
 
 /// <param name="Arity">The number of words, including the name; negative for a minimum.</param>
 /// <param name="Handler">Null if only the client's node executes it.</param>
 internal sealed record CommandSpec(string Name, int Arity, Traits Traits = Traits.AfterCommit, Handler? Handler = null)
 {
+    /// <summary>For <see cref="KeyAt"/>: the word after <c>STREAMS</c>.</summary>
+    public const int AfterStreams = -1;
+
+    /// <summary>The index of its first key in the request.</summary>
+    public int KeyAt { get; init; } = 1;
+
     /// <summary>Arities, by name.</summary>
     public Dictionary<string, int>? Subcommands { get; init; }
 
     public bool Has(Traits any) => (Traits & any) != 0;
+
+    /// <returns>The default if the request is malformed.</returns>
+    public Bytes KeyIn(ReadOnlySpan<Bytes> request) =>
+        (KeyAt == AfterStreams ? Words.IndexOf(request, "STREAMS"u8) + 1 : KeyAt) is var index && index < request.Length
+            ? request[index]
+            : default;
 }
 
 /// <param name="MemoryBytes">The node's memory, of which replies, scripts and client buffers get fixed shares.</param>

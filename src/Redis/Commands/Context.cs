@@ -1,3 +1,5 @@
+using Failover.Redis.Blocking;
+
 namespace Failover.Redis.Commands;
 
 /// <summary>The environment of the commands of one unit: a command, a transaction or a script.</summary>
@@ -5,6 +7,9 @@ internal abstract class Context(RedisLimits limits)
 {
     /// <summary>A unit that handles more elements moves to a worker thread.</summary>
     private const int MaxInlineWork = 2_000;
+
+    /// <summary>A longer reply is produced while it is encoded: an object for each element would survive garbage collections.</summary>
+    private const int MaxBuiltElements = 256;
 
     private long _work;
     private long _replyBytes;
@@ -32,10 +37,23 @@ internal abstract class Context(RedisLimits limits)
 
     public long PublishedBytes { get; set; }
 
-    /// <summary>Counts a channel's subscribers on this node.</summary>
+    /// <summary>Counts a channel's subscribers on all nodes.</summary>
     public Func<Bytes, int> Subscribers { get; init; } = _ => 0;
 
+    /// <summary>Null away from the event loop, where a blocking command does not wait for its turn.</summary>
+    public WaitQueues? Waiting { get; init; }
+
     public long UnixTicks => Keys.Now + Keys.UnixOffset;
+    public long UnixMilliseconds => UnixTicks / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>The shape of some replies depends on it. Scripts get RESP2.</summary>
+    public bool IsResp3 { get; protected set; }
+
+    /// <summary>Set for a command that may block.</summary>
+    protected Ticket? Ticket { get; set; }
+
+    /// <summary>Set if it has found nothing.</summary>
+    protected Wait? Blocked { get; private set; }
 
     /// <summary>Validates a key, and returns its name in the map.</summary>
     public Bytes Key(Bytes key) => Own(limits.KeyIn(Database, key));
@@ -57,6 +75,53 @@ internal abstract class Context(RedisLimits limits)
     /// <summary>Accounts for an element of an aggregate reply while it is built: reading a JSON value copies it.</summary>
     public Reply Counted(Reply element) =>
         (_replyBytes += element.Size) <= limits.ReplyBytes ? element : throw ReplyTooLarge;
+
+    /// <summary>Announces a reply of this many elements, before building it.</summary>
+    public void Expect(long elements)
+    {
+        if (elements > limits.ReplyBytes / Reply.Null.Size)
+            throw ReplyTooLarge;
+        Spend(elements);
+    }
+
+    /// <param name="elements">It may be enumerated several times, after the command has returned.</param>
+    public IReadOnlyCollection<Reply> Elements(int count, IEnumerable<Reply> elements)
+    {
+        Expect(count);
+        return count > MaxBuiltElements ? new LazyElements(count, elements) : elements.ToList();
+    }
+
+    /// <inheritdoc cref="Elements"/>
+    public Reply Array(int count, IEnumerable<Reply> elements) => Reply.Array(Elements(count, elements));
+
+    /// <summary>Whether the command may take from a key, and still leaves something for each command that blocked before it.</summary>
+    /// <param name="count">The elements that one such command takes.</param>
+    public bool MayTake(in Condition condition, long elements, long count) =>
+        elements > 0
+        && (Ticket is not { } ticket || Waiting?.MayTake(ticket, condition, ((elements - 1) / count) + 1) != false);
+
+    /// <summary>Discards the command's reply and lets it wait, if it may.</summary>
+    /// <param name="retry">See <see cref="Wait.Retry"/>.</param>
+    public void Block(long milliseconds, Condition[] conditions, params Bytes[] retry)
+    {
+        if (Ticket is { } ticket)
+            Blocked = new(
+                ticket with
+                {
+                    Order = Math.Min(ticket.Order, Keys.Version),
+                },
+                milliseconds,
+                conditions,
+                retry
+            );
+    }
+
+    /// <summary>Fails the unit if it runs on the client's node, against copies of its keys.</summary>
+    public void RequirePrimary()
+    {
+        if (Remote is not null)
+            throw new AbortException(Remote.Unsupported);
+    }
 
     /// <summary>Announces work on this many elements, before doing it.</summary>
     public void Spend(long elements)
@@ -98,7 +163,7 @@ internal abstract class Context(RedisLimits limits)
 
     protected void Begin(Keyspace keys)
     {
-        (Keys, _work, IsNested) = (keys, 0, false);
+        (Keys, _work, IsNested, Ticket, Blocked) = (keys, 0, false, null, null);
         Published.Clear();
         PublishedBytes = 0;
     }
@@ -107,6 +172,15 @@ internal abstract class Context(RedisLimits limits)
         HashSlot.PartitionOf(name, Partitions).Value is var owner && owner == Partition
             ? name
             : throw new OtherPartitionException(owner);
+
+    private sealed class LazyElements(int count, IEnumerable<Reply> elements) : IReadOnlyCollection<Reply>
+    {
+        public int Count => count;
+
+        public IEnumerator<Reply> GetEnumerator() => elements.GetEnumerator();
+
+        System.Collections.IEnumerator System.Collections.IEnumerable.GetEnumerator() => GetEnumerator();
+    }
 }
 
 internal interface IRemoteKeys
@@ -114,11 +188,17 @@ internal interface IRemoteKeys
     /// <summary>Seeds random numbers, so that a repeated run asks for the same keys.</summary>
     int Seed { get; }
 
+    /// <summary>The error for a command that only a primary can execute.</summary>
+    string Unsupported { get; }
+
     /// <summary>Puts a key into the committed map, or notes that the unit must run again with it.</summary>
     void Load(Bytes name);
 
     IEnumerable<Bytes> List(int database, Glob pattern);
 }
+
+/// <summary>Fails a whole unit. A script cannot catch it.</summary>
+internal sealed class AbortException(string error) : Exception(error);
 
 /// <summary>The unit must run on a worker thread.</summary>
 internal sealed class TooSlowException : Exception;

@@ -34,7 +34,7 @@ internal static class Expiry
         bool mustBePositive = true
     )
     {
-        var now = context.UnixTicks / TimeSpan.TicksPerMillisecond;
+        var now = context.UnixMilliseconds;
         var given = (Int128)time.ToNumber() * (unit is TimeUnit.Ex or TimeUnit.ExAt ? 1000 : 1);
         var end = unit is TimeUnit.ExAt or TimeUnit.PxAt ? given : given + now;
         if (given < (mustBePositive ? 1 : long.MinValue) || end > long.MaxValue)
@@ -47,8 +47,12 @@ internal static class Expiry
     public static void Expire(this Context context, in Item item, long deadline)
     {
         if (deadline == Past)
+        {
             context.Keys.Delete(item.Key);
-        else
-            context.Keys.SetDeadline(item, deadline);
+            return;
+        }
+
+        context.Keys.SetDeadline(item, deadline);
+        context.Keys.Notify(KeyEvents.Generic, deadline == 0 ? "persist" : "expire", item.Key);
     }
 }

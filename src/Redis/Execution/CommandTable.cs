@@ -1,6 +1,10 @@
 using Failover.Redis.Commands;
 using Failover.Redis.Hashes;
 using Failover.Redis.Keys;
+using Failover.Redis.Lists;
+using Failover.Redis.Sets;
+using Failover.Redis.SortedSets;
+using Failover.Redis.Streams;
 using Failover.Redis.Strings;
 
 namespace Failover.Redis.Execution;
@@ -11,6 +15,10 @@ internal static class CommandTable
     [
         .. StringCommands.All,
         .. HashCommands.All,
+        .. ListCommands.All,
+        .. SetCommands.All,
+        .. SortedSetCommands.All,
+        .. StreamCommands.All,
         .. KeyCommands.All,
         .. ExpiryCommands.All,
         .. ServerCommands.All,

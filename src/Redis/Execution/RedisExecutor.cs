@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Failover.Core.Execution;
+using Failover.Redis.Blocking;
 using Failover.Redis.Commands;
 using Failover.Redis.Scripting;
 
@@ -27,9 +28,6 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     private uint _units;
     private int _prefetchedTo;
 
-    /// <summary>Fails a whole unit. A script cannot catch it.</summary>
-    private sealed class AbortException(string error) : Exception(error);
-
     private readonly record struct Rented(ScriptEngine Engine, bool IsPooled) : IDisposable
     {
         public void Dispose()
@@ -43,6 +41,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     public bool IsTurnOver =>
         IsDetached
         || (_isTurnOver |= (IsNested || Work > 8 || ++_units % 16 == 0) && Stopwatch.GetElapsedTime(_turnStart) > Turn);
+
+    public SlowLog SlowLog { get; init; } = new();
 
     int IScriptHost.Seed => Remote?.Seed ?? Random.Shared.Next();
 
@@ -58,14 +58,17 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             if (isReadOnly && (payload.At == 0 || payload.At == _prefetchedTo))
                 Prefetch(payload);
             var unit = Unit.Read(ref payload);
-            Database = unit.Database;
+            (Database, IsResp3) = (unit.Database, unit.IsResp3);
             var reply = Run(unit.Kind, ref payload);
             if (keys.Overflows)
                 throw new AbortException($"OOM {keys.FullReason}");
+            if (Blocked is { } wait)
+                return Suspend(wait, replies);
             var size = Bounded(reply.Size + PublishedBytes);
             Spend(size >> 12);
             replies.GetSpan((int)size);
             UnitReply.Write(replies, UnitStatus.Done, reply, unit.IsResp3, CollectionsMarshal.AsSpan(Published));
+            LeaveQueue();
             return UnitOutcome.Done;
         }
         catch (Exception failure)
@@ -76,6 +79,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             replies.Length = written;
             if (failure is TooSlowException)
                 return UnitOutcome.TooSlow;
+            LeaveQueue();
             if (failure is OtherPartitionException other)
                 UnitReply.Write(replies, UnitStatus.OtherPartition, Reply.Integer(other.Partition), false, []);
             else
@@ -96,18 +100,23 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
 
     public override Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args)
     {
-        var database = Database;
-        IsNested = true;
+        var (database, isResp3) = (Database, IsResp3);
+        (IsNested, IsResp3) = (true, false);
         var limit = IsDetached ? ScriptLimit : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
         using var rented = Rent();
-        var reply = limit > TimeSpan.Zero ? rented.Engine.Run(source, keys, args, this, limit) : null;
-        Database = database;
-        return reply
-            ?? throw (
-                IsDetached
-                    ? new ErrorReplyException($"ERR the script takes longer than {ScriptLimit.TotalSeconds} s")
-                    : new TooSlowException()
-            );
+        try
+        {
+            return (limit > TimeSpan.Zero ? rented.Engine.Run(source, keys, args, this, limit) : null)
+                ?? throw (
+                    IsDetached
+                        ? new ErrorReplyException($"ERR the script takes longer than {ScriptLimit.TotalSeconds} s")
+                        : new TooSlowException()
+                );
+        }
+        finally
+        {
+            (Database, IsResp3) = (database, isResp3);
+        }
     }
 
     /// <exception cref="ErrorReplyException">It has a syntax error.</exception>
@@ -132,7 +141,15 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         var (units, keys) = (new PackedBuffer(), new Keyspace());
         foreach (
             var request in (string[])
-                ["SET|s|1|PX|9000", "GET|s", "HSET|h|f|v", "EVAL|return redis.call('incr', KEYS[1])|1|s"]
+                [
+                    "SET|s|1|PX|9000",
+                    "GET|s",
+                    "HSET|h|f|v",
+                    "LPUSH|l|v",
+                    "RPOP|l",
+                    "ZADD|z|1|m",
+                    "EVAL|return redis.call('incr', KEYS[1])|1|s",
+                ]
         )
             new Unit(UnitKind.Command).WriteTo(units, [.. request.Split('|')]);
         var payload = new PackedReader(units.Written);
@@ -147,7 +164,14 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         switch (kind)
         {
             case UnitKind.Command when !words.IsEmpty:
-                return Run(CommandTable.Resolve(words), words);
+                return RunTimed(words);
+            case UnitKind.Blocking when words.Length > 1:
+                Ticket = Blocking.Ticket.Decode(words[0]);
+                return RunTimed(words[1..]);
+            case UnitKind.Configure:
+                return Configure(words);
+            case UnitKind.SlowLog when words is [var subcommand]:
+                return SlowLog.Read(clears: subcommand.Is("RESET"u8));
             case UnitKind.Transaction when words.Length % 2 == 0:
                 return Transact(words, ref payload);
             case UnitKind.Version when words is [var key]:
@@ -165,6 +189,47 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             default:
                 throw new InvalidDataException($"a malformed unit of kind {kind}");
         }
+    }
+
+    private UnitOutcome Suspend(Wait wait, PackedBuffer replies)
+    {
+        var encoded = wait.Encode();
+        UnitReply.Write(replies, UnitStatus.Blocked, Reply.Encoded(encoded), false, []);
+        // It takes its place now, so that no later command overtakes it before its first poll.
+        if (wait.Conditions[0].IsExclusive)
+            Waiting?.Executed(wait.Ticket, Wait.Decode(encoded));
+        return UnitOutcome.Last;
+    }
+
+    private void LeaveQueue()
+    {
+        if (Ticket is { } ticket)
+            Waiting?.Executed(ticket, null);
+    }
+
+    private Reply Configure(ReadOnlySpan<Bytes> pairs)
+    {
+        if (!pairs.IsEmpty)
+        {
+            RequirePrimary();
+            RequireWritable();
+            Keys.Configure(Keys.Settings.With(pairs));
+        }
+
+        return Reply.Bulk(Keys.Settings.Encode());
+    }
+
+    /// <summary>A slow command moves to a worker thread, so only a low threshold makes the event loop read the clock.</summary>
+    private Reply RunTimed(ReadOnlySpan<Bytes> words)
+    {
+        var threshold = Keys.Settings.SlowMicroseconds;
+        if (threshold < 0 || (!IsDetached && threshold > InlineScriptLimit.TotalMicroseconds))
+            return Run(CommandTable.Resolve(words), words);
+        var start = Stopwatch.GetTimestamp();
+        var reply = Run(CommandTable.Resolve(words), words);
+        if (Stopwatch.GetElapsedTime(start) is var duration && duration.TotalMicroseconds >= threshold)
+            SlowLog.Add(words, UnixTicks, duration, Keys.Settings.SlowLogLength);
+        return reply;
     }
 
     private void Prefetch(PackedReader ahead)
@@ -200,7 +265,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         {
             if (!isValid)
                 continue;
-            replies.Add(Run(CommandTable.Resolve(words), words));
+            replies.Add(RunTimed(words));
             size = Bounded(size + replies[^1].Size);
         }
 
@@ -214,8 +279,10 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             RequireWritable();
         BeginCommand(words.Length);
         var (start, published, database) = (Keys.Save(), Published.Count, Database);
+        var isFull = Keys.IsFull;
         try
         {
+            Keys.IsFull &= !spec.Has(Traits.Drains);
             var reply = (spec.Handler ?? throw Errors.Syntax)(this, words[1..]);
             // An entry must fit into one message to the followers.
             if (Keys.Effects.Length > Limits.BodyBytes / 2 * 3 || Keys.Allocated + PublishedBytes > Limits.ScriptBytes)
@@ -230,6 +297,10 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             // Throwing costs about as much as this many elements.
             Spend(20);
             return Reply.Error(error.Message);
+        }
+        finally
+        {
+            Keys.IsFull = isFull;
         }
     }
 

@@ -63,6 +63,18 @@ internal static class ServerCommands
                 ["SETINFO"] = 4,
                 ["NO-EVICT"] = 3,
                 ["NO-TOUCH"] = 3,
+                ["INFO"] = 2,
+                ["LIST"] = -2,
+                ["KILL"] = -3,
+            },
+        },
+        new("SLOWLOG", -2)
+        {
+            Subcommands = new()
+            {
+                ["GET"] = -2,
+                ["LEN"] = 2,
+                ["RESET"] = 2,
             },
         },
         new("WAIT", 3),

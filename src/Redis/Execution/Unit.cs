@@ -20,6 +20,21 @@ internal enum UnitKind : byte
     /// <summary>Reads the source of one digest.</summary>
     FindScript = 4,
     ClearScripts = 5,
+
+    /// <summary>A <see cref="Blocking.Ticket"/>, then a request that may block.</summary>
+    Blocking = 6,
+
+    /// <summary>A <see cref="Blocking.Wait"/>. See <see cref="Polls"/>.</summary>
+    Poll = 7,
+
+    /// <summary>The ticket of a command that has stopped waiting.</summary>
+    Leave = 8,
+
+    /// <summary>Alternating names and values of <see cref="Tunables"/>. Returns the encoded settings.</summary>
+    Configure = 9,
+
+    /// <summary>The subcommand. Returns all entries.</summary>
+    SlowLog = 10,
 }
 
 /// <summary>The header of one atomic step in the payload of <see cref="Command.Execute"/>.</summary>
@@ -70,6 +85,12 @@ internal enum UnitStatus : byte
 
     /// <summary>Nothing was executed. The body is the number of the partition that the unit needs, or -1 for all.</summary>
     OtherPartition = 1,
+
+    /// <summary>The command has found nothing, and the body is a <see cref="Blocking.Wait"/>. For a poll: keep waiting.</summary>
+    Blocked = 2,
+
+    /// <summary>For a poll: execute the command again.</summary>
+    Called = 3,
 }
 
 /// <summary>The reply to one <see cref="Unit"/>: status, 32-bit length, body, and a list of words.</summary>

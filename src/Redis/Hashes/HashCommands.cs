@@ -67,8 +67,10 @@ internal static class HashCommands
                 context.Checked(word);
         }
 
-        var before = HashType.Count(Hash(context, args[0]));
-        return HashType.Count(context.Keys.Edit(context.Key(args[0]), DataType.Hash, HashType.Set, args[1..])) - before;
+        var (before, key) = (HashType.Count(Hash(context, args[0])), context.Key(args[0]));
+        var after = context.Keys.Edit(key, DataType.Hash, HashType.Set, args[1..]);
+        context.Keys.Notify(KeyEvents.Hash, name == "hmset" ? "hset" : name, key);
+        return HashType.Count(after) - before;
     }
 
     private static Reply SetMany(Context context, ReadOnlySpan<Bytes> args)
@@ -81,8 +83,13 @@ internal static class HashCommands
     {
         var hash = Hash(context, args[0]);
         Bytes[] present = [.. args[1..].ToArray().Where(name => HashType.Find(hash, name) is not null).Distinct()];
-        if (present.Length > 0)
-            context.Keys.Edit(context.Key(args[0]), DataType.Hash, HashType.Remove, present);
+        if (present.Length == 0)
+            return Reply.Integer(0);
+        var key = context.Key(args[0]);
+        var after = context.Keys.Edit(key, DataType.Hash, HashType.Remove, present);
+        context.Keys.Notify(KeyEvents.Hash, "hdel", key);
+        if (!after.Exists)
+            context.Keys.Notify(KeyEvents.Generic, "del", key);
         return Reply.Integer(present.Length);
     }
 
@@ -94,14 +101,14 @@ internal static class HashCommands
                 ? Words.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer")
                 : 0
         );
-        Set(context, [args[0], args[1], new Bytes(Words.FromNumber(sum))]);
+        Set(context, [args[0], args[1], new Bytes(Words.FromNumber(sum))], "hincrby");
         return Reply.Integer(sum);
     }
 
     private static Reply AddDecimal(Context context, ReadOnlySpan<Bytes> args)
     {
         var sum = Words.Add(args[2].ToDecimal(), Get(context, args)?.ToDecimal("ERR hash value is not a float") ?? 0);
-        Set(context, [args[0], args[1], sum]);
+        Set(context, [args[0], args[1], sum], "hincrbyfloat");
         return Reply.Bulk(sum);
     }
 

@@ -61,7 +61,7 @@ internal static class ExpiryCommands
     {
         var item = context.Find(args[0]);
         if (item.Deadline != 0)
-            context.Keys.SetDeadline(item, 0);
+            context.Expire(item, 0);
         return Reply.Flag(item.Deadline != 0);
     }
 

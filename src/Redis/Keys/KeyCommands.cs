@@ -15,6 +15,13 @@ internal static class KeyCommands
         new("RENAME", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: true)),
         new("RENAMENX", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: false)),
         new("COPY", -3, Traits.WritesKey, Copy),
+        new("SORT", -2, Traits.WritesKey, (c, a) => SortCommand.Run(c, a, mayStore: true)),
+        new("SORT_RO", -2, Traits.Key, (c, a) => SortCommand.Run(c, a, mayStore: false)),
+        new("MEMORY", -2, Traits.Key, MemoryUsage)
+        {
+            KeyAt = 2,
+            Subcommands = new() { ["USAGE"] = -3 },
+        },
         // These handlers serve transactions and scripts. Sent alone, the commands are paged by the client's node.
         new("KEYS", 2, Traits.None, (c, a) => Reply.Array([.. c.Matching(new Glob(a[0])).Select(Reply.Bulk)])),
         new("SCAN", -2, Traits.AfterCommit, Scan),
@@ -52,13 +59,14 @@ internal static class KeyCommands
     private static Reply Rename(Context context, Bytes from, Bytes to, bool replaces)
     {
         if (context.Find(from) is not { Exists: true } item)
-            throw new ErrorReplyException("ERR no such key");
+            throw Errors.NoSuchKey;
         if (!replaces && context.Find(to).Exists)
             return Reply.Flag(false);
         if (from != to)
         {
             context.Keys.Copy(item, context.Key(to));
-            context.Keys.Delete(item.Key);
+            context.Keys.Delete(item.Key, "rename_from");
+            context.Keys.Notify(KeyEvents.Generic, "rename_to", context.Key(to));
         }
 
         return replaces ? Reply.Ok : Reply.Flag(true);
@@ -83,7 +91,20 @@ internal static class KeyCommands
         if (!item.Exists || (context.FindQualified(to).Exists && !replaces))
             return Reply.Flag(false);
         context.Keys.Copy(item, to);
+        context.Keys.Notify(KeyEvents.Generic, "copy_to", to);
         return Reply.Flag(true);
+    }
+
+    /// <summary>Each value knows its size, so nothing is sampled.</summary>
+    private static Reply MemoryUsage(Context context, ReadOnlySpan<Bytes> args)
+    {
+        for (var options = args[2..]; !options.IsEmpty; options = options[2..])
+        {
+            if (options is not [var name, var samples, ..] || !name.Is("SAMPLES"u8) || samples.ToNumber() < 0)
+                throw Errors.Syntax;
+        }
+
+        return context.Find(args[1]) is { Exists: true } item ? Reply.Integer(item.Size) : Reply.Null;
     }
 
     private static Reply Scan(Context context, ReadOnlySpan<Bytes> args)

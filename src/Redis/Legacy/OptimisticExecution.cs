@@ -1,3 +1,4 @@
+using Failover.Core.Store.Records;
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
 using Failover.Redis.Routing;
@@ -8,7 +9,16 @@ namespace Failover.Redis.Legacy;
 /// Executes a unit on the client's node, against copies of the keys that it reads, and commits it with a version check. This
 /// serves formations below protocol level 3, and units that no single partition can execute.
 /// </summary>
-internal sealed class OptimisticExecution(IFormation formation, RedisExecutor executor, TimeProvider time) : IRemoteKeys
+/// <remarks>
+/// The copies are JSON, which cannot stand for a list, set, sorted set or stream. Such a key has its type and no content here, so a
+/// unit can find it and delete it, but not read or change it.
+/// </remarks>
+internal sealed class OptimisticExecution(
+    IFormation formation,
+    RedisExecutor executor,
+    Func<Bytes, Task<string>> typeOf,
+    TimeProvider time
+) : IRemoteKeys
 {
     /// <summary>After this many runs, keys are fetched on demand: each one may depend on the one before.</summary>
     private const int SpeculativeRuns = 6;
@@ -23,6 +33,11 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
     private int _runs;
 
     int IRemoteKeys.Seed => _seed++;
+
+    public string Unsupported =>
+        formation.Executes
+            ? "CROSSSLOT lists, sets, sorted sets and streams need all keys of the request in one partition"
+            : "ERR this command is available when all nodes are upgraded (protocol level 3)";
 
     /// <param name="findScript">Fetches the source of a digest.</param>
     public async Task<UnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)
@@ -72,7 +87,7 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         if (_runs <= SpeculativeRuns)
             _missing.Add(name);
         else
-            Keep(name, formation.Read(name).GetAwaiter().GetResult());
+            Keep(name, Fetch(name).GetAwaiter().GetResult());
     }
 
     IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) =>
@@ -118,8 +133,7 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         _missing.Clear();
         foreach (var keys in chunks)
         {
-            var values = await Task.WhenAll(keys.Select(formation.Read))
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var values = await Task.WhenAll(keys.Select(Fetch)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             foreach (var (key, value) in keys.Zip(values))
                 Keep(key, value);
         }
@@ -127,10 +141,19 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
         return searches.Length + chunks.Length > 0;
     }
 
-    private void Keep(Bytes key, StoredValue? value)
+    private async Task<(StoredValue? Value, RecordType? Type)> Fetch(Bytes key)
     {
-        _read[key] = value;
-        if (value is { } found)
+        var value = await formation.Read(key);
+        var mayBeCollection = formation.Executes && value is { Json.Span: [(byte)'[' or (byte)'{', ..] };
+        return (value, mayBeCollection ? DataType.Named(await typeOf(key)) as RecordType : null);
+    }
+
+    private void Keep(Bytes key, (StoredValue? Value, RecordType? Type) fetched)
+    {
+        _read[key] = fetched.Value;
+        if (fetched is ({ } collection, { } type))
+            _map.Set(new Item(key, new Value(type, default), collection.Version, collection.Ttl.Ticks));
+        else if (fetched.Value is { } found)
             _map.Set(key, found);
     }
 
@@ -149,6 +172,8 @@ internal sealed class OptimisticExecution(IFormation formation, RedisExecutor ex
     {
         if (!item.Exists)
             return new KeyChange(key, null);
+        if (item.Value.Type is RecordType)
+            throw new ErrorReplyException(Unsupported);
         var ttl = new TimeSpan(item.Deadline);
         return new KeyChange(
             key,

@@ -6,13 +6,18 @@ internal static class EncodedReplies
     /// <returns>The content of a string or an integer; null for a null reply.</returns>
     /// <exception cref="ErrorReplyException">It is an error.</exception>
     public static Bytes? Scalar(Bytes reply) =>
-        reply.Span switch
+        OrThrow(reply).Span switch
         {
-            [(byte)'-', .. var error, _, _] => throw new ErrorReplyException(Encoding.UTF8.GetString(error)),
             [(byte)'$', (byte)'-', ..] or [(byte)'_', ..] => default(Bytes?),
             [(byte)'$', ..] => new Bytes(reply.Memory[(reply.Span.IndexOf((byte)'\n') + 1)..^2]),
             _ => new Bytes(reply.Memory[1..^2]),
         };
+
+    /// <exception cref="ErrorReplyException">It is an error.</exception>
+    public static Bytes OrThrow(Bytes reply) =>
+        reply.Span is [(byte)'-', .. var error, _, _]
+            ? throw new ErrorReplyException(Encoding.UTF8.GetString(error))
+            : reply;
 
     /// <returns>Null unless it is an array.</returns>
     public static List<Reply>? Elements(Bytes reply)

@@ -54,6 +54,11 @@ internal sealed class Reply
 
     public static Reply BulkOrNull(Bytes? bytes) => bytes is { } text ? new('$', text) : Null;
 
+    /// <summary>A bulk string in RESP2.</summary>
+    public static Reply Double(double number) => new(',', Doubles.Format(number));
+
+    public static Reply DoubleOrNull(double? number) => number is { } known ? Double(known) : Null;
+
     /// <summary>Text that a client displays without quoting.</summary>
     public static Reply Verbatim(string text) => new('=', new Bytes(Encoding.UTF8.GetBytes(text)));
 
@@ -61,6 +66,8 @@ internal sealed class Reply
 
     /// <param name="items">Alternating keys and values.</param>
     public static Reply Map(params IReadOnlyCollection<Reply> items) => new('%', items: items);
+
+    public static Reply Set(IReadOnlyCollection<Reply> items) => new('~', items: items);
 
     /// <summary>An out-of-band message.</summary>
     public static Reply Push(params IReadOnlyCollection<Reply> items) => new('>', items: items);
@@ -115,6 +122,7 @@ internal sealed class Reply
             case '=' when isResp3:
                 length = Copy("txt:"u8, to, Header(to, Kind, "txt:".Length + Text.Length));
                 break;
+            case ',' when !isResp3:
             case '$' or '=':
                 length = Header(to, '$', Text.Length);
                 break;

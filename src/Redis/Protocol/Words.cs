@@ -13,6 +13,29 @@ internal static class Words
     public static long ToNumber(ReadOnlySpan<byte> text) =>
         TryNumber(text) ?? throw new ErrorReplyException("ERR value is not an integer or out of range");
 
+    /// <param name="error">Also for a text that is no number.</param>
+    public static long AtLeast(this Bytes text, long minimum, string error) =>
+        TryNumber(text.Span) is { } number && number >= minimum ? number : throw new ErrorReplyException(error);
+
+    /// <returns>0 waits forever.</returns>
+    public static long ToMilliseconds(this Bytes timeout) =>
+        timeout.AtLeast(long.MinValue, "ERR timeout is not an integer or out of range") is >= 0 and var number
+            ? number
+            : throw new ErrorReplyException("ERR timeout is negative");
+
+    /// <returns>True for the first option, and false for the second.</returns>
+    public static bool Choose(this Bytes word, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) =>
+        word.Is(first) || (word.Is(second) ? false : throw Errors.Syntax);
+
+    /// <returns>-1 if the option is missing.</returns>
+    public static int IndexOf(ReadOnlySpan<Bytes> words, ReadOnlySpan<byte> option)
+    {
+        var index = 0;
+        while (index < words.Length && !words[index].Is(option))
+            index++;
+        return index < words.Length ? index : -1;
+    }
+
     /// <returns>Null unless it is canonical: no plus sign and no leading zeros.</returns>
     public static long? TryNumber(ReadOnlySpan<byte> text) =>
         text is [>= (byte)'1' and <= (byte)'9', ..] or [(byte)'-', >= (byte)'1' and <= (byte)'9', ..] or [(byte)'0']
@@ -61,6 +84,7 @@ internal static class Errors
     public static ErrorReplyException Syntax => new("ERR syntax error");
     public static ErrorReplyException WrongType =>
         new("WRONGTYPE Operation against a key holding the wrong kind of value");
+    public static ErrorReplyException NoSuchKey => new("ERR no such key");
     public static ErrorReplyException TooMuch => new("ERR too much at once (failover.limits.body)");
 
     public static ErrorReplyException Arity(string command) =>

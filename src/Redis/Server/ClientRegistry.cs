@@ -5,6 +5,9 @@ internal sealed class ClientRegistry(long maxBytes)
 {
     private readonly HashSet<RedisConnection> _connections = [];
 
+    /// <summary>Event loop only.</summary>
+    public IEnumerable<RedisConnection> All => _connections;
+
     public int Connected => _connections.Count;
     public long Accepted { get; private set; }
     public long Evicted { get; private set; }

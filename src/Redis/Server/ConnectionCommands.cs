@@ -38,10 +38,6 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                 throw Errors.Syntax;
             case ("HELLO", _):
                 return Hello(args, client);
-            case ("CLIENT", [var what, ..]):
-                return Client(what, args[1..], client);
-            case ("CONFIG", [var what, ..]):
-                return info.Config(what, args[1..]);
             case ("COMMAND", [var what]) when Words.ToWord(what) == "COUNT":
                 return Reply.Integer(CommandTable.Names.Count);
             case ("COMMAND", _):
@@ -53,10 +49,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                 return Reply.Verbatim(await info.Describe([.. args.Select(Words.ToWord)], client));
             case ("WAIT", [var replicas, var timeout]):
                 Words.ToNumber(replicas);
-                if (Words.TryNumber(timeout) is null)
-                    throw new ErrorReplyException("ERR timeout is not an integer or out of range");
-                if (Words.ToNumber(timeout) < 0)
-                    throw new ErrorReplyException("ERR timeout is negative");
+                new Bytes(timeout).ToMilliseconds();
                 // Every write that was answered is on all replicas in sync.
                 return Reply.Integer(formation.Standbys);
             default:
@@ -84,7 +77,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                     i += 2;
                     break;
                 case "SETNAME" when i + 1 < args.Length:
-                    name = ToName(args[++i]);
+                    name = ClientCommands.ToName(new Bytes(args[++i]));
                     break;
                 default:
                     return Reply.Error($"ERR Syntax error in HELLO option '{Encoding.UTF8.GetString(args[i])}'");
@@ -114,33 +107,6 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
             Reply.Array()
         );
     }
-
-    private static Reply? Client(byte[] subcommand, byte[][] args, RedisClient client)
-    {
-        switch (Words.ToWord(subcommand), args)
-        {
-            case ("SETNAME", [var name]):
-                client.Name = ToName(name);
-                return Reply.Ok;
-            case ("GETNAME", []):
-                return client.Name.Length > 0 ? Reply.Bulk(client.Name) : Reply.Null;
-            case ("ID", []):
-                return Reply.Integer(client.Id);
-            // Keys are never evicted, and access times are not tracked.
-            case ("SETINFO", [_, _]):
-            case ("NO-EVICT" or "NO-TOUCH", [var way]) when Words.ToWord(way) is "ON" or "OFF":
-                return Reply.Ok;
-            case ("NO-EVICT" or "NO-TOUCH", [_]):
-                throw Errors.Syntax;
-            default:
-                return null;
-        }
-    }
-
-    private static string ToName(byte[] name) =>
-        name.Any(letter => letter is < (byte)'!' or > (byte)'~')
-            ? throw new ErrorReplyException("ERR Client names cannot contain spaces, newlines or special characters.")
-            : Encoding.UTF8.GetString(name);
 
     /// <summary>Without a token any password is accepted, as for a Redis user with <c>nopass</c>.</summary>
     private Reply Authenticate(RedisClient client, byte[] password)

@@ -6,9 +6,14 @@ namespace Failover.Redis.Server;
 /// <summary>Decides where each of a client's requests runs: at a primary, in its transaction, or on this node.</summary>
 internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipeline pipeline)
 {
+    private const int MaxSubscribing = 256;
+
     private static readonly Reply Queued = Reply.Simple("QUEUED");
 
     private readonly Transaction _transaction = client.Transaction;
+
+    /// <summary>The latest run of requests that change subscriptions; null if there never was one.</summary>
+    private List<byte[][]>? _subscribing;
 
     public static byte[][] Copy(ReadOnlySpan<Bytes> request) =>
         Array.ConvertAll(request.ToArray(), word => word.Span.ToArray());
@@ -39,12 +44,15 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
     /// <returns>Null if it has added the slot itself.</returns>
     private Reply? Route(CommandSpec spec, ReadOnlySpan<Bytes> request)
     {
+        client.LastCommand = spec.Name;
         if (client.SeesSentinel is null && spec.Name is not ("AUTH" or "HELLO" or "PING" or "INFO"))
             client.SeesSentinel = spec.Name == "SENTINEL";
         if (spec.Has(Traits.RunsScript) && !_transaction.IsBroken)
             request = server.Scripts.Prepare(spec, request, _transaction);
         if (_transaction.IsOpen)
             return InTransaction(spec, request);
+        if (BlockingCommands.MayBlock(spec, request))
+            return Block(spec, Words.Wrap(Copy(request)));
         if (spec.Has(Traits.Key | Traits.RunsScript))
             return Forward(spec, request);
         switch (spec.Name)
@@ -60,7 +68,9 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             case "SELECT":
                 client.Database = request[1].ToDatabase();
                 return Reply.Ok;
-            case "PING" when request.Length == 1 && !client.IsSubscribed:
+            case "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE":
+                return Subscribe(Copy(request));
+            case "PING" when request.Length == 1 && _subscribing is null && !client.IsSubscribed:
                 return ServerCommands.Ping([]);
             default:
                 return RunHere(Copy(request));
@@ -152,6 +162,26 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             client.Database = selected;
             return Reply.Array(replies);
         });
+    }
+
+    private Reply? Block(CommandSpec spec, Bytes[] request)
+    {
+        client.IsAwaitingKeys = true;
+        pipeline.Add(() => server.Blocking.Run(spec, request, client));
+        return null;
+    }
+
+    /// <summary>Consecutive requests share one round trip to the other nodes.</summary>
+    private Reply? Subscribe(byte[][] request)
+    {
+        if (_subscribing is not { Count: < MaxSubscribing } requests || !pipeline.EndsWithTransparentTask)
+        {
+            _subscribing = requests = [];
+            pipeline.Add(() => server.Subscribe(requests, client), isTransparent: true);
+        }
+
+        requests.Add(request);
+        return null;
     }
 
     private Reply? Split(Bytes[] request) => Later(() => server.Router.Split(Header(UnitKind.Command), request));

@@ -44,6 +44,9 @@ internal sealed class Pipeline(RedisServer server, Action wake)
 
         /// <summary>Runs on the thread pool, after all earlier slots.</summary>
         public Func<Task<Reply>>? Task;
+
+        /// <summary>The task changes nothing that parsing depends on.</summary>
+        public bool IsTransparent;
     }
 
     /// <summary>Write a unit here, then call <see cref="AddUnit"/>.</summary>
@@ -53,7 +56,10 @@ internal sealed class Pipeline(RedisServer server, Action wake)
     public bool IsWaiting => _inFlight > 0;
 
     /// <summary>A task may change the client's state, so nothing is parsed after it.</summary>
-    public bool IsFull => Units.Length >= MaxBytes || _slots.Count >= MaxSlots || (Slots is [.., { Task: not null }]);
+    public bool IsFull =>
+        Units.Length >= MaxBytes || _slots.Count >= MaxSlots || Slots is [.., { Task: not null, IsTransparent: false }];
+
+    public bool EndsWithTransparentTask => Slots is [.., { IsTransparent: true }];
 
     private Span<Slot> Slots => CollectionsMarshal.AsSpan(_slots);
 
@@ -70,7 +76,8 @@ internal sealed class Pipeline(RedisServer server, Action wake)
 
     public void Add(Reply reply) => _slots.Add(new Slot { Local = reply, IsAnswered = true });
 
-    public void Add(Func<Task<Reply>> task) => _slots.Add(new Slot { Task = task });
+    public void Add(Func<Task<Reply>> task, bool isTransparent = false) =>
+        _slots.Add(new Slot { Task = task, IsTransparent = isTransparent });
 
     /// <summary>Writes the replies that are next in order.</summary>
     public void Drain(PackedBuffer output, bool isResp3)

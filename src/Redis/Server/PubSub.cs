@@ -1,25 +1,29 @@
-using System.Collections.Concurrent;
-
 namespace Failover.Redis.Server;
 
-/// <summary>The subscriptions at this node, and the messages that are published here or at another one. Any thread may publish.</summary>
+/// <summary>The subscriptions at this node, and the messages that are published here or at another one. Thread-safe.</summary>
 internal sealed class PubSub
 {
-    private readonly ConcurrentDictionary<long, RedisClient> _subscribers = new();
+    private readonly Lock _gate = new();
+    private readonly Subscriptions<HashSet<RedisClient>> _subscribers = new();
+
+    public PubSub(TimeProvider? time = null) => Peers = new(() => Others(), time ?? TimeProvider.System);
 
     /// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
     public Action<byte[], byte[]>? TellOthers { get; set; }
 
-    /// <summary>Collects the <see cref="Answer"/> of each other node that replies.</summary>
-    public Func<byte[][], Task<byte[][][]>>? AskOthers { get; set; }
+    /// <summary>The same, but only to the nodes that have no replicas.</summary>
+    public Action<byte[], byte[]>? TellNodesWithoutData { get; set; }
 
-    /// <summary>The subscriptions on this node that match a channel.</summary>
+    /// <summary>The other nodes that are reachable. Each replies with its <see cref="Answer"/>.</summary>
+    public Func<IEnumerable<AskPeer>> Others { get; set; } = () => [];
+
+    public PeerSubscriptions Peers { get; }
+
+    /// <summary>The subscriptions on all nodes that match a channel.</summary>
     public int Count(Bytes channel)
     {
-        var name = Encoding.Latin1.GetString(channel.Span);
-        return _subscribers.Sum(s =>
-            (s.Value.Channels.Contains(name) ? 1 : 0) + s.Value.Patterns.Values.Count(p => p.Matches(channel.Span))
-        );
+        lock (_gate)
+            return _subscribers.Matching(channel).Sum(match => match.Value.Count) + Peers.Count(channel);
     }
 
     /// <param name="pairs">Alternating channels and messages.</param>
@@ -29,72 +33,80 @@ internal sealed class PubSub
             Publish(pairs[i].Span.ToArray(), pairs[i + 1].Span.ToArray());
     }
 
-    /// <summary>This node's part of an answer to <c>PUBSUB</c>: the channels, how many listen to each that is named, or the patterns.</summary>
-    public byte[][] Answer(byte[][] question)
+    /// <summary>Publishes a keyspace notification from a local replica's log. Every other replica does that for its own node.</summary>
+    public void Notify(Bytes key, Bytes name, KeyEvents channels, bool isPrimary)
     {
-        var subscribers = _subscribers.Values;
-        switch (Words.ToWord(question[0]), question)
+        var database = KeyList.DatabaseOf(key.Span);
+        var plain = key.Span[KeyList.PrefixOf(database).Length..];
+        if (channels.HasFlag(KeyEvents.OnKeyChannel))
+            Send([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. plain], name.Span.ToArray());
+        if (channels.HasFlag(KeyEvents.OnEventChannel))
+            Send([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name.Span], plain.ToArray());
+
+        void Send(byte[] channel, byte[] message)
         {
-            case ("CHANNELS", _):
-                var pattern = question is [_, var wanted] ? Glob.Parse(wanted) : Glob.Any;
-                return
-                [
-                    .. subscribers
-                        .SelectMany(l => l.Channels)
-                        .Distinct()
-                        .Select(Encoding.Latin1.GetBytes)
-                        .Where(channel => pattern.Matches(channel)),
-                ];
-            case ("NUMSUB", [_, .. var channels]):
-                return
-                [
-                    .. channels
-                        .Select(Encoding.Latin1.GetString)
-                        .Select(channel => Words.FromNumber(subscribers.Count(l => l.Channels.Contains(channel)))),
-                ];
-            default:
-                return [.. subscribers.SelectMany(l => l.Patterns.Keys).Distinct().Select(Encoding.Latin1.GetBytes)];
+            Deliver(channel, message);
+            if (isPrimary && Peers.Count(new Bytes(channel)) > 0)
+                TellNodesWithoutData?.Invoke(channel, message);
         }
     }
 
-    /// <returns>Null if it is no such command.</returns>
-    public Reply? Run(string name, byte[][] args, RedisClient client) =>
-        (name, args) switch
-        {
-            ("PUBLISH", [var channel, var message]) => Reply.Integer(Publish(channel, message)),
-            ("SUBSCRIBE" or "PSUBSCRIBE", [_, ..]) => Subscribe(name, args, client),
-            ("UNSUBSCRIBE" or "PUNSUBSCRIBE", _) => Unsubscribe(name, args, client),
-            _ => null,
-        };
-
-    private int Publish(byte[] channel, byte[] message)
+    /// <summary>This node's part of a reply to <c>PUBSUB</c>: the channels, their subscribers, or the patterns.</summary>
+    public byte[][] Answer(byte[][] question)
     {
-        var count = Count(new Bytes(channel));
-        Deliver(channel, message);
+        var (name, args) = (Words.ToWord(question[0]), Words.Wrap(question[1..]));
+        if (name == PeerSubscriptions.Update)
+            return Peers.Receive(question);
+        lock (_gate)
+        {
+            var topics = _subscribers.Of(isPattern: name is not ("CHANNELS" or "NUMSUB"));
+            var wanted = args is [var pattern] ? new Glob(pattern) : Glob.Any;
+            return name == "NUMSUB"
+                ? [.. args.Select(channel => Words.FromNumber(topics.GetValueOrDefault(channel)?.Count ?? 0))]
+                : [.. topics.Keys.Where(topic => wanted.Matches(topic.Span)).Select(topic => topic.Span.ToArray())];
+        }
+    }
+
+    public int Publish(byte[] channel, byte[] message)
+    {
+        var count = Deliver(channel, message) + Peers.Count(new Bytes(channel));
         TellOthers?.Invoke(channel, message);
         return count;
     }
 
     /// <summary>To the subscribers on this node.</summary>
-    public void Deliver(byte[] channel, byte[] message)
+    /// <returns>Their number.</returns>
+    public int Deliver(byte[] channel, byte[] message)
     {
-        var text = Encoding.Latin1.GetString(channel);
-        var (name, body, size) = (Reply.Bulk(channel), Reply.Bulk(message), channel.Length + message.Length + 100);
-        foreach (var client in _subscribers.Values)
+        var count = 0;
+        lock (_gate)
         {
-            if (client.Channels.Contains(text))
-                client.Tell(Reply.Push(Reply.Bulk("message"), name, body), size);
-            foreach (var (pattern, _) in client.Patterns.Where(p => p.Value.Matches(channel)))
-                client.Tell(Reply.Push(Reply.Bulk("pmessage"), ToReply(pattern), name, body), size);
+            foreach (var (topic, clients) in _subscribers.Matching(new Bytes(channel)))
+            {
+                var push = topic.IsPattern
+                    ? Reply.Push(
+                        Reply.Bulk("pmessage"),
+                        Reply.Bulk(topic.Name),
+                        Reply.Bulk(channel),
+                        Reply.Bulk(message)
+                    )
+                    : Reply.Push(Reply.Bulk("message"), Reply.Bulk(channel), Reply.Bulk(message));
+                foreach (var client in clients)
+                    client.Tell(push, channel.Length + message.Length + 100);
+                count += clients.Count;
+            }
         }
+
+        return count;
     }
 
     public void Leave(RedisClient client)
     {
-        client.Channels = client.Channels.Clear();
-        client.Patterns = client.Patterns.Clear();
-        client.SubscriptionBytes = 0;
-        _subscribers.TryRemove(client.Id, out _);
+        if (!client.IsSubscribed)
+            return;
+        foreach (var topic in client.Topics)
+            Change(client, topic, isSubscribed: false);
+        Peers.Share();
     }
 
     /// <summary>Programs on several servers count each other by this, so it is about the clients of all nodes.</summary>
@@ -104,11 +116,12 @@ internal sealed class PubSub
             return Reply.Error(
                 $"ERR unknown subcommand or wrong number of arguments for '{Encoding.UTF8.GetString(question[0])}'. Try PUBSUB HELP."
             );
-        byte[][][] answers = [Answer(question), .. AskOthers is null ? [] : await AskOthers(question)];
-        var names = answers.SelectMany(names => names).Select(Encoding.Latin1.GetString).Distinct();
+        var replies = await Task.WhenAll(Others().Select(ask => ask(question)));
+        byte[][][] answers = [Answer(question), .. replies.OfType<byte[][]>()];
+        var names = answers.SelectMany(Words.Wrap).Distinct();
         return Words.ToWord(question[0]) switch
         {
-            "CHANNELS" => Reply.Array([.. names.Select(ToReply)]),
+            "CHANNELS" => Reply.Array([.. names.Select(Reply.Bulk)]),
             "NUMPAT" => Reply.Integer(names.Count()),
             _ => Reply.Array([
                 .. question[1..]
@@ -124,60 +137,55 @@ internal sealed class PubSub
         };
     }
 
-    private Reply Subscribe(string name, byte[][] args, RedisClient client)
+    /// <summary>Executes consecutive <c>SUBSCRIBE</c> requests and their relatives.</summary>
+    /// <returns>Their replies, once a <c>PUBLISH</c> on any node counts the result.</returns>
+    public async Task<Reply> Subscribe(IEnumerable<byte[][]> requests, RedisClient client)
     {
-        _subscribers[client.Id] = client;
-        return Reply.Several([
-            .. args.Select(channel =>
+        var replies = new List<Reply>();
+        foreach (var request in requests)
+        {
+            var name = Words.ToWord(request[0]);
+            var (isPattern, subscribes) = (name[0] == 'P', !name.Contains("UN", StringComparison.Ordinal));
+            Topic[] topics =
+                request.Length > 1
+                    ? [.. Words.Wrap(request[1..]).Select(channel => new Topic(channel, isPattern))]
+                    : [.. client.Topics.Where(topic => topic.IsPattern == isPattern)];
+            foreach (var topic in topics)
             {
-                var text = Encoding.Latin1.GetString(channel);
-                return name == "SUBSCRIBE"
-                    ? Change(name, text, client, client.Channels.Add(text), client.Patterns)
-                    : Change(name, text, client, client.Channels, client.Patterns.SetItem(text, Glob.Parse(channel)));
-            }),
-        ]);
+                Change(client, topic, subscribes);
+                replies.Add(Confirm(name, topic.Name, client));
+            }
+
+            if (topics is [])
+                replies.Add(Confirm(name, null, client));
+        }
+
+        await Peers.Share();
+        return Reply.Several(replies);
     }
 
-    private Reply Unsubscribe(string name, byte[][] args, RedisClient client)
+    private void Change(RedisClient client, Topic topic, bool isSubscribed)
     {
-        var isPattern = name == "PUNSUBSCRIBE";
-        string[] channels =
-            args.Length > 0 ? [.. args.Select(Encoding.Latin1.GetString)]
-            : isPattern ? [.. client.Patterns.Keys]
-            : [.. client.Channels];
-        Reply[] replies =
-        [
-            .. channels.Select(channel =>
-                isPattern
-                    ? Change(name, channel, client, client.Channels, client.Patterns.Remove(channel))
-                    : Change(name, channel, client, client.Channels.Remove(channel), client.Patterns)
-            ),
-        ];
-        if (!client.IsSubscribed)
-            _subscribers.TryRemove(client.Id, out _);
-        return replies is [] ? Confirm(name, null, client) : Reply.Several(replies);
+        lock (_gate)
+        {
+            var topics = _subscribers.Of(topic.IsPattern);
+            var clients = topics.GetValueOrDefault(topic.Name) ?? [];
+            if (!(isSubscribed ? clients.Add(client) : clients.Remove(client)))
+                return;
+            if (clients.Count > 0)
+                topics[topic.Name] = clients;
+            else
+                topics.Remove(topic.Name);
+            client.Topics = isSubscribed ? client.Topics.Add(topic) : client.Topics.Remove(topic);
+            client.SubscriptionBytes += (isSubscribed ? 1 : -1) * (topic.Name.Length + 400L);
+            Peers.Set(topic, clients.Count);
+        }
     }
 
-    private static Reply Change(
-        string command,
-        string name,
-        RedisClient client,
-        ImmutableHashSet<string> channels,
-        ImmutableDictionary<string, Glob> patterns
-    )
-    {
-        var added = channels.Count + patterns.Count - client.Channels.Count - client.Patterns.Count;
-        client.SubscriptionBytes += added * ((2L * name.Length) + 100);
-        (client.Channels, client.Patterns) = (channels, patterns);
-        return Confirm(command, name, client);
-    }
-
-    private static Reply Confirm(string command, string? channel, RedisClient client) =>
+    private static Reply Confirm(string command, Bytes? channel, RedisClient client) =>
         Reply.Push(
             Reply.Bulk(command.ToLowerInvariant()),
-            channel is null ? Reply.Null : ToReply(channel),
-            Reply.Integer(client.Channels.Count + client.Patterns.Count)
+            Reply.BulkOrNull(channel),
+            Reply.Integer(client.Topics.Count)
         );
-
-    private static Reply ToReply(string channel) => Reply.Bulk(Encoding.Latin1.GetBytes(channel));
 }

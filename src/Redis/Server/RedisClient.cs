@@ -9,14 +9,29 @@ internal sealed class RedisClient(Action wake)
     public const int MaxMessageBytes = 32 << 20;
 
     private readonly ConcurrentQueue<(Reply Message, int Size)> _messages = new();
+    private readonly TaskCompletionSource _gone = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _messageBytes;
 
     public long Id { get; init; }
     public string Name { get; set; } = "";
+    public string LibraryName { get; set; } = "";
+    public string LibraryVersion { get; set; } = "";
+    public string Address { get; init; } = "";
+    public string LocalAddress { get; init; } = "";
+    public string LastCommand { get; set; } = "NULL";
+    public long ConnectedAt { get; } = Environment.TickCount64;
+    public long ActiveAt { get; set; } = Environment.TickCount64;
     public bool IsAuthenticated { get; set; }
 
     /// <summary>No further request is executed.</summary>
     public bool IsLeaving { get; set; }
+
+    /// <summary>Its last request is a blocking command, which has no reply yet.</summary>
+    public bool IsAwaitingKeys { get; set; }
+
+    /// <summary>Completes when it has closed its side of the connection, or was dismissed.</summary>
+    public Task Gone => _gone.Task;
+
     public bool SpeaksResp3 { get; set; }
     public int Database { get; set; }
 
@@ -25,14 +40,11 @@ internal sealed class RedisClient(Action wake)
 
     public Transaction Transaction { get; } = new();
 
-    /// <summary>Names in Latin-1. Any thread may read them.</summary>
-    public ImmutableHashSet<string> Channels { get; set; } = [];
-
-    /// <inheritdoc cref="Channels"/>
-    public ImmutableDictionary<string, Glob> Patterns { get; set; } = ImmutableDictionary<string, Glob>.Empty;
+    /// <summary>Its subscriptions. Any thread may read them.</summary>
+    public ImmutableHashSet<Topic> Topics { get; set; } = [];
 
     public long SubscriptionBytes { get; set; }
-    public bool IsSubscribed => Channels.Count + Patterns.Count > 0;
+    public bool IsSubscribed => !Topics.IsEmpty;
 
     /// <summary>It has missed a message because it does not read them.</summary>
     public bool IsLagging { get; private set; }
@@ -48,6 +60,8 @@ internal sealed class RedisClient(Action wake)
             _messages.Enqueue((message, size));
         wake();
     }
+
+    public void Depart() => _gone.TrySetResult();
 
     public void DropMessages()
     {

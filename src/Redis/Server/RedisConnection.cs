@@ -1,3 +1,4 @@
+using System.Net;
 using Failover.Transport.Clients;
 
 namespace Failover.Redis.Server;
@@ -32,7 +33,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     /// <summary>The error that the client receives last.</summary>
     private string? _farewell;
 
-    public RedisConnection(RedisServer server, IClientLink link)
+    public RedisConnection(RedisServer server, IClientLink link, EndPoint? remote = null, EndPoint? local = null)
     {
         (_server, _link) = (server, link);
         _parser = new RequestParser(server.Options.Limits.BodyBytes);
@@ -40,18 +41,24 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         {
             Id = server.NextClientId(),
             IsAuthenticated = server.Options.IsPassword is null,
+            Address = $"{remote}",
+            LocalAddress = $"{local}",
         };
         _pipeline = new Pipeline(server, Schedule);
         _dispatcher = new Dispatcher(server, _client, _pipeline);
         server.Loop.Post(() => server.Clients.Add(this));
     }
 
+    public RedisClient Client => _client;
+
     /// <summary>The bytes that this client holds, as last reported to <see cref="ClientRegistry"/>.</summary>
     public long Held { get; private set; }
 
     public void Received(ReadOnlySpan<byte> bytes)
     {
-        _hasInputEnded |= bytes.IsEmpty;
+        (_hasInputEnded, _client.ActiveAt) = (_hasInputEnded || bytes.IsEmpty, Environment.TickCount64);
+        if (_hasInputEnded)
+            _client.Depart();
         if (!_client.IsLeaving && _backlog.Count == 0 && _parser.Buffered < MaxReadAhead)
         {
             _parser.Append(bytes);
@@ -76,6 +83,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     {
         (_client.IsLeaving, _farewell, _backlogBytes, _parser) = (true, error, 0, new RequestParser(0));
         _backlog.Clear();
+        _client.Depart();
         Schedule();
     }
 
@@ -148,9 +156,17 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
                 Finish(mayHaveMore);
         }
 
+        // A blocking command holds back neither earlier replies nor messages, and must notice a disconnect.
+        if (_client.IsAwaitingKeys && !_isBlocked)
+        {
+            if (_client.WriteMessages(_output))
+                Schedule();
+            Flush();
+        }
+
         if (_isClosed)
             return;
-        _link.IsReading = !_hasInputEnded && (_isBlocked || _backlog.Count == 0);
+        _link.IsReading = !_hasInputEnded && (_isBlocked || _backlog.Count == 0 || _client.IsAwaitingKeys);
         Account();
         _server.Clients.Enforce();
     }

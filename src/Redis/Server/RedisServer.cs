@@ -21,6 +21,8 @@ internal sealed class RedisServer
 {
     private readonly ConnectionCommands _connection;
     private readonly KeyspaceCommands _keyspace;
+    private readonly ClientCommands _clients;
+    private readonly AdminCommands _admin;
     private readonly TimeProvider _time;
     private long _lastClientId;
 
@@ -31,7 +33,10 @@ internal sealed class RedisServer
         Router = new UnitRouter(formation, options.Limits, pubSub, time);
         Scripts = new ScriptCommands(formation, Router, options.Limits);
         _keyspace = new KeyspaceCommands(formation, Router, options.Limits);
-        _connection = new ConnectionCommands(formation, options, new ServerInfo(options, formation, Clients));
+        Blocking = new BlockingCommands(Router, time);
+        _clients = new ClientCommands(Clients, loop);
+        _admin = new AdminCommands(formation, Router, options);
+        _connection = new ConnectionCommands(formation, options, new ServerInfo(options, formation, Clients, Blocking));
     }
 
     public RedisOptions Options { get; }
@@ -41,6 +46,7 @@ internal sealed class RedisServer
     public ClientRegistry Clients { get; }
     public UnitRouter Router { get; }
     public ScriptCommands Scripts { get; }
+    public BlockingCommands Blocking { get; }
 
     /// <summary>For use within one call on the event loop.</summary>
     public PackedBuffer Scratch { get; } = new();
@@ -63,8 +69,15 @@ internal sealed class RedisServer
                     "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
                     "SCRIPT" => await Scripts.Run(Words.Wrap(args)),
                     "PUBSUB" => await PubSub.Describe(args),
-                    _ => PubSub.Run(name, args, client)
-                        ?? await _connection.Run(name, args, client)
+                    "PUBLISH" => Reply.Integer(PubSub.Publish(args[0], args[1])),
+                    "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" => await PubSub.Subscribe(
+                        [request],
+                        client
+                    ),
+                    "CLIENT" => await _clients.Run(Words.Wrap(args), client),
+                    "CONFIG" => await _admin.Config(Words.Wrap(args)),
+                    "SLOWLOG" => await _admin.SlowLog(Words.Wrap(args)),
+                    _ => await _connection.Run(name, args, client)
                         ?? await _keyspace.Run(name, Words.Wrap(args), client.Database)
                         ?? throw Errors.Arity(name),
                 };
@@ -73,6 +86,13 @@ internal sealed class RedisServer
         {
             return Reply.Error(error.Message);
         }
+    }
+
+    public Task<Reply> Subscribe(List<byte[][]> requests, RedisClient client)
+    {
+        foreach (var request in requests)
+            Options.Extension?.Invoke(Words.ToWord(request[0]), request[1..]);
+        return PubSub.Subscribe(requests, client);
     }
 
     private async Task<Reply> Watch(Bytes[] keys, RedisClient client)

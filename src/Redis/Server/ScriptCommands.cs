@@ -94,11 +94,10 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
 
     private async Task<bool> Replicate(Bytes unit)
     {
-        var partitions = await formation.CountPartitions();
+        await router.Joined();
         if (!formation.Executes)
             return false;
-        foreach (var some in Enumerable.Range(0, partitions).Chunk(Pipeline.MaxFanOut))
-            await Task.WhenAll(some.Select(partition => router.Scalar(unit, partition, writes: true)));
+        await router.OnEveryPartition(unit, writes: true);
         return true;
     }
 

@@ -5,59 +5,24 @@ using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
 
-/// <summary>The server's description of itself: <c>INFO</c> and <c>CONFIG</c>.</summary>
-internal sealed class ServerInfo(RedisOptions options, IFormation formation, ClientRegistry clients)
+/// <summary>The server's description of itself: <c>INFO</c>.</summary>
+internal sealed class ServerInfo(
+    RedisOptions options,
+    IFormation formation,
+    ClientRegistry clients,
+    BlockingCommands blocking
+)
 {
     /// <summary>Every node accepts writes. A client that knew only one master would take a minute to look for its successor.</summary>
     public const string Role = "master";
 
     private readonly long _started = Stopwatch.GetTimestamp();
 
-    /// <summary>The settings that clients and redis-benchmark read.</summary>
-    private readonly Dictionary<string, string> _configuration = new()
-    {
-        ["appendonly"] = options.IsDurable ? "yes" : "no",
-        ["databases"] = $"{KeyList.Databases}",
-        ["maxmemory"] = "0",
-        ["maxmemory-policy"] = "noeviction",
-        ["notify-keyspace-events"] = "",
-        ["port"] = $"{options.Port}",
-        ["proto-max-bulk-len"] = $"{options.Limits.ValueBytes}",
-        ["replica-read-only"] = "no",
-        ["save"] = "",
-        ["slave-read-only"] = "no",
-        ["timeout"] = "0",
-    };
+    /// <summary>The most that <c>INFO</c> has seen.</summary>
+    private long _peakMemory;
 
     /// <summary>A client made for Sentinel goes on only where it finds one, and any other only where it finds none.</summary>
     public static string ModeFor(RedisClient client) => client.SeesSentinel == true ? "sentinel" : "standalone";
-
-    /// <returns>Null if it is no such command.</returns>
-    public Reply? Config(byte[] subcommand, byte[][] args)
-    {
-        switch (Words.ToWord(subcommand), args)
-        {
-            case ("GET", [_, ..]):
-                var patterns = args.Select(p =>
-                    Glob.Parse(Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(p).ToLowerInvariant()))
-                );
-                return Reply.Map([
-                    .. _configuration
-                        .Where(setting =>
-                            patterns.Any(pattern => pattern.Matches(Encoding.ASCII.GetBytes(setting.Key)))
-                        )
-                        .SelectMany(setting => new[] { Reply.Bulk(setting.Key), Reply.Bulk(setting.Value) }),
-                ]);
-            case ("RESETSTAT", []):
-                return Reply.Ok;
-            case ("SET", [var name, _, ..]):
-                return Reply.Error(
-                    $"ERR Unknown option or number of arguments for CONFIG SET - '{Encoding.UTF8.GetString(name)}'"
-                );
-            default:
-                return null;
-        }
-    }
 
     /// <param name="sections">In capitals; none: all of them.</param>
     public async Task<string> Describe(string[] sections, RedisClient client)
@@ -99,13 +64,16 @@ internal sealed class ServerInfo(RedisOptions options, IFormation formation, Cli
             ]
         );
         var (connected, connections, requests) = (clients.Connected, clients.Accepted, clients.Requests);
-        yield return ("Clients", [$"connected_clients:{connected}", "blocked_clients:0"]);
+        yield return ("Clients", [$"connected_clients:{connected}", $"blocked_clients:{blocking.Blocked}"]);
         var memory = GC.GetTotalMemory(false);
+        _peakMemory = Math.Max(_peakMemory, memory);
         yield return (
             "Memory",
             [
                 $"used_memory:{memory}",
                 FormattableString.Invariant($"used_memory_human:{memory / 1048576.0:0.00}M"),
+                $"used_memory_peak:{_peakMemory}",
+                FormattableString.Invariant($"used_memory_peak_human:{_peakMemory / 1048576.0:0.00}M"),
                 $"used_memory_rss:{Environment.WorkingSet}",
                 $"mem_clients_normal:{clients.Held}",
                 "maxmemory:0",

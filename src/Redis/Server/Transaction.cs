@@ -10,7 +10,6 @@ internal sealed class Transaction
 
     private readonly Dictionary<Bytes, Bytes> _watched = [];
     private readonly PackedBuffer _commands = new(PackedBuffer.PerClient);
-    private int _count;
 
     public bool IsOpen { get; private set; }
 
@@ -18,6 +17,9 @@ internal sealed class Transaction
     public bool IsBroken { get; set; }
     public bool Writes { get; private set; }
     public long Bytes { get; private set; }
+
+    /// <summary>The queued commands.</summary>
+    public int Count { get; private set; }
 
     /// <summary>The partition of its first key.</summary>
     public int? Partition { get; private set; }
@@ -45,12 +47,12 @@ internal sealed class Transaction
             Bytes += word.Length + 8;
         Bytes += EntryOverhead;
         if (spec.Has(Traits.AfterCommit))
-            Deferred.Add((_count, Database, Dispatcher.Copy(request)));
+            Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
             Unit.WriteWords(_commands, request);
         if (spec.Name == "SELECT" && Words.TryNumber(request[1].Span) is >= 0 and < KeyList.Databases and var database)
             Database = (int)database;
-        _count++;
+        Count++;
         Partition ??= partition;
         Writes |= spec.Has(Traits.Writes | Traits.RunsScript);
     }
@@ -67,7 +69,7 @@ internal sealed class Transaction
 
     public void Reset()
     {
-        (IsOpen, IsBroken, Writes, Bytes, Partition, _count) = (false, false, false, 0, null, 0);
+        (IsOpen, IsBroken, Writes, Bytes, Partition, Count) = (false, false, false, 0, null, 0);
         _watched.Clear();
         _commands.Clear();
         Deferred.Clear();

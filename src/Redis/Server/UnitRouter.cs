@@ -10,7 +10,8 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 {
     /// <summary>Executes a unit wherever its keys are. A failure becomes an error reply.</summary>
     /// <param name="partition">The first guess; -1 if no single partition can execute it.</param>
-    public async Task<UnitReply> Run(Bytes unit, int partition, bool writes)
+    /// <param name="substitute">See <see cref="IFormation.Submit"/>.</param>
+    public async Task<UnitReply> Run(Bytes unit, int partition, bool writes, Func<Bytes?>? substitute = null)
     {
         try
         {
@@ -20,19 +21,36 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
             // A script need not declare its keys, so the first key that it touches may correct the guess.
             for (var tries = 0; tries < 2 && partition >= 0 && formation.Executes; tries++)
             {
-                var reply = await Submit(unit, partition, writes);
-                if (reply.Status == UnitStatus.Done)
+                var reply = await Submit(unit, partition, writes, substitute);
+                if (reply.Status != UnitStatus.OtherPartition)
                     return reply;
                 partition = PartitionIn(reply);
             }
 
             var executor = new RedisExecutor(limits) { IsDetached = true, Subscribers = pubSub.Count };
-            return await new OptimisticExecution(formation, executor, time).Run(unit, FindScript);
+            return await new OptimisticExecution(formation, executor, TypeOf, time).Run(unit, FindScript);
         }
         catch (ErrorReplyException error)
         {
             return UnitReply.Of(Reply.Error(error.Message));
         }
+    }
+
+    /// <summary>Until the node has joined, it cannot tell a key's partition.</summary>
+    public Task Joined() => formation.CountPartitions();
+
+    /// <returns>Each partition's reply.</returns>
+    /// <exception cref="ErrorReplyException">One of them is an error.</exception>
+    public async Task<List<Bytes>> OnEveryPartition(Bytes unit, bool writes)
+    {
+        var replies = new List<Bytes>();
+        foreach (var some in Enumerable.Range(0, await formation.CountPartitions()).Chunk(Pipeline.MaxFanOut))
+        {
+            foreach (var reply in await Task.WhenAll(some.Select(partition => Run(unit, partition, writes))))
+                replies.Add(EncodedReplies.OrThrow(reply.Body));
+        }
+
+        return replies;
     }
 
     /// <inheritdoc cref="EncodedReplies.Scalar"/>
@@ -82,14 +100,17 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 
     /// <returns>Null if the request names no key.</returns>
     public int? PartitionOf(int database, CommandSpec spec, ReadOnlySpan<Bytes> request) =>
-        spec.Has(Traits.Key) ? PartitionOf(database, request[1])
+        spec.Has(Traits.Key) ? PartitionOf(database, spec.KeyIn(request))
         : spec.Has(Traits.RunsScript) && request.Length > 3 && !request[2].Is("0"u8) ? PartitionOf(database, request[3])
         : null;
 
     public static int PartitionIn(UnitReply redirection) =>
         (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
 
-    private Task<UnitReply> Submit(Bytes unit, int partition, bool writes)
+    private async Task<string> TypeOf(Bytes name) =>
+        $"{await Scalar(new Unit(UnitKind.Command).Encode("TYPE", name), PartitionOf(0, name))}";
+
+    private Task<UnitReply> Submit(Bytes unit, int partition, bool writes, Func<Bytes?>? substitute)
     {
         var done = new TaskCompletionSource<UnitReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         formation.Submit(
@@ -101,7 +122,8 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
                 done.SetResult(
                     failure is null ? UnitReply.Take(ref rest) : UnitReply.Of(Reply.Error(failure.Error(writes)))
                 );
-            }
+            },
+            substitute
         );
         return done.Task;
     }

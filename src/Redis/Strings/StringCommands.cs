@@ -42,12 +42,20 @@ internal static class StringCommands
         return StringType.Read(value);
     }
 
-    private static Reply Put(Context context, Bytes key, Bytes value, long deadline = 0)
+    private static Reply Put(Context context, Bytes key, Bytes value, long deadline = 0, bool isKept = false)
     {
-        if (deadline != Expiry.Past)
-            context.Keys.Set(context.Key(key), new Value(DataType.String, context.Checked(value)), deadline);
-        else if (context.Find(key) is { Exists: true } item)
-            context.Keys.Delete(item.Key);
+        if (deadline == Expiry.Past)
+        {
+            if (context.Find(key) is { Exists: true } item)
+                context.Keys.Delete(item.Key);
+            return Reply.Ok;
+        }
+
+        var name = context.Key(key);
+        context.Keys.Set(name, new Value(DataType.String, context.Checked(value)), deadline);
+        context.Keys.Notify(KeyEvents.String, "set", name);
+        if (deadline != 0 && !isKept)
+            context.Keys.Notify(KeyEvents.Generic, "expire", name);
         return Reply.Ok;
     }
 
@@ -85,7 +93,7 @@ internal static class StringCommands
         var current = nx || xx || keep ? context.Find(args[0]) : default;
         if (current.Exists ? nx : xx)
             return get ? reply : Reply.Null;
-        Put(context, args[0], args[1], keep ? current.Deadline : deadline);
+        Put(context, args[0], args[1], keep ? current.Deadline : deadline, keep);
         return reply;
     }
 
@@ -156,28 +164,19 @@ internal static class StringCommands
             return Reply.Integer(length);
         if (offset > context.Limits.ValueBytes - args[2].Length)
             throw new ErrorReplyException("ERR string exceeds maximum allowed size (failover.limits.value)");
-        return Overwrite(context, args[0], (int)offset, args[2]);
+        return Overwrite(context, args[0], (int)offset, args[2], "setrange");
     }
 
     private static Reply Append(Context context, ReadOnlySpan<Bytes> args) =>
-        Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1]);
+        Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1], "append");
 
-    private static Reply Overwrite(Context context, Bytes key, int offset, Bytes part) =>
-        Reply.Integer(
-            context
-                .Checked(
-                    context
-                        .Keys.Edit(
-                            context.Key(key),
-                            DataType.String,
-                            StringType.Overwrite,
-                            StringType.Offset(offset),
-                            part
-                        )
-                        .Bytes
-                )
-                .Length
-        );
+    private static Reply Overwrite(Context context, Bytes key, int offset, Bytes part, string notification)
+    {
+        var name = context.Key(key);
+        var value = context.Keys.Edit(name, DataType.String, StringType.Overwrite, StringType.Offset(offset), part);
+        context.Keys.Notify(KeyEvents.String, notification, name);
+        return Reply.Integer(context.Checked(value.Bytes).Length);
+    }
 
     private static long Negate(long amount) =>
         amount != long.MinValue ? -amount : throw new ErrorReplyException("ERR decrement would overflow");
@@ -190,6 +189,7 @@ internal static class StringCommands
             context.Key(key),
             new Value(context.IsNested ? DataType.String : DataType.Json, new Bytes(Words.FromNumber(sum)))
         );
+        context.Keys.Notify(KeyEvents.String, "incrby", context.Key(key));
         return Reply.Integer(sum);
     }
 
@@ -197,6 +197,7 @@ internal static class StringCommands
     {
         var sum = Words.Add(Get(context, args[0])?.ToDecimal() ?? 0, args[1].ToDecimal());
         context.Keys.Replace(context.Key(args[0]), new Value(DataType.String, sum));
+        context.Keys.Notify(KeyEvents.String, "incrbyfloat", context.Key(args[0]));
         return Reply.Bulk(sum);
     }
 }

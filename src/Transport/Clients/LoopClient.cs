@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using System.Net.Sockets;
 using Failover.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
@@ -22,6 +23,8 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
+    public override EndPoint? RemoteEndPoint { get; set; } = socket.RemoteEndPoint;
+    public override EndPoint? LocalEndPoint { get; set; } = socket.LocalEndPoint;
     public override CancellationToken ConnectionClosed => _disposed.Token;
 
     /// <summary>For middleware that refuses the connection instead of calling <see cref="Run"/>.</summary>

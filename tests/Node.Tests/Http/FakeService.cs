@@ -109,8 +109,31 @@ internal sealed class FakeService : INodeService
     public Bytes? TryRead(PartitionId partition, Command.Execute read) =>
         Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
 
-    public void Execute(PartitionId partition, Command command, TimeSpan timeout, Action<ServiceAnswer<Bytes>> done) =>
-        Loop!.Post(() => done(Refusal is { } refusal ? refusal : Run(partition, command)));
+    /// <summary>While set, requests wait here, as in a router without a primary.</summary>
+    public System.Threading.Channels.Channel<Action>? Unsent { get; set; }
+
+    public void Execute(
+        PartitionId partition,
+        Command command,
+        TimeSpan timeout,
+        Action<ServiceAnswer<Bytes>> done,
+        Func<Bytes?>? substitute = null
+    )
+    {
+        if (Unsent?.Writer.TryWrite(() => Loop!.Post(Send)) != true)
+            Loop!.Post(Send);
+
+        void Send()
+        {
+            var sent = substitute?.Invoke() is { } payload ? new Command.Execute(payload, IsReadOnly: true) : command;
+            if (Refusal is { } refusal)
+                done(refusal);
+            else if (Failover.Redis.Execution.Polls.IsPoll(sent))
+                Primaries!.Poll(partition, (Command.Execute)sent, reply => done(reply));
+            else
+                done(Run(partition, sent));
+        }
+    }
 
     public async Task<ServiceAnswer<KeyPage>> ListKeys(
         PartitionId partition,

@@ -1,17 +1,38 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
+using Failover.Redis.Blocking;
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
+using Failover.Redis.Server;
 
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>Partitions that execute like primaries and commit at once. Their clock stands still.</summary>
-internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, int> subscribers)
+internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub)
 {
     private readonly Lock _gate = new();
-    private readonly ReplicatedMap[] _maps = [.. Enumerable.Range(0, count).Select(_ => new ReplicatedMap())];
+    private readonly Partition[] _partitions = [.. Enumerable.Range(0, count).Select(_ => new Partition(pubSub))];
     private readonly long _unixOffset =
         (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1) * TimeSpan.TicksPerMillisecond;
+
+    private sealed class Partition : IChangeSink
+    {
+        private readonly PubSub _pubSub;
+
+        public Partition(PubSub pubSub) => (_pubSub, Map.Changes) = (pubSub, this);
+
+        public ReplicatedMap Map { get; } = new();
+        public WaitQueues Waiting { get; } = new(() => Instant.Zero);
+        public SlowLog SlowLog { get; } = new();
+
+        public void Changed(ChangeKind kind, in Item item) => Waiting.Changed(item.Key);
+
+        public void Notified(Bytes key, Bytes name) => _pubSub.Notify(key, name, Map.Entries.Settings.Events, true);
+
+        public void Applied(Position entry) => Waiting.Committed();
+
+        public void Reset(Position at) => throw new NotSupportedException();
+    }
 
     public int Count => count;
     public bool IsFull { get; set; }
@@ -22,7 +43,7 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
     public StoredValue? Find(Bytes key)
     {
         lock (_gate)
-            return _maps[HashSlot.PartitionOf(key, count).Value].Find(key);
+            return _partitions[HashSlot.PartitionOf(key, count).Value].Map.Find(key);
     }
 
     /// <returns>Null if its keys are in several partitions.</returns>
@@ -36,18 +57,34 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
             : null;
     }
 
+    public void Poll(PartitionId partition, Command.Execute poll, Action<Bytes> reply)
+    {
+        lock (_gate)
+        {
+            var state = _partitions[partition.Value];
+            state.Waiting.Handle(poll, reply);
+            state.Waiting.Serve(state.Map.Entries);
+        }
+    }
+
     public CommandResult Run(PartitionId partition, Command command)
     {
         lock (_gate)
         {
-            var (map, batch) = (_maps[partition.Value], new Batch());
+            var state = _partitions[partition.Value];
+            var (map, batch) = (state.Map, new Batch());
             batch.Open(map.Entries, TimeSpan.TicksPerMillisecond, new Position(new Epoch(1), Log.Count + 1), 0);
             (batch.Keys.UnixOffset, batch.Keys.IsFull) = (_unixOffset, IsFull);
             var outcome =
                 batch.Run(command, null, Executor(partition, isDetached: false))
                 ?? batch.Run(command, null, Executor(partition, isDetached: true));
             foreach (var entry in batch.Entries)
+            {
                 map.Apply(entry.Command, entry.Sequence);
+                state.Applied(entry.Position);
+            }
+
+            state.Waiting.Serve(map.Entries);
             Log.AddRange(batch.Entries);
             return Assert.IsType<RequestOutcome.Written>(outcome).Result;
         }
@@ -60,7 +97,9 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, Func<Bytes, i
             Partition = partition.Value,
             Partitions = count,
             IsDetached = isDetached,
-            Subscribers = subscribers,
+            Subscribers = pubSub.Count,
+            Waiting = isDetached ? null : _partitions[partition.Value].Waiting,
+            SlowLog = _partitions[partition.Value].SlowLog,
         };
         executor.BeginTurn();
         return executor;

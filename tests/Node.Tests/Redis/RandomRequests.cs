@@ -16,7 +16,9 @@ internal sealed class RandomRequests(int seed, string[] forms)
     /// What each word stands for: <c>k</c> a key, <c>v</c> a value, <c>f</c> a field, <c>i</c> a number that may be none, <c>s</c> a
     /// small one, <c>t</c> seconds and <c>m</c> milliseconds of a long time, <c>T</c> and <c>M</c> the moment when one ends, <c>x</c> a
     /// fraction, <c>d</c> a database, <c>p</c> a pattern, <c>l</c> a script, <c>h</c> its hash, <c>c</c> a setting.
-    /// Parts in brackets may be missing; a plus: several times.
+    /// For collections: <c>K</c> a key, <c>e</c> an element, <c>n</c> an index, <c>z</c> a score, <c>r</c> a bound of scores, <c>L</c> one of
+    /// members, <c>I</c> a stream ID, <c>N</c> a growing one, <c>g</c> a group, <c>u</c> a consumer, <c>w</c> a short timeout.
+    /// Alternatives are separated by slashes. Parts in brackets may be missing; a plus: several times.
     /// </summary>
     public static readonly string[] OnKeys =
     [
@@ -126,6 +128,10 @@ internal sealed class RandomRequests(int seed, string[] forms)
         "CLIENT NO-EVICT [on] [v]",
         "CONFIG GET c+",
         "CONFIG RESETSTAT",
+        "CLIENT KILL ID 987654321 [TYPE_normal] [SKIPME_v] [USER_default]",
+        "CLIENT KILL v",
+        "CLIENT LIST TYPE [master] master/c",
+        "SLOWLOG RESET",
         "COMMAND COUNT",
         "QUIT [v]",
     ];
@@ -210,9 +216,18 @@ internal sealed class RandomRequests(int seed, string[] forms)
         "\u0001\u001f",
     ];
 
+    private static readonly string[] Elements = ["a", "b", "c", "d", "aa", "", "1", "2", "10", "\u00ff\u0000"];
+    private static readonly string[] Scores =
+    [
+        .. "inf -inf +inf nan x 1.5 -2.25 0.1 1e3 1e-7 0.00001234 123456789.123456789 1e20 3e25 9007199254740993".Split(
+            ' '
+        ),
+    ];
+
     private readonly Random _random = new(seed);
     private readonly long _start = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
     private readonly HashSet<long> _times = [];
+    private int _lastId;
 
     /// <summary>Its words, of which each letter is a byte.</summary>
     public string[] Next()
@@ -232,7 +247,9 @@ internal sealed class RandomRequests(int seed, string[] forms)
     {
         if (form[0] == '[')
             return _random.Next(4) == 0 ? form[1..^1].Split('_').SelectMany(Words) : [];
-        return form[^1] == '+'
+        if (form.Contains('/', StringComparison.Ordinal))
+            return Pick(form.Split('/')).Split('_').SelectMany(Words);
+        return form is [_, .., '+']
             ? Enumerable.Range(0, _random.Next(1, 4)).SelectMany(_ => form[..^1].Select(Word)).ToArray()
             : [form.Length == 1 ? Word(form[0]) : form];
     }
@@ -257,6 +274,19 @@ internal sealed class RandomRequests(int seed, string[] forms)
             'm' => _random.Next(10) == 0 ? Pick(["0", "-1", "x"]) : $"{NextTime() * 1000}",
             'T' => $"{_start + NextTime()}",
             'M' => $"{(_start + NextTime()) * 1000}",
+            'K' => Pick(["a", "a", "a", "b", "b", "c"]),
+            'e' => _random.Next(40) == 0 ? new string('e', 700) : Pick(Elements),
+            'n' => _random.Next(20) == 0 ? Pick(Numbers) : $"{_random.Next(-4, 7)}",
+            'z' => _random.Next(5) == 0 ? Pick(Scores) : $"{_random.Next(-2, 5)}",
+            'r' => (_random.Next(4) == 0 ? "(" : "") + Pick(["-inf", "+inf", Word('z'), Word('z')]),
+            'L' => Pick(["-", "+", $"[{Word('e')}", $"({Word('e')}", $"[{Word('e')}", Word('e')]),
+            'N' => Pick([$"{++_lastId}-0", $"{_lastId}-*", $"{_lastId}", $"{_lastId}-1", Word('I')]),
+            'I' => _random.Next(6) == 0
+                ? Pick(["-", "+", "0", "0-0", "x", $"({_lastId}", "(0-0", "1-x"])
+                : $"{Math.Max(0, _lastId - _random.Next(5))}-{_random.Next(5) / 4}",
+            'g' => Pick(["g", "g", "g", "other"]),
+            'u' => Pick(["alice", "bob", "al"]),
+            'w' => _random.Next(5) == 0 ? Pick(["-1", "x", ""]) : "0.001",
             _ => form.ToString(),
         };
 

@@ -166,13 +166,14 @@ public sealed class RandomRequestsTests(RedisAndNode servers) : IClassFixture<Re
             .. RandomRequests.OnServer,
             .. RandomRequests.OfListener,
             .. RandomRequests.OfPublisher,
+            .. CollectionRequests.ByType.Values.SelectMany(some => some),
         ];
 
         Assert.Equal(["SENTINEL"], CommandTable.Names.Except(forms.Select(form => form.Split(' ')[0])));
     }
 
     /// <summary>All that has come for a listener. A message may come behind the answer to the first <c>PING</c>.</summary>
-    private static List<string> Heard(RedisConversation listener)
+    internal static List<string> Heard(RedisConversation listener)
     {
         var heard = new List<string>();
         foreach (var mark in (string[])["first mark", "second mark"])

@@ -6,16 +6,20 @@ namespace Failover.Node.Tests.Redis;
 /// <summary>Redis itself, as it is installed on this machine, in a process of its own.</summary>
 internal sealed class RealRedis : IDisposable
 {
-    /// <summary><c>REDIS_SERVER</c> names that of another version.</summary>
+    /// <summary>Replies differ between versions, and nodes follow 7.2. <c>.ci/run</c> installs it here.</summary>
     private static readonly string Program =
-        Environment.GetEnvironmentVariable("REDIS_SERVER") ?? "/usr/bin/redis-server";
+        Environment.GetEnvironmentVariable("REDIS_SERVER")
+        ?? Path.Combine(
+            Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData),
+            "failover/redis-7.2/bin/redis-server"
+        );
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("redis-");
     private readonly Process _server;
 
     public RealRedis()
     {
-        // Hashes keep their order only while they are small.
+        // Hashes keep their order, and scans have one page, only while the values are small.
         string[] settings =
         [
             "--port 0",
@@ -24,6 +28,10 @@ internal sealed class RealRedis : IDisposable
             $"--dir {_directory}",
             "--hash-max-listpack-entries 100000",
             "--hash-max-listpack-value 100000",
+            "--set-max-listpack-value 100000",
+            "--zset-max-listpack-value 100000",
+            // Redis trims approximately by whole nodes.
+            "--stream-node-max-entries 1",
         ];
         _server = Process.Start(
             new ProcessStartInfo(Program, string.Join(' ', settings)) { RedirectStandardOutput = true }
@@ -54,6 +62,6 @@ internal sealed class RealRedisTheoryAttribute : TheoryAttribute
     public RealRedisTheoryAttribute()
     {
         if (!RealRedis.IsInstalled)
-            Skip = "redis-server is not installed";
+            Skip = "Redis 7.2 is not installed: see docs/redis.md";
     }
 }

@@ -75,8 +75,8 @@ public abstract class RedisCommandsTests(int partitions) : IDisposable
         "+OK|+QUEUED|+QUEUED|+QUEUED|*3|+OK|-ERR value is not an integer or out of range|+OK|*2|$1|x|$1|y"
     )]
     [InlineData(
-        "MULTI|SET a x|LPUSH a|EXEC|GET a",
-        "+OK|+QUEUED|-ERR unknown command 'LPUSH', with args beginning with: 'a' |-EXECABORT Transaction discarded because of previous errors.|$-1"
+        "MULTI|SET a x|PFADD a|EXEC|GET a",
+        "+OK|+QUEUED|-ERR unknown command 'PFADD', with args beginning with: 'a' |-EXECABORT Transaction discarded because of previous errors.|$-1"
     )]
     [InlineData("WATCH a|SET a 1|MULTI|SET a 2|EXEC|GET a", "+OK|+OK|+OK|+QUEUED|*-1|$1|1")]
     [InlineData(

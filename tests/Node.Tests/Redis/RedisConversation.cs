@@ -41,10 +41,17 @@ internal sealed class RedisConversation : IDisposable
 
     public string Ask(params IReadOnlyCollection<string> words)
     {
+        Send(words);
+        return Read();
+    }
+
+    /// <summary>Does not wait for the reply.</summary>
+    public void Send(params IReadOnlyCollection<string> words)
+    {
         var request = new StringBuilder($"*{words.Count}\r\n");
         foreach (var word in words)
             request.Append(CultureInfo.InvariantCulture, $"${word.Length}\r\n{word}\r\n");
-        return Say(request.ToString());
+        _output.Write(Encoding.Latin1.GetBytes(request.ToString()));
     }
 
     /// <summary>Sends what may be no request at all.</summary>
@@ -64,7 +71,7 @@ internal sealed class RedisConversation : IDisposable
             var size = line.Length > 1 && int.TryParse(line.AsSpan(1), out var number) ? number : 0;
             if (line[0] is '$' or '=' && size >= 0)
                 answer.Append(ReadText(size)).Append('|');
-            else if (line[0] is '*' or '>' && size > 0)
+            else if (line[0] is '*' or '>' or '~' && size > 0)
                 missing += size;
             else if (line[0] == '%')
                 missing += 2 * size;

@@ -66,10 +66,25 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     [InlineData("the key is as it was", "WATCH a|SET a 1|DEL a|MULTI|EXEC", "*-1", "*0")]
     [InlineData("replicas that are in sync have every write", "WAIT 0 0", ":0", ":1")]
     [InlineData(
-        "there are no lists",
-        "LPUSH a 1",
+        "there is no HyperLogLog",
+        "PFADD a 1",
         ":1",
-        "-ERR unknown command 'LPUSH', with args beginning with: 'a' '1' "
+        "-ERR unknown command 'PFADD', with args beginning with: 'a' '1' "
+    )]
+    [InlineData("the order of a set is unspecified", "SADD a y x|SMEMBERS a", "*2|$1|y|$1|x", "*2|$1|x|$1|y")]
+    [InlineData("scores are decimal", "ZADD a 0x10 m", ":1", "-ERR value is not a valid float")]
+    [InlineData("a score has the fewest digits", "ZINCRBY a 1e23 m", "$23|99999999999999990000000", "$5|1e+23")]
+    [InlineData(
+        "an index does not wrap around",
+        "RPUSH a x|LSET a 9223372036854775807 y",
+        "+OK",
+        "-ERR index out of range"
+    )]
+    [InlineData(
+        "reads write nothing, so a key miss is not reported",
+        "CONFIG SET notify-keyspace-events m",
+        "+OK",
+        "-ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class character. Use 'Ag$lshzxeKEtdn'."
     )]
     [InlineData("tenths are exact", "INCRBYFLOAT a 5005.6", "$22|5005.60000000000000009", "$6|5005.6")]
     [InlineData(
@@ -193,6 +208,15 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     )]
     [InlineData(
         "SET a 1|PEXPIREAT a 9223372036854775807|EXISTS a|EXPIRE a -9223372036854776|PEXPIRE a 9223372036854775807"
+    )]
+    [InlineData(
+        "ZINCRBY a -0 m|ZSCORE a m|ZADD a 1e20 b 1e25 c 1e-7 d 0.00012 e 123456.789 f 1.5e300 g -1.25e-5 h|ZRANGE a 0 -1 WITHSCORES"
+    )]
+    [InlineData(
+        "SADD a 3 10 -1|SMEMBERS a|SADD b x|SRANDMEMBER b|SRANDMEMBER b -3|SPOP b|SPOP b|ZADD z 1 m|ZRANDMEMBER z|ZRANDMEMBER z -2 WITHSCORES"
+    )]
+    [InlineData(
+        "CONFIG SET notify-keyspace-events Egx$|CONFIG GET notify-keyspace-events|CONFIG SET notify-keyspace-events KEA|CONFIG GET notify*|CONFIG SET slowlog-log-slower-than x|CONFIG SET slowlog-log-slower-than -2|CONFIG SET notify-keyspace-events ''|CONFIG GET slowlog-max-len|SLOWLOG GET x|SLOWLOG GET 1 2|SLOWLOG GET 0"
     )]
     [InlineData("SELECT 5|SET x 1|WATCH x|SELECT 1|SET x 2|SELECT 5|MULTI|PING|EXEC")]
     public async Task Typed_commands_are_answered_as_by_Redis(string requests)

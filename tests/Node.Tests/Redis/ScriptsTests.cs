@@ -42,7 +42,7 @@ public sealed class ScriptsTests : IDisposable
     [InlineData("return redis.call('get', 'missing') == false", ":1")]
     [InlineData("return redis.call('incrby', 'n', 2) + redis.call('incr', 'n')", ":5")]
     [InlineData("return #ARGV[1] .. redis.call('append', 'b', '\\255\\0')", "$2|12")]
-    [InlineData("return redis.pcall('lpush').err", "$44|ERR Unknown Redis command called from script")]
+    [InlineData("return redis.pcall('pfadd').err", "$44|ERR Unknown Redis command called from script")]
     [InlineData(
         "return {pcall(redis.call, 'incr')}",
         "*2|$-1|$58|ERR Wrong number of args calling Redis command from script"

@@ -23,11 +23,7 @@ internal sealed class TestServer : IDisposable
         var settings = Defaults with { Http = Defaults.Http with { AuthToken = token } };
         var (pubSub, limits) = (new PubSub(), RedisConnections.LimitsOf(settings) with { MemoryBytes = memoryBytes });
         Loop = new ActorLoop("clients", _failures.Enqueue);
-        Node = new FakeService
-        {
-            Loop = Loop,
-            Primaries = partitions == 0 ? null : new(partitions, limits, pubSub.Count),
-        };
+        Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
         Connections = new RedisConnections(Node, settings, "test", pubSub, Loop);
         _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
         var server = new RedisServer(
@@ -83,6 +79,6 @@ internal sealed class TestServer : IDisposable
     private static async Task Serve(LoopClient client, RedisServer server)
     {
         await using (client)
-            await client.Run(new RedisConnection(server, client));
+            await client.Run(new RedisConnection(server, client, client.RemoteEndPoint, client.LocalEndPoint));
     }
 }

@@ -1,0 +1,62 @@
+using Akka.Actor;
+using Failover.Core.Replication;
+using Failover.Redis.Blocking;
+using Failover.Redis.Execution;
+
+namespace Failover.Node.Replication;
+
+/// <summary>Passes the replica's committed changes on to watchers, blocked Redis clients and keyspace notifications.</summary>
+internal sealed partial class DataActor : IChangeSink
+{
+    private static readonly TimeSpan SweepEvery = TimeSpan.FromMilliseconds(100);
+
+    private readonly WaitQueues _waiting;
+    private readonly WakeUp _sweep;
+    private readonly SlowLog _slowLog = new();
+    private bool _isSweepDue;
+
+    private sealed record Sweep;
+
+    void IChangeSink.Changed(ChangeKind kind, in Item item)
+    {
+        _feed.Changed(kind, item);
+        _waiting.Changed(item.Key);
+    }
+
+    void IChangeSink.Notified(Bytes key, Bytes name) =>
+        _setup.PubSub.Notify(key, name, _replica.Entries.Settings.Events, _replica.IsLeading);
+
+    void IChangeSink.Applied(Position entry)
+    {
+        _feed.Applied(entry);
+        _waiting.Committed();
+    }
+
+    void IChangeSink.Reset(Position at) => _feed.Reset(at);
+
+    /// <summary>A poll only says when to try again, so it needs neither the primary's role nor its lease.</summary>
+    private void OnPoll(Request.Write poll, IActorRef? sender)
+    {
+        _waiting.Handle(
+            (Command.Execute)poll.Command,
+            reply => Reply(sender, poll.Id, new RequestOutcome.Written(new CommandResult.Reply(reply), _replica.Epoch))
+        );
+        ServeWaiting();
+    }
+
+    private void OnSweep(Sweep sweep)
+    {
+        _isSweepDue = false;
+        _waiting.Sweep();
+        ServeWaiting();
+    }
+
+    private void ServeWaiting()
+    {
+        _waiting.Serve(_replica.Entries);
+        if (_waiting.IsEmpty || _isSweepDue)
+            return;
+        _isSweepDue = true;
+        _sweep.At(Now + SweepEvery);
+    }
+}

@@ -1,0 +1,86 @@
+using Failover.Redis.Blocking;
+using Failover.Redis.Commands;
+using Failover.Redis.Execution;
+
+namespace Failover.Redis.Server;
+
+/// <summary>
+/// The client's side of <see cref="WaitQueues"/>: executes a blocking command, polls the primary until it is its turn, and executes
+/// it again. Each execution is an ordinary request, so the router retries it across a failover and it takes effect once.
+/// </summary>
+internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
+{
+    /// <summary>Timers take no more than 49 days, and a poll returns long before this.</summary>
+    private const long MaxTimerMilliseconds = 3_600_000;
+
+    private int _blocked;
+
+    public int Blocked => _blocked;
+
+    public static bool MayBlock(CommandSpec spec, ReadOnlySpan<Bytes> request) =>
+        spec.Has(Traits.Blocks) && (spec.KeyAt != CommandSpec.AfterStreams || Words.IndexOf(request, "BLOCK"u8) > 0);
+
+    public async Task<Reply> Run(CommandSpec spec, Bytes[] request, RedisClient client)
+    {
+        var (started, ticket) = (time.GetTimestamp(), new Ticket(Ticket.Last, Random.Shared.NextInt64()));
+        var leave = new Unit(UnitKind.Leave).Encode(ticket.Encode());
+        var (partition, wait) = (0, default(Wait));
+        try
+        {
+            await router.Joined();
+            partition = router.PartitionOf(client.Database, spec, request) ?? 0;
+            do
+            {
+                var unit = new Unit(UnitKind.Blocking, client.Database, client.SpeaksResp3).Encode([
+                    ticket.Encode(),
+                    .. request,
+                ]);
+                var reply = await router.Run(unit, partition, spec.Has(Traits.Writes), UnlessGone);
+                if (reply.Status == UnitStatus.Done)
+                    return Reply.Encoded(reply.Body);
+                if (client.Gone.IsCompleted)
+                    break;
+                Interlocked.Add(ref _blocked, wait is null ? 1 : 0);
+                wait = Wait.Decode(reply.Body);
+                (ticket, request) = (wait.Ticket, wait.Retry is [] ? request : wait.Retry);
+            } while (await IsCalled(wait));
+        }
+        finally
+        {
+            Interlocked.Add(ref _blocked, wait is null ? 0 : -1);
+            client.IsAwaitingKeys = false;
+        }
+
+        _ = router.Run(leave, partition, writes: false);
+        client.IsLeaving |= client.Gone.IsCompleted;
+        return client.Gone.IsCompleted ? Reply.Encoded(default) : Reply.NullArray;
+
+        // The router asks before each attempt, so a request that it holds during a failover takes nothing for a client that has left.
+        Bytes? UnlessGone() => client.Gone.IsCompleted ? leave : default(Bytes?);
+
+        async Task<bool> IsCalled(Wait waiting)
+        {
+            var (poll, pending) = (new Unit(UnitKind.Poll).Encode(waiting.Encode()), default(Task<UnitReply>));
+            while (!client.Gone.IsCompleted && MillisecondsLeft(waiting) is > 0 and var left)
+            {
+                pending ??= router.Run(poll, partition, writes: false, UnlessGone);
+                Task woken = Task.WhenAny(pending, client.Gone);
+                await woken
+                    .WaitAsync(TimeSpan.FromMilliseconds(Math.Min(left, MaxTimerMilliseconds)), time)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!pending.IsCompleted)
+                    continue;
+                if (Polls.IsCalled(await pending))
+                    return true;
+                pending = null;
+            }
+
+            return false;
+        }
+
+        long MillisecondsLeft(Wait waiting) =>
+            waiting.Milliseconds == 0
+                ? long.MaxValue
+                : waiting.Milliseconds - (long)time.GetElapsedTime(started).TotalMilliseconds;
+    }
+}
