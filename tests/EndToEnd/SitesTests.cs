@@ -1,3 +1,5 @@
+using Failover.EndToEnd.Queues;
+
 namespace Failover.EndToEnd;
 
 [Trait("Tier", "Slow")]
@@ -15,12 +17,16 @@ public sealed class SitesTests
             "failover.site.takeover-after=3s"
         );
         (await formation.Run("put", "color", "green")).Succeeded();
+        using (var writer = await Collections.Connect(formation, "a-app1"))
+            Collections.Fill(writer);
+        var collections = await Collections.Describe(formation, "a-app1");
         await formation.Until("b-app1", c => SiteOf(c) is ("a", 0), "site b holds everything", Patience);
 
         foreach (var node in formation.Nodes.Where(n => n.Name.StartsWith("a-", StringComparison.Ordinal)))
             formation.Kill(node.Name);
         (await formation.Run("put", "color", "red", "--timeout", "60")).Succeeded();
         Assert.Contains("red", await formation.StateOf("b-app1"), StringComparison.Ordinal);
+        Assert.Equal(collections, await Collections.Describe(formation, "b-app1"));
 
         await formation.StartNode("a-monitor1");
         await formation.StartNode("a-app1");

@@ -19,7 +19,13 @@ internal sealed class MapImport(FormationApi api, int partitions)
     private const int RequestsAtOnce = 32;
 
     private readonly ConcurrentDictionary<PartitionId, ClientSession> _sessions = [];
+
+    /// <summary>The further parts of these keys are skipped.</summary>
+    private readonly ConcurrentDictionary<string, bool> _refused = [];
     private long _expired;
+
+    /// <summary>If set, receives each key that the formation rejects, with the reason, and the import continues.</summary>
+    public Action<string, string>? Refuse { get; init; }
 
     /// <summary>Keys that were not restored, because their deadline had passed.</summary>
     public long Expired => _expired;
@@ -56,13 +62,15 @@ internal sealed class MapImport(FormationApi api, int partitions)
         {
             if (batch.Count == MostKeys || characters > MostCharacters || line.Part > 1)
                 await WriteBatch();
+            if (_refused.ContainsKey(line.Key))
+                continue;
             batch[line.Key] = line;
             characters += line.Key.Length + line.Body.Length;
             count += line.Part > 1 ? 0 : 1;
         }
 
         await WriteBatch();
-        return count - Expired;
+        return count - Expired - _refused.Count;
 
         async Task WriteBatch()
         {
@@ -92,11 +100,16 @@ internal sealed class MapImport(FormationApi api, int partitions)
     private async Task WriteAsync(MapLine[] lines, CancellationToken cancel)
     {
         var answer = await api.Client.SendAsync(RequestFor(lines), cancel);
-        if (answer.Status == 413 && lines.Length > 1)
+        var isRefused = Refuse is not null && (answer.Status is 400 or 413 or 414);
+        if ((answer.Status == 413 || isRefused) && lines.Length > 1)
         {
-            // The node's limits are lower than usual.
+            // The node's limits are lower than usual, or one of the lines is at fault.
             await WriteAsync(lines[..(lines.Length / 2)], cancel);
             await WriteAsync(lines[(lines.Length / 2)..], cancel);
+        }
+        else if (isRefused)
+        {
+            await SkipAsync(lines[0], answer.Problem?.Detail ?? $"HTTP {answer.Status}", cancel);
         }
         else if (lines[0].IsTyped && answer.IsSuccess)
         {
@@ -123,6 +136,16 @@ internal sealed class MapImport(FormationApi api, int partitions)
                 $"key '{lines[0].Key}'{(lines.Length > 1 ? $" and {lines.Length - 1} more" : "")}: {problem.Detail}; not all of the map is written: import it again"
             );
         }
+    }
+
+    /// <summary>An incomplete collection must not pass for the whole one.</summary>
+    private async Task SkipAsync(MapLine line, string why, CancellationToken cancel)
+    {
+        _refused[line.Key] = true;
+        var delete = new ApiRequest(HttpMethod.Delete, FormationApi.KeyPath(line.Key)) { IsIdempotent = true };
+        var remains =
+            line.Part > 1 && await api.Client.SendAsync(delete, cancel) is { IsSuccess: false, IsMissing: false };
+        Refuse?.Invoke(line.Key, remains ? $"{why}; its first parts remain" : why);
     }
 
     private ApiRequest RequestFor(MapLine[] lines) =>

@@ -94,8 +94,9 @@ internal sealed record MapLine(
             field = read switch
             {
                 null or { Key: null } or { Key: "", Type: null } => "key",
-                { Type: not (null or "string" or "hash") } => "type",
-                { Type: "hash", Value.ValueKind: not JsonValueKind.Object } => "value",
+                { Type: not (null or "string" or "hash" or "list" or "set" or "zset" or "stream") } => "type",
+                { Type: "hash" or "stream", Value.ValueKind: not JsonValueKind.Object } => "value",
+                { Type: "list" or "set" or "zset", Value.ValueKind: not JsonValueKind.Array } => "value",
                 { Ttl: <= 0 } => "ttl",
                 { ExpiresAt: <= 0 } => "expiresAt",
                 { Part: <= 0 } or { Part: not null, Type: null or "string" } => "part",

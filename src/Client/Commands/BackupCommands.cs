@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Failover.Client.Api;
+using Failover.Client.Migration;
+using static Failover.Client.Api.Backup;
 
 namespace Failover.Client.Commands;
 
@@ -12,7 +14,10 @@ internal static class BackupCommands
     {
         var to = Symbols.Argument("FILE", "where to write it [default: standard output]");
         to.DefaultValueFactory = _ => Stream;
-        var from = Symbols.Argument("FILE", "what export has written; - reads standard input");
+        var from = Symbols.Argument(
+            "FILE",
+            "what export has written; - reads standard input; redis://HOST:PORT copies a Redis"
+        );
         var partial = Symbols.Flag("--partial", "accept a backup whose end is missing");
         var noBump = Symbols.Flag(
             "--no-bump",
@@ -37,10 +42,16 @@ internal static class BackupCommands
             ),
             remote.Command(
                 "import",
-                "Write all keys of an exported map; others stay as they are",
+                "Write all keys of an exported map or a Redis; others stay as they are",
                 async (api, parsed, cancel) =>
                 {
                     var name = parsed.GetRequiredValue(from);
+                    if (RedisSource.IsAddress(name))
+                    {
+                        await RedisImport.RunAsync(api, name, surroundings, cancel);
+                        return;
+                    }
+
                     // It is read twice: first to see whether all of it can be understood.
                     using var copy = name == Stream ? await TemporaryCopy.OfInputAsync(cancel) : null;
                     var file = copy?.Path ?? Path.Combine(surroundings.WorkingDirectory, name);
@@ -70,9 +81,7 @@ internal static class BackupCommands
                             $"failover: warning: skipped {Keys(import.Expired)} that expired after the export"
                         );
                     if (import.LostTypes)
-                        surroundings.Error.WriteLine(
-                            "failover: warning: not all nodes are upgraded, so hashes were stored as JSON objects"
-                        );
+                        surroundings.Error.WriteLine($"failover: warning: {LostTypes}");
                 },
                 from,
                 partial,
@@ -103,8 +112,6 @@ internal static class BackupCommands
         File.Move(unfinished, file, overwrite: true);
         return count;
     }
-
-    private static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
 
     /// <summary>A file of this process's own, gone with it.</summary>
     private sealed class TemporaryCopy : IDisposable

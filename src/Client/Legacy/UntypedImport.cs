@@ -16,6 +16,8 @@ internal static class UntypedImport
             throw new CommandException(
                 $"key '{line.Key}' is a large {line.Type}: upgrade all nodes, then import the file again"
             );
+        if (line.Type is not (null or "string" or "hash"))
+            throw new CommandException($"key '{line.Key}' is a {line.Type}: upgrade all nodes, then import it again");
         var ttl = (line.ExpiresAt - now.ToUnixTimeMilliseconds()) / 1000.0 ?? line.Ttl;
         return ttl <= 0 ? null : line with { Type = null, ExpiresAt = null, Ttl = ttl };
     }

@@ -303,6 +303,10 @@ internal sealed class FormationClient : IDisposable
             message.Headers.IfMatch.Add(new EntityTagHeaderValue($"\"{version}\""));
         if (request.Json is { } json)
             message.Content = new StringContent(json, Encoding.UTF8, "application/json");
+
+        // A node closes the connection on a body that is too large, and its 413 would be lost while the body is still being sent.
+        if (request.Json is { Length: > 1 << 20 })
+            message.Headers.ExpectContinue = true;
         return message;
     }
 

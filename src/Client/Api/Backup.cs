@@ -1,0 +1,9 @@
+namespace Failover.Client.Api;
+
+/// <summary>Wording that exports and imports share.</summary>
+internal static class Backup
+{
+    public const string LostTypes = "not all nodes are upgraded, so hashes were stored as JSON objects";
+
+    public static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
+}

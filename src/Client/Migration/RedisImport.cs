@@ -1,0 +1,77 @@
+using System.Diagnostics;
+using Failover.Client.Api;
+using Failover.Core.Store;
+using StackExchange.Redis;
+
+namespace Failover.Client.Migration;
+
+/// <summary><c>failover import redis://…</c>.</summary>
+internal static class RedisImport
+{
+    private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
+
+    /// <exception cref="CommandException">A key could not be imported, or Redis could not be read.</exception>
+    public static async Task RunAsync(
+        FormationApi api,
+        string address,
+        Surroundings surroundings,
+        CancellationToken cancel
+    )
+    {
+        var (partitions, refused) = ((await api.ClusterAsync(cancel)).Partitions.Count, 0);
+        var (reported, error) = (Stopwatch.GetTimestamp(), TextWriter.Synchronized(surroundings.Error));
+        var import = new MapImport(api, partitions) { Refuse = Refuse };
+        try
+        {
+            await using var source = await RedisSource.OpenAsync(address, surroundings.Variable("REDISCLI_AUTH"));
+            error.WriteLine($"importing {Backup.Keys(source.TotalKeys)}");
+            var count = await import.WriteAsync(
+                source.ReadAsync(Refuse, cancel).Select(line => Report(source, line)),
+                cancel
+            );
+            surroundings.Out.WriteLine($"imported {Backup.Keys(count)}");
+        }
+        catch (Exception failure) when (failure is RedisException or RedisTimeoutException)
+        {
+            // The address may hold a password.
+            throw new CommandException($"cannot read {new Uri(address).Authority}: {Explain(failure)}");
+        }
+
+        if (import.LostTypes)
+            error.WriteLine($"failover: warning: {Backup.LostTypes}");
+        if (refused > 0)
+            throw new CommandException($"{Backup.Keys(refused)} could not be imported");
+
+        MapLine Report(RedisSource source, MapLine line)
+        {
+            if (Stopwatch.GetElapsedTime(reported) < ReportEvery)
+                return line;
+            error.WriteLine($"read {source.ReadKeys} of {Backup.Keys(source.TotalKeys)}");
+            reported = Stopwatch.GetTimestamp();
+            return line;
+        }
+
+        void Refuse(string key, string why)
+        {
+            Interlocked.Increment(ref refused);
+            var name = key.Split('\u001f', 2) is [['d', 'b', .. var database], var rest]
+                ? $"{Show(rest)} of database {database}"
+                : Show(key);
+            error.WriteLine($"failover: skipped key {name}: {why}");
+        }
+    }
+
+    /// <summary>The library's own messages about connections give advice to programmers.</summary>
+    private static string Explain(Exception failure) =>
+        failure switch
+        {
+            RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
+                "the password is missing or wrong",
+            RedisConnectionException { InnerException: { } cause } => cause.GetBaseException().Message,
+            RedisConnectionException => "no Redis answers there",
+            RedisTimeoutException => "it has stopped replying",
+            _ => failure.Message,
+        };
+
+    private static string Show(string key) => $"{JsonBytes.ToJson(new Bytes(key).Span)}";
+}

@@ -1,0 +1,150 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Failover.Client.Api;
+using Failover.Core.Store;
+using StackExchange.Redis;
+
+namespace Failover.Client.Migration;
+
+/// <summary>Reads all keys of a Redis server or cluster as the lines of a backup. It changes nothing there.</summary>
+internal sealed class RedisSource : IAsyncDisposable
+{
+    /// <summary>This many keys are read at once, so that the round trip does not limit the speed.</summary>
+    private const int KeysAtOnce = 128;
+
+    private readonly ConnectionMultiplexer _redis;
+    private readonly List<(IServer Server, int Database, long Keys)> _databases = [];
+
+    private RedisSource(ConnectionMultiplexer redis) => _redis = redis;
+
+    /// <summary>When it was opened.</summary>
+    public long TotalKeys => _databases.Sum(database => database.Keys);
+
+    public long ReadKeys { get; private set; }
+
+    public static bool IsAddress(string text) =>
+        text.StartsWith("redis://", StringComparison.OrdinalIgnoreCase)
+        || text.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
+
+    /// <param name="password">For an address without one.</param>
+    /// <exception cref="CommandException">The address is malformed.</exception>
+    /// <exception cref="RedisException">The server is unreachable, or refuses.</exception>
+    public static async Task<RedisSource> OpenAsync(string address, string? password)
+    {
+        var (options, only) = Parse(address, password);
+        var source = new RedisSource(await ConnectionMultiplexer.ConnectAsync(options));
+        try
+        {
+            var first = source._redis.GetServer(options.EndPoints[0]);
+            var isCluster = first.ServerType == ServerType.Cluster;
+            foreach (var server in isCluster ? source._redis.GetServers().Where(s => !s.IsReplica) : [first])
+            {
+                // Each line is like "db0:keys=12,expires=0,avg_ttl=0".
+                foreach (var (name, counts) in (await server.InfoAsync("keyspace")).SelectMany(section => section))
+                {
+                    var database = int.Parse(name.AsSpan(2), CultureInfo.InvariantCulture);
+                    if (database == (only ?? database))
+                        source._databases.Add(
+                            (server, database, long.Parse(counts.Split('=', ',')[1], CultureInfo.InvariantCulture))
+                        );
+                }
+            }
+
+            return source;
+        }
+        catch
+        {
+            await source.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <param name="refuse">Receives each key that cannot be imported, with the reason.</param>
+    public async IAsyncEnumerable<MapLine> ReadAsync(
+        Action<string, string> refuse,
+        [EnumeratorCancellation] CancellationToken cancel
+    )
+    {
+        foreach (var (server, database, _) in _databases)
+        {
+            await foreach (
+                var keys in server.KeysAsync(database, pageSize: 1000).Chunk(KeysAtOnce).WithCancellation(cancel)
+            )
+            {
+                var readers = Array.ConvertAll(
+                    keys,
+                    key => Lines(server, database, key, refuse).GetAsyncEnumerator(cancel)
+                );
+                var started = await Task.WhenAll(readers.Select(reader => reader.MoveNextAsync().AsTask()));
+                foreach (var (reader, hasLine) in readers.Zip(started))
+                {
+                    for (var more = hasLine; more; more = await reader.MoveNextAsync())
+                        yield return reader.Current;
+                    ReadKeys++;
+                }
+            }
+        }
+    }
+
+    public ValueTask DisposeAsync() => _redis.DisposeAsync();
+
+    private static (ConfigurationOptions Options, int? Database) Parse(string address, string? password)
+    {
+        var only = 0;
+        if (
+            !Uri.TryCreate(address, UriKind.Absolute, out var uri)
+            || uri is not { Host.Length: > 0, Query: "", Fragment: "" }
+            || (uri.AbsolutePath.Length > 1 && !int.TryParse(uri.AbsolutePath[1..], NumberStyles.None, null, out only))
+        )
+            throw new CommandException(
+                "expected redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], with special characters percent-encoded",
+                ExitCode.BadUsage
+            );
+        var credentials = Array.ConvertAll(uri.UserInfo.Split(':', 2), Uri.UnescapeDataString);
+        var options = new ConfigurationOptions
+        {
+            EndPoints = { { uri.DnsSafeHost, uri.Port < 0 ? 6379 : uri.Port } },
+            User = credentials is [not "" and var user, _] ? user : null,
+            Password = credentials[^1] is "" ? password : credentials[^1],
+            Ssl = uri.Scheme == "rediss",
+            Protocol = RedisProtocol.Resp2,
+            AllowAdmin = true,
+            AbortOnConnectFail = true,
+            ConnectRetry = 1,
+            AsyncTimeout = 60_000,
+            TieBreaker = "",
+            ConfigurationChannel = "",
+        };
+        return (options, uri.AbsolutePath.Length > 1 ? only : null);
+    }
+
+    private static async IAsyncEnumerable<MapLine> Lines(
+        IServer server,
+        int database,
+        RedisKey key,
+        Action<string, string> refuse
+    )
+    {
+        var bytes = (byte[]?)key ?? [];
+        if (database >= KeyList.Databases || bytes is [])
+        {
+            refuse(
+                $"{KeyList.PrefixOf(database)}{new Bytes(bytes)}",
+                bytes is [] ? "the key is empty" : $"there are only {KeyList.Databases} databases"
+            );
+            yield break;
+        }
+
+        var value = new RedisValueReader((command, args) => server.ExecuteAsync(database, command, args), key);
+        var (name, part) = ($"{KeyList.KeyIn(database, bytes)}", 0);
+        var (type, ttl) = await value.DescribeAsync();
+        if (value.Parts(type) is not { } parts)
+        {
+            refuse(name, $"its type is {type}");
+            yield break;
+        }
+
+        await foreach (var json in parts)
+            yield return new MapLine(name, json, ttl, Type: type, Part: ++part > 1 ? part : null);
+    }
+}
