@@ -102,6 +102,13 @@ Scenario[] scenarios =
     new("cold", "the first writes after a start, and a SIGKILL 3 s after it, each time anew", 5, 1, Cold.Run),
     new("recovery", "a start with 350,000 small entries since the last snapshot", 3, 1, Recovery.Run),
     new("many-keys", "DBSIZE, SCAN, KEYS and whole copies of a million keys, beside writes", 1, 1, ManyKeys.Run),
+    new(
+        "collections",
+        "pushes, pops and ZADDs on a thousand and a million elements; then whole copies",
+        3,
+        1,
+        LargeCollections.Run
+    ),
     .. Watches.All,
     new("large-writes", "MSETs of 7 MiB over a link of 100 Mbit/s", 20, 1, LargeWrites.Run),
     .. Shortages.All,

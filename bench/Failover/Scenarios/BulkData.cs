@@ -24,6 +24,30 @@ internal sealed record BulkData(int Keys, int ValueBytes)
         return $"{process.WorkingSet64 / 1_000_000} MB";
     }
 
+    public static async Task Read(LocalFormation formation, RunningNode node, string path)
+    {
+        await using var body = await formation.Http.GetStreamAsync($"{node.Http}{path}");
+        await body.CopyToAsync(Stream.Null);
+    }
+
+    /// <summary>Grows the log until the node starts a snapshot, then waits for it to finish.</summary>
+    public static async Task Snapshot(LocalFormation formation, RunningNode node)
+    {
+        await using var redis = await Connect(node);
+        var directory = Path.Combine(formation.Directory, node.Name, "partition-0");
+        var existing = Directory.GetFiles(directory, "*.snapshot");
+        var filler = new string('x', 16_000);
+        using var timeout = new CancellationTokenSource(Stage.Patience * 5);
+        while (!Directory.GetFiles(directory, "*.snapshot").Except(existing).Any())
+        {
+            timeout.Token.ThrowIfCancellationRequested();
+            if (Directory.GetFiles(directory, "*.snapshot.tmp") is [])
+                await redis.GetDatabase().StringSetAsync("filler", filler);
+            else
+                await Task.Delay(10);
+        }
+    }
+
     public async Task Load(RunningNode node)
     {
         await using var redis = await Connect(node);

@@ -7,7 +7,6 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static class ManyKeys
 {
     private const int AtOnce = 1_000;
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StartPerMillionKeys = TimeSpan.FromSeconds(3);
 
     public static Task<Row> Run(Order order) => Stage.On(order.Options, formation => Run(order, formation));
@@ -31,9 +30,10 @@ internal static class ManyKeys
             ("resident", BulkData.Resident(primary)),
         };
         var broken = new List<string>();
+        var pauses = new WritePauses(crowd, columns, broken);
         var counts = new List<TimeSpan>();
-        await Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
-        await Beside(
+        await pauses.Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
+        await pauses.Beside(
             "DBSIZE",
             async () =>
             {
@@ -45,7 +45,7 @@ internal static class ManyKeys
                 }
             }
         );
-        await Beside(
+        await pauses.Beside(
             "SCAN",
             async () =>
             {
@@ -56,10 +56,10 @@ internal static class ManyKeys
                     broken.Add($"SCAN found {found} keys");
             }
         );
-        await Beside("KEYS", () => redis.GetDatabase().ExecuteAsync("KEYS", "key-12345*"));
-        await Beside("GET /state", () => Read("/state"));
-        await Beside("export", () => Read("/state/export"));
-        await Beside("snapshot", Snapshot);
+        await pauses.Beside("KEYS", () => redis.GetDatabase().ExecuteAsync("KEYS", "key-12345*"));
+        await pauses.Beside("GET /state", () => BulkData.Read(formation, primary, "/state"));
+        await pauses.Beside("export", () => BulkData.Read(formation, primary, "/state/export"));
+        await pauses.Beside("snapshot", () => BulkData.Snapshot(formation, primary));
         await crowd.Stop();
 
         var after = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Patience);
@@ -68,23 +68,6 @@ internal static class ManyKeys
         columns.Insert(1, ("one DBSIZE, p50", Row.Us(counts, 0.5)));
         await Restart(await server.DatabaseSizeAsync());
         return new Row("many-keys", columns, broken);
-
-        // Grows the log until the primary starts a snapshot, then waits for it to finish.
-        async Task Snapshot()
-        {
-            var directory = Path.Combine(formation.Directory, primary.Name, "partition-0");
-            var existing = Directory.GetFiles(directory, "*.snapshot");
-            var filler = new string('x', 16_000);
-            using var timeout = new CancellationTokenSource(Stage.Patience * 5);
-            while (!Directory.GetFiles(directory, "*.snapshot").Except(existing).Any())
-            {
-                timeout.Token.ThrowIfCancellationRequested();
-                if (Directory.GetFiles(directory, "*.snapshot.tmp") is [])
-                    await redis.GetDatabase().StringSetAsync("filler", filler);
-                else
-                    await Task.Delay(10);
-            }
-        }
 
         async Task Restart(long keys)
         {
@@ -118,25 +101,6 @@ internal static class ManyKeys
             await using var again = await BulkData.Connect(restarted);
             if (await again.GetServers().Single().DatabaseSizeAsync() is var found && found != keys)
                 broken.Add($"{found} of {keys} keys are left after the restart");
-        }
-
-        async Task Beside(string what, Func<Task> look)
-        {
-            await crowd.More(100, Stage.Patience);
-            var start = Stopwatch.GetTimestamp();
-            await look();
-            var end = Stopwatch.GetTimestamp();
-            await crowd.More(10, Stage.Patience);
-            var pause = crowd.LongestPause(start, end);
-            columns.Add(($"beside {what}", $"{Row.Ms(pause)} of {Row.Ms(Stopwatch.GetElapsedTime(start, end))}"));
-            if (pause > LongestPause)
-                broken.Add($"beside {what} no write was acknowledged for {Row.Ms(pause)}");
-        }
-
-        async Task Read(string path)
-        {
-            await using var body = await formation.Http.GetStreamAsync($"{primary.Http}{path}");
-            await body.CopyToAsync(Stream.Null);
         }
     }
 }
