@@ -10,6 +10,7 @@ namespace Failover.Core.Replication;
 public sealed partial class Replica
 {
     private const int MaxRenderedBytes = 256 * 1024;
+    private const int MaxRenderedRecords = 4096;
 
     private readonly List<ReplicaInput> _readsWithoutLease = [];
     private readonly Queue<(ReplicaInput Read, long Time)> _readsAwaitingStamp = new();
@@ -106,7 +107,8 @@ public sealed partial class Replica
         if (
             time == 0
             || key.Length == 0
-            || _map.Entries.ItemOf(key) is not { Value.Collection.Size: > MaxRenderedBytes } item
+            || _map.Entries.ItemOf(key)
+                is not { Value.Collection: { Size: > MaxRenderedBytes } or { Records: > MaxRenderedRecords } } item
         )
             return new RequestOutcome.ReadOne(Find(key, time));
         var single = new StoredMap { Time = time };

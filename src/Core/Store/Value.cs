@@ -46,6 +46,9 @@ internal abstract class Collection
     /// <summary>Approximate memory use.</summary>
     public abstract long Size { get; }
 
+    /// <summary>The number of records, which bounds the work of reading it whole.</summary>
+    public abstract int Records { get; }
+
     /// <summary>Small edits that build it from the type's empty value, so that it can be copied in slices.</summary>
     public abstract IEnumerable<(byte Operation, Bytes[] Arguments)> Rebuild();
 }

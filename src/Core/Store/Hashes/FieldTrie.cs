@@ -20,6 +20,7 @@ internal sealed class FieldTrie : Collection
 
     public int Count { get; private set; }
     public override long Size => _size;
+    public override int Records => Count;
 
     public FieldTrie Fork() =>
         new()

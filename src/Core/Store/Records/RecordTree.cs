@@ -31,6 +31,8 @@ internal sealed class RecordTree(RecordTree.Node root) : Collection
     /// <summary>Array headers and branches add about an eighth.</summary>
     public override long Size => root.Bytes + (root.Bytes / 8);
 
+    public override int Records => root.Count;
+
     /// <param name="first">The index of the leaf's first record.</param>
     public byte[] LeafAt(int index, out int first)
     {
