@@ -1,12 +1,17 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/comparison.md.
 //   dotnet run -c Release --project bench/SideBySide -- [disk|memory|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
+//   dotnet run -c Release --project bench/SideBySide -- queues [--framework NAME…] [--system NAME…] [--jobs N] [--faults K]
 using System.CommandLine;
 using Failover.Bench;
 using Failover.Bench.SideBySide;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Bench.SideBySide.Queues;
 using Failover.Bench.SideBySide.Workloads;
 using Failover.Formation;
+
+if (args is [HangfireJobs.Verb, var role])
+    return HangfireJobs.Run(role);
 
 var measures = new Argument<Measure[]>("measure")
 {
@@ -26,6 +31,7 @@ var command = new RootCommand("Ours beside etcd, Redis with Sentinel, and Garnet
     rounds,
     only,
     roundTrips,
+    QueueTable.Command(),
 };
 command.SetAction(
     async (arguments, stop) =>

@@ -90,6 +90,14 @@ internal abstract class Contestant : IAsyncDisposable
         _processes.Add(Process.Start("/bin/sh", ["-c", Become, "sh", log, program, .. arguments]));
     }
 
+    /// <summary>Repeats the command of a process that was killed.</summary>
+    protected async Task RunAgain(int process)
+    {
+        using var killed = _processes[process];
+        await killed.WaitForExitAsync();
+        _processes[process] = Process.Start(killed.StartInfo)!;
+    }
+
     /// <summary>Free ports, for servers that cannot choose one.</summary>
     protected static int[] FreePorts(int count)
     {
@@ -104,7 +112,10 @@ internal abstract class Contestant : IAsyncDisposable
 
     /// <summary>Asks again and again until the answer is yes. No answer is a no.</summary>
     /// <exception cref="InvalidOperationException">A process has ended instead.</exception>
-    protected async Task Until(Func<Task<bool>> ask, CancellationToken cancellation)
+    protected Task Until(Func<Task<bool>> ask, CancellationToken cancellation) => Until(ask, null, cancellation);
+
+    /// <param name="killed">A process that may have exited.</param>
+    protected async Task Until(Func<Task<bool>> ask, int? killed, CancellationToken cancellation)
     {
         while (true)
         {
@@ -117,7 +128,7 @@ internal abstract class Contestant : IAsyncDisposable
             {
                 // It does not listen yet.
             }
-            if (_processes.FindIndex(p => p.HasExited) is >= 0 and var ended)
+            if (_processes.FindIndex(p => p.HasExited) is >= 0 and var ended && ended != killed)
                 throw new InvalidOperationException(
                     File.ReadLines(Path.Combine(Files, $"{ended}.log")).LastOrDefault()
                 );

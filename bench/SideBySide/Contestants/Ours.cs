@@ -7,7 +7,7 @@ namespace Failover.Bench.SideBySide.Contestants;
 /// <summary>This product, as <c>failover up</c> starts it: a monitor and two data nodes.</summary>
 /// <param name="speaksRedis">Whether clients use the Redis protocol, and not HTTP.</param>
 /// <param name="options">Further options of <c>failover up</c>.</param>
-internal sealed class Ours(bool speaksRedis, params string[] options) : Contestant
+internal sealed class Ours(bool speaksRedis, params string[] options) : Contestant, ISentinelSystem
 {
     private LocalFormation? _formation;
     private IReadOnlyList<RunningNode> _nodes = [];
@@ -38,20 +38,31 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
 
     public override IReadOnlyList<int> Processes => [.. _nodes.Select(n => n.Pid!.Value)];
 
+    public IReadOnlyList<int> Sentinels => [.. Enumerable.Range(0, Servers).Select(Port)];
+
+    private LocalFormation Formation => _formation ?? throw new InvalidOperationException("not started");
+
     public override async Task<int> Start(CancellationToken cancellation)
     {
         _formation = await LocalFormation.Start(options);
         _nodes = _formation.Nodes;
+        return await InSync(cancellation);
+    }
+
+    public async Task<int> InSync(CancellationToken cancellation)
+    {
         var copies = _nodes.Count(n => n.Roles.Contains("data"));
-        var cluster = await _formation
-            .Until(
-                _nodes[0].Name,
-                c => c.Serves() && c.InSync().Length == copies,
-                "all in sync",
-                TimeSpan.FromMinutes(1)
-            )
-            .WaitAsync(cancellation);
+        var cluster = await Reports(c => c.Serves() && c.InSync().Length == copies, "all in sync", cancellation);
         return _nodes.Index().Single(n => n.Item.Name == cluster.Primary()).Index;
+    }
+
+    public Task Replaced(int server, CancellationToken cancellation) =>
+        Reports(c => c.Serves() && c.Primary() != _nodes[server].Name, "a successor serves", cancellation);
+
+    public async Task Restart(int server)
+    {
+        await Formation.StartNode(_nodes[server].Name);
+        _nodes = Formation.Nodes;
     }
 
     public int Port(int server) => new Uri($"redis://{_nodes[server].Redis}").Port;
@@ -65,6 +76,9 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
             await _formation.DisposeAsync();
         await base.DisposeAsync();
     }
+
+    private Task<JsonElement> Reports(Func<JsonElement, bool> condition, string what, CancellationToken cancellation) =>
+        Formation.Until(_nodes[0].Name, condition, what, TimeSpan.FromMinutes(1)).WaitAsync(cancellation);
 
     internal sealed class Client(string endpoint) : IClient
     {

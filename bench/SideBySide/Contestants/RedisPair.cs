@@ -5,11 +5,12 @@ namespace Failover.Bench.SideBySide.Contestants;
 /// <summary>A primary and one replica of Redis or Valkey: the program in <c>REDIS_SERVER</c>, or <c>redis-server</c>.</summary>
 /// <param name="persistence">Lines of the servers' configuration.</param>
 /// <param name="sentinels">None, or three for failover.</param>
-internal sealed class RedisPair(string persistence, int sentinels = 0) : Contestant
+internal sealed class RedisPair(string persistence, int sentinels = 0) : Contestant, ISentinelSystem
 {
     public const string Always = "appendonly yes\nappendfsync always";
     public const string InMemory = "appendonly no";
     private const int DownAfterMilliseconds = 200;
+    private const string Name = "data";
 
     private int[] _ports = [];
 
@@ -24,6 +25,14 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
         ];
 
     public override int Servers => 2;
+
+    /// <summary>
+    /// Shortens Sentinel's timers for a series of faults. By default, it takes over 20 s to turn a former primary into
+    /// a replica, and 6 minutes to repeat a split vote.
+    /// </summary>
+    public bool RecoversQuickly { get; init; }
+
+    public IReadOnlyList<int> Sentinels => _ports[Servers..];
 
     public int Port(int server) => _ports[server];
 
@@ -44,15 +53,19 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
             Start(
                 port,
                 [
-                    $"sentinel monitor m 127.0.0.1 {_ports[0]} 2",
-                    $"sentinel down-after-milliseconds m {DownAfterMilliseconds}",
+                    $"sentinel monitor {Name} 127.0.0.1 {_ports[0]} 2",
+                    $"sentinel down-after-milliseconds {Name} {DownAfterMilliseconds}",
                 ],
                 "--sentinel"
             );
         foreach (var port in _ports[Servers..])
         {
-            await Reports(port, "num-slaves 1", "SENTINEL", "MASTER", "m");
-            await Reports(port, $"num-other-sentinels {sentinels - 1}", "SENTINEL", "MASTER", "m");
+            await Reports(port, "num-slaves 1", "SENTINEL", "MASTER", Name);
+            await Reports(port, $"num-other-sentinels {sentinels - 1}", "SENTINEL", "MASTER", Name);
+            if (!RecoversQuickly)
+                continue;
+            await Reports(port, "OK", "SENTINEL", "SET", Name, "failover-timeout", "3000");
+            await Reports(port, "OK", "SENTINEL", "DEBUG", "info-period", "1000", "publish-period", "1000");
         }
         return 0;
 
@@ -63,6 +76,28 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
             );
     }
 
+    public async Task<int> InSync(CancellationToken cancellation)
+    {
+        var primary = 0;
+        await Until(
+            async () =>
+            {
+                primary = await Primary(cancellation);
+                var replication = await Ask(_ports[primary], cancellation, "INFO", "replication");
+                var views = await AskSentinels("REPLICAS", cancellation);
+                return replication.Contains("state=online", StringComparison.Ordinal)
+                    && views.All(view => Regex.IsMatch(view, "flags slave .*master-link-status ok"));
+            },
+            cancellation
+        );
+        return primary;
+    }
+
+    public Task Replaced(int server, CancellationToken cancellation) =>
+        Until(async () => await Primary(cancellation) != server, killed: server, cancellation);
+
+    public Task Restart(int server) => RunAgain(server);
+
     /// <summary>A promoted replica has no replica to wait for. Like our promoted standby, it continues with one copy.</summary>
     public override IClient Connect(int server) => new RespClient(_ports[server], waits: server == 0);
 
@@ -70,6 +105,16 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
         Regex
             .Matches(await Ask(_ports[0], cancellation, "INFO", "server"), @"(redis|valkey)_version:(\S+)")[^1]
             .Result("$1 $2");
+
+    /// <exception cref="InvalidOperationException">The Sentinels disagree.</exception>
+    private async Task<int> Primary(CancellationToken cancellation)
+    {
+        var address = (await AskSentinels("GET-MASTER-ADDR-BY-NAME", cancellation)).Distinct().Single();
+        return Array.FindIndex(_ports, port => address == $"127.0.0.1 {port}");
+    }
+
+    private Task<string[]> AskSentinels(string question, CancellationToken cancellation) =>
+        Task.WhenAll(Sentinels.Select(port => Ask(port, cancellation, "SENTINEL", question, Name)));
 
     private static async Task<string> Ask(int port, CancellationToken cancellation, params string[] command)
     {
