@@ -1,0 +1,2 @@
+// Formations that compete for CPU time fail over.
+[assembly: CollectionBehavior(DisableTestParallelization = true)]
