@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createKeyv } from '@keyv/redis';
 import { createAdapter } from '@socket.io/redis-adapter';
-import { Queue } from 'bullmq';
 import { createCache } from 'cache-manager';
 import { RedisStore } from 'connect-redis';
 import express from 'express';
@@ -152,12 +151,6 @@ const tests = {
     await cache.clear();
     assert.equal(await cache.get('key-1'), undefined);
     await cache.disconnect();
-  },
-
-  async 'BullMQ is refused'() {
-    const queue = new Queue('jobs', { connection: monitor });
-    await assert.rejects(queue.add('job', {}), /Unknown Redis command/);
-    await queue.close();
   },
 
   async 'publish and subscribe, at different nodes'() {

@@ -14,7 +14,6 @@ import flask_caching
 import flask_limiter
 import hiredis
 import redis
-import rq
 from redis.sentinel import Sentinel
 
 STEPS = 60
@@ -122,34 +121,20 @@ def flask_cache():
     keeps_and_clears(flask_caching.Cache(flask.Flask("shop"), config=config))
 
 
-def flask_limit():
-    def browser(strategy):
-        app = flask.Flask("shop")
-        app.testing = True
-        app.route("/")(lambda: "hello")
-        flask_limiter.Limiter(lambda: strategy, app=app, default_limits=["30/hour"], storage_uri=url, strategy=strategy)
-        return app.test_client()
-
-    fixed, answers = browser("fixed-window"), []
-    across_a_kill(lambda _: answers.append(fixed.get("/").status_code))
+def flask_limit(strategy):
+    app = flask.Flask("shop")
+    app.testing = True
+    app.route("/")(lambda: "hello")
+    flask_limiter.Limiter(lambda: strategy, app=app, default_limits=["30/hour"], storage_uri=url, strategy=strategy)
+    browser, answers = app.test_client(), []
+    across_a_kill(lambda _: answers.append(browser.get("/").status_code))
     assert answers == [200] * 30 + [429] * (STEPS - 30)
-    is_refused(lambda: browser("moving-window").get("/"))
 
 
 def celery_results():
     app = celery.Celery(broker=url, backend=url)
     across_a_kill(lambda i: app.backend.mark_as_done(f"task-{i}", i))
     assert [app.AsyncResult(f"task-{i}").get(timeout=5) for i in range(STEPS)] == list(range(STEPS))
-    is_refused(lambda: app.send_task("work", retry=False))
-
-
-def is_refused(use):
-    try:
-        use()
-    except Exception as refusal:  # pylint: disable=broad-except
-        assert re.search("unknown (redis )?command", str(refusal), re.IGNORECASE), refusal
-    else:
-        raise AssertionError("it was not refused")
 
 
 failed = 0
@@ -160,9 +145,9 @@ for name, test in {
     "redis-py without hiredis": without_hiredis,
     "Django's cache and sessions": django_cache_and_session,
     "Flask-Caching": flask_cache,
-    "Flask-Limiter's fixed window; the moving one is refused": flask_limit,
-    "Celery's results; its broker is refused": celery_results,
-    "RQ is refused": lambda: is_refused(lambda: rq.Queue(connection=redis.Redis(**monitor)).enqueue("os.getcwd")),
+    "Flask-Limiter's fixed window": lambda: flask_limit("fixed-window"),
+    "Flask-Limiter's moving window": lambda: flask_limit("moving-window"),
+    "Celery's results": celery_results,
 }.items():
     try:
         test()
