@@ -56,7 +56,7 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
         return client.Gone.IsCompleted ? Reply.Encoded(default) : Reply.NullArray;
 
         // The router asks before each attempt, so a request that it holds during a failover takes nothing for a client that has left.
-        Bytes? UnlessGone() => client.Gone.IsCompleted ? leave : default(Bytes?);
+        Bytes? UnlessGone() => client.HasLeft() ? leave : default(Bytes?);
 
         async Task<bool> IsCalled(Wait waiting)
         {

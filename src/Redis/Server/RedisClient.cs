@@ -4,7 +4,8 @@ namespace Failover.Redis.Server;
 
 /// <summary>A connection's protocol state. The event loop uses it, or the one task that the connection is waiting for.</summary>
 /// <param name="wake">Makes the connection look for messages, from any thread.</param>
-internal sealed class RedisClient(Action wake)
+/// <param name="isEnding">See <see cref="Transport.Clients.IClientLink.IsEnding"/>.</param>
+internal sealed class RedisClient(Action wake, Func<bool> isEnding)
 {
     public const int MaxMessageBytes = 32 << 20;
 
@@ -62,6 +63,17 @@ internal sealed class RedisClient(Action wake)
     }
 
     public void Depart() => _gone.TrySetResult();
+
+    /// <summary>
+    /// On the event loop. A node that was stalled finds a request and the end of its connection together, and has read only the
+    /// request so far.
+    /// </summary>
+    public bool HasLeft()
+    {
+        if (!Gone.IsCompleted && isEnding())
+            Depart();
+        return Gone.IsCompleted;
+    }
 
     public void DropMessages()
     {

@@ -37,7 +37,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     {
         (_server, _link) = (server, link);
         _parser = new RequestParser(server.Options.Limits.BodyBytes);
-        _client = new RedisClient(Schedule)
+        _client = new RedisClient(Schedule, () => link.IsEnding)
         {
             Id = server.NextClientId(),
             IsAuthenticated = server.Options.IsPassword is null,

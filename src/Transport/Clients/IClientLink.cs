@@ -6,6 +6,9 @@ internal interface IClientLink
     /// <summary>While false, the client's bytes stay in the kernel.</summary>
     bool IsReading { set; }
 
+    /// <summary>Whether the client's end of input is waiting to be read. It may cost a system call, and may miss one.</summary>
+    bool IsEnding => false;
+
     /// <summary>Starts the calls to the protocol, from any thread.</summary>
     /// <returns>Completes when the link is closed.</returns>
     Task Run(IClientProtocol protocol);

@@ -54,6 +54,9 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
         }
     }
 
+    public bool IsEnding =>
+        _closed.Task.IsCompleted || (socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0);
+
     public Task Run(IClientProtocol protocol)
     {
         (_protocol, socket.Blocking, socket.NoDelay) = (protocol, false, true);

@@ -104,6 +104,33 @@ public sealed class QueueTests(UsualFormation usual)
     }
 
     [Fact]
+    public async Task A_client_that_left_while_its_node_was_frozen_takes_nothing()
+    {
+        var (formation, cluster) = await usual.Whole();
+        var node = cluster.Primary()!;
+        using var producer = await Collections.Connect(formation, node);
+        producer.Ask("RPUSH", "abandoned", "job");
+        for (var round = 0; round < 50; round++)
+        {
+            using (var client = await Collections.Connect(formation, node))
+            {
+                client.Ask("PING");
+                formation.Freeze(node);
+                await Until(() => Task.FromResult(IsStopped(formation.Node(node).Pid)), "the node is frozen");
+                client.Send("BLPOP", "abandoned", "0");
+            }
+
+            formation.Thaw(node);
+            Assert.Equal(":1", producer.Ask("LLEN", "abandoned"));
+        }
+
+        static bool IsStopped(int? pid) =>
+            Directory
+                .GetDirectories($"/proc/{pid}/task")
+                .All(thread => File.ReadAllText($"{thread}/status").Contains("State:\tT", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Subscribers_on_all_nodes_are_counted_and_get_each_notification_once()
     {
         var (formation, _) = await usual.Whole();
