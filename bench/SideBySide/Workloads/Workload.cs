@@ -52,6 +52,17 @@ internal sealed record Workload(string Name, Func<int, string[][]> Operation)
             Keys = 1,
         },
         new(
+            "queue: LPUSH + RPOP",
+            _ =>
+                [
+                    ["LPUSH", "q", Value],
+                    ["RPOP", "q"],
+                ]
+        )
+        {
+            Keys = 1,
+        },
+        new(
             "HSET, a hash of 5,000 fields",
             n =>
                 [

@@ -4,6 +4,9 @@ namespace Failover.Core.Store.Records;
 /// <remarks>All indexes refer to <see cref="Before"/>, which does not show the collected changes.</remarks>
 internal sealed class RecordEdit(RecordSequence before)
 {
+    [ThreadStatic]
+    private static (PackedBuffer Splices, PackedBuffer Inserted)? _scratch;
+
     private readonly List<Change> _changes = [];
 
     /// <param name="Order">Orders insertions at one index. If it is equal, their content does.</param>
@@ -53,8 +56,9 @@ internal sealed class RecordEdit(RecordSequence before)
     public Bytes Encode()
     {
         _changes.Sort();
-        var (splices, inserted) = (new PackedBuffer(maxRetainedBytes: 0), new PackedBuffer());
-        for (var i = 0; i < _changes.Count; inserted.Length = 0)
+        var (splices, inserted) = _scratch ??= (new PackedBuffer(), new PackedBuffer());
+        (splices.Length, inserted.Length) = (0, 0);
+        for (var i = 0; i < _changes.Count; inserted.Clear())
         {
             var (start, end) = (_changes[i].Index, _changes[i].Index);
             for (; i < _changes.Count && _changes[i].Index <= end; i++)
