@@ -21,6 +21,9 @@ internal sealed class Recollection(NodeId self, Incarnation incarnation)
 
     private readonly Dictionary<NodeId, RegisterMessage.Promise> _told = [];
     private readonly HashSet<NodeId> _asked = [];
+
+    /// <summary>The voters of every state that it has heard of. A former voter's state may not name those who know what came later.</summary>
+    private readonly List<NodeId> _voters = [];
     private Ballot _highest;
     private Ballot _ballot;
     private FormationState? _newest;
@@ -34,6 +37,7 @@ internal sealed class Recollection(NodeId self, Incarnation incarnation)
     /// <summary>There is a formation, so there may be something to remember.</summary>
     public void Begin(FormationState known, Ballot promised, Instant now, ICollection<AcceptorEffect> effects)
     {
+        Include(known);
         if (_newest is not null)
             return;
         (_newest, _highest, _overtaken) = (known, promised, true);
@@ -80,13 +84,16 @@ internal sealed class Recollection(NodeId self, Incarnation incarnation)
         _told[from] = promise;
         if (promise.State is not null && promise.AcceptedAt > _newestAt)
             (_newest, _newestAt) = (promise.State, promise.AcceptedAt);
+        Include(_newest!);
         AskMissing(effects);
         return _newestAt != Ballot.None && IsEnough ? new AcceptorState(_ballot, _newestAt, _newest) : null;
     }
 
+    private void Include(FormationState state) => _voters.AddRange([.. state.Electorate.All.Except(_voters)]);
+
     private void AskMissing(ICollection<AcceptorEffect> effects)
     {
-        foreach (var voter in _newest!.Electorate.All)
+        foreach (var voter in _voters)
         {
             if (voter != self && !_told.ContainsKey(voter) && _asked.Add(voter))
                 effects.Add(new AcceptorEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));

@@ -189,6 +189,20 @@ public sealed class ForgetfulAcceptorTests : AcceptorStories
     }
 
     [Fact]
+    public void It_also_asks_the_voters_that_an_outdated_state_does_not_name()
+    {
+        GivenNoMemory();
+        var outdated = Older with { Voters = [A], Former = [A, B] };
+        Step(new AcceptorInput.Remembered(outdated));
+        Tells(B, Round(7), outdated);
+        Learns(Newer);
+
+        Spelled.Equal([Asks(C, _asked)], Step(AcceptorInput.DeadlineReached.Instance));
+        Tells(C, Round(8), Newer);
+        Spelled.Same(Newer, Kept.State);
+    }
+
+    [Fact]
     public void It_is_still_without_memory_after_a_restart()
     {
         GivenNoMemory();
