@@ -80,8 +80,8 @@ internal static class CombiningCommands
             else if (isWeighted && args[i].Is("AGGREGATE"u8) && i + 1 < args.Length)
                 aggregate =
                     args[++i].Is("SUM"u8) ? Sum
-                    : args[i].Choose("MIN"u8, "MAX"u8) ? double.MinNumber
-                    : double.MaxNumber;
+                    : args[i].Choose("MIN"u8, "MAX"u8) ? Min
+                    : Max;
             else if (operation != Operation.Cardinality && target is null && args[i].Is("WITHSCORES"u8))
                 withScores = true;
             else if (operation == Operation.Cardinality && args[i].Is("LIMIT"u8) && i + 1 < args.Length)
@@ -136,6 +136,11 @@ internal static class CombiningCommands
     }
 
     private static double Sum(double left, double right) => NotNaN(left + right);
+
+    /// <summary>A tie keeps the first score, and so does NaN.</summary>
+    private static double Min(double left, double right) => right < left ? right : left;
+
+    private static double Max(double left, double right) => right > left ? right : left;
 
     private static double NotNaN(double score) => double.IsNaN(score) ? 0 : score;
 }

@@ -125,11 +125,14 @@ public sealed class RandomCollectionsTests(RedisAndNode servers) : IClassFixture
             _ => server.Ask(request),
         };
 
-        // Redis does not always find the shortest digits of a score.
+        // Redis does not always find the shortest digits of a score, and its ZSCAN spells scores in a second way.
+        var scores = request[0] is "ZSCAN" or "zscan"
+            ? @"-?\d[\d.]*(e[+-]\d+)?"
+            : @"-?[\d.]{15,}(e[+-]\d+)?|-?[\d.]+e\+\d+";
         reply = Regex.Replace(
             reply,
-            @"(\$\d+\||,)(?<n>-?[\d.]{15,}(e[+-]\d+)?|-?[\d.]+e\+\d+)(?=\||$)",
-            m => $"{double.Parse(m.Groups["n"].Value)}"
+            $@"(\$\d+\||,)(?<n>{scores})(?=\||$)",
+            m => $"{double.Parse(m.Groups["n"].Value) + 0.0}"
         );
 
         // Without what also differs between two Redis servers: orders, clocks and memory layouts.
