@@ -94,7 +94,7 @@ internal sealed class HistoryBlock(int capacity, LargeValues large)
         var payload = _bytes.AsSpan(at + HeaderBytes + header.KeyLength, header.ValueLength);
         Value? value =
             (ChangeKind)header.Kind != ChangeKind.Written ? null
-            : header.IsLarge ? large.Find(MemoryMarshal.Read<long>(payload))
+            : header.IsLarge ? large.Find(DataType.Of(header.Type), MemoryMarshal.Read<long>(payload))
             : new Value(DataType.Of(header.Type), new Bytes(payload.ToArray()));
         return new(new Bytes(KeyAt(at).ToArray()), value, Expired: (ChangeKind)header.Kind == ChangeKind.Expired);
     }

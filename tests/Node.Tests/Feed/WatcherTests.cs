@@ -88,6 +88,18 @@ public sealed class WatcherTests
     }
 
     [Fact]
+    public async Task A_long_queue_does_not_evict_a_large_document()
+    {
+        var (watch, value) = (Watch(_map), new string('1', 10_000));
+        await watch.Expect("Complete");
+        _map.Put("a/1", value);
+
+        Execute(1, DataType.List.FromJson("queue", $"[\"{new string('x', 2 * HistoryBytes)}\"]")!.Value);
+
+        await watch.Expect($"a/1={value}");
+    }
+
+    [Fact]
     public async Task A_node_that_is_behind_says_so_and_repeats_nothing()
     {
         _map.Put("a/1", 1);
