@@ -54,10 +54,7 @@ internal static class RedisImport
         void Refuse(string key, string why)
         {
             Interlocked.Increment(ref refused);
-            var name = key.Split('\u001f', 2) is [['d', 'b', .. var database], var rest]
-                ? $"{Show(rest)} of database {database}"
-                : Show(key);
-            error.WriteLine($"failover: skipped key {name}: {why}");
+            error.WriteLine($"failover: skipped key {Show(key)}: {why}");
         }
     }
 
@@ -73,5 +70,11 @@ internal static class RedisImport
             _ => failure.Message,
         };
 
-    private static string Show(string key) => $"{JsonBytes.ToJson(new Bytes(key).Span)}";
+    /// <param name="key">As the map names it: behind its database's prefix.</param>
+    private static string Show(Bytes key) =>
+        key.Span.IndexOf((byte)0x1F) is > 2 and var end
+        && key.Span.StartsWith("db"u8)
+        && int.TryParse(key.Span[2..end], out var database)
+            ? $"{JsonBytes.ToJson(key.Span[(end + 1)..])} of database {database}"
+            : $"{JsonBytes.ToJson(key.Span)}";
 }

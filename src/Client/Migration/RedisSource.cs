@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Failover.Client.Api;
 using Failover.Core.Store;
 using StackExchange.Redis;
@@ -126,17 +127,15 @@ internal sealed class RedisSource : IAsyncDisposable
     )
     {
         var bytes = (byte[]?)key ?? [];
+        var name = $"{new Bytes((byte[])[.. Encoding.ASCII.GetBytes(KeyList.PrefixOf(database)), .. bytes])}";
         if (database >= KeyList.Databases || bytes is [])
         {
-            refuse(
-                $"{KeyList.PrefixOf(database)}{new Bytes(bytes)}",
-                bytes is [] ? "the key is empty" : $"there are only {KeyList.Databases} databases"
-            );
+            refuse(name, bytes is [] ? "the key is empty" : $"there are only {KeyList.Databases} databases");
             yield break;
         }
 
         var value = new RedisValueReader((command, args) => server.ExecuteAsync(database, command, args), key);
-        var (name, part) = ($"{KeyList.KeyIn(database, bytes)}", 0);
+        var part = 0;
         var (type, ttl) = await value.DescribeAsync();
         if (value.Parts(type) is not { } parts)
         {
@@ -144,7 +143,22 @@ internal sealed class RedisSource : IAsyncDisposable
             yield break;
         }
 
-        await foreach (var json in parts)
-            yield return new MapLine(name, json, ttl, Type: type, Part: ++part > 1 ? part : null);
+        await using var reader = parts.GetAsyncEnumerator();
+        while (await Next())
+            yield return new MapLine(name, reader.Current, ttl, Type: type, Part: ++part > 1 ? part : null);
+
+        // The key may have been replaced or deleted meanwhile, or the user may not read it.
+        async Task<bool> Next()
+        {
+            try
+            {
+                return await reader.MoveNextAsync();
+            }
+            catch (RedisServerException error)
+            {
+                refuse(name, part == 0 ? error.Message : $"{error.Message}; its first parts remain");
+                return false;
+            }
+        }
     }
 }

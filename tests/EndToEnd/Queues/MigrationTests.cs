@@ -77,6 +77,11 @@ public sealed class MigrationTests
         var denied = await formation.Run("import", $"redis://:guess@127.0.0.1:{port}");
         var run = await formation.Run("import", $"redis://:p%40ss@127.0.0.1:{port}");
 
+        redis.Ask("ACL", "SETUSER", "limited", "on", ">secret", "allkeys", "allchannels", "+@all", "-get");
+        var limited = await formation.Run("import", $"redis://limited:secret@127.0.0.1:{port}/3");
+
+        Assert.Equal((1, "imported 0 keys"), (limited.ExitCode, limited.Output.Trim()));
+        Assert.Contains("of database 3: NOPERM", limited.Error, StringComparison.Ordinal);
         Assert.Equal((1, ""), (denied.ExitCode, denied.Output));
         Assert.Equal($"failover: cannot read 127.0.0.1:{port}: the password is missing or wrong", denied.Error.Trim());
         Assert.Equal((1, "imported 8 keys"), (run.ExitCode, run.Output.Trim()));
