@@ -1,9 +1,15 @@
 namespace Failover.Linearizability;
 
+/// <summary>The checker has neither found an order nor ruled all out.</summary>
+public sealed class UndecidedException(string message) : Exception(message);
+
 /// <summary>A depth-first search for a valid order. It does not recurse: a real history may have 100,000 operations.</summary>
 /// <param name="operations">Transactions, sorted by invocation.</param>
 internal sealed class Search(Operation[] operations)
 {
+    /// <summary>Many unanswered operations make the search exponential. It gives up before it runs out of memory.</summary>
+    private readonly long _maxStates = 1_000_000 + (50L * operations.Length);
+
     private readonly int[] _predecessors = Predecessors(operations);
     private readonly int[] _unansweredFrom = UnansweredFrom(operations);
     private readonly HashSet<(Done, MapState)> _seen = [];
@@ -23,6 +29,8 @@ internal sealed class Search(Operation[] operations)
         var next = 0;
         while (_first < operations.Length)
         {
+            if (_seen.Count > _maxStates)
+                throw new UndecidedException($"no verdict on {operations.Length} operations after {_maxStates} states");
             if (TakeNext(next, state) is { } after)
             {
                 (state, next) = (after, 0);

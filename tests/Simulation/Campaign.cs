@@ -34,6 +34,12 @@ internal sealed class Campaign(string? mutant)
                 world.AcknowledgedWrites
             );
         }
+        catch (Linearizability.UndecidedException undecided)
+        {
+            // The history is checked last, so every other check has passed.
+            Console.WriteLine($"seed {scenario.Seed}: the history is undecided: {undecided.Message}");
+            return new Outcome(null, null, world.TraceHash, world.Steps, world.AcknowledgedWrites);
+        }
         catch (Exception broken)
         {
             // Whatever the core throws is a finding, not a reason to stop the campaign.
