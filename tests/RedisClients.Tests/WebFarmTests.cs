@@ -76,8 +76,9 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
         Assert.Equal(books, await Get(second, "books"));
         await second.Services.GetRequiredService<IOutputCacheStore>().EvictByTagAsync("books", default);
 
-        Assert.NotEqual(books, await Render(first, "books"));
+        // The store does not wait for its deletions. This read follows them on the same connection.
         Assert.Equal(games, await Get(second, "games"));
+        Assert.NotEqual(books, await Render(first, "books"));
 
         Task<WebApplication> Server(string node) =>
             Start(

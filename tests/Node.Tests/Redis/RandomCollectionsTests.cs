@@ -4,6 +4,7 @@ using static Failover.Node.Tests.Redis.RedisConversation;
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>Random requests on collections get the same replies and keyspace notifications from Redis and from a node.</summary>
+[Trait("Tier", "Slow")]
 public sealed class RandomCollectionsTests(RedisAndNode servers) : IClassFixture<RedisAndNode>, IDisposable
 {
     private const int Requests = 700;
