@@ -6,7 +6,7 @@ internal readonly record struct JobEvent(int Id, DateTimeOffset At);
 /// <summary>A time in which the producer was enqueueing.</summary>
 internal readonly record struct Period(DateTimeOffset From, DateTimeOffset To);
 
-/// <summary>What happened to one framework's jobs.</summary>
+/// <summary>Job counts for one framework.</summary>
 /// <param name="Enqueued">Acknowledged enqueues for the workers.</param>
 /// <param name="Parked">Acknowledged enqueues into the queue that nothing consumes.</param>
 /// <param name="StillQueued">The workers' jobs that were stored and unfinished at the end.</param>

@@ -28,7 +28,7 @@ internal readonly record struct Ticket(long Order, long Id) : IComparable<Ticket
     public int CompareTo(Ticket other) => (Order, Id).CompareTo((other.Order, other.Id));
 }
 
-/// <summary>What a blocked command needs from one key.</summary>
+/// <summary>The condition on one key that unblocks a command.</summary>
 /// <param name="Key">As the map names it.</param>
 /// <param name="Group">For <c>XREADGROUP</c>.</param>
 /// <param name="After">For <c>XREAD</c>.</param>

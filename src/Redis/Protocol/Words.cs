@@ -13,7 +13,7 @@ internal static class Words
     public static long ToNumber(ReadOnlySpan<byte> text) =>
         TryNumber(text) ?? throw new ErrorReplyException("ERR value is not an integer or out of range");
 
-    /// <param name="error">Also for a text that is no number.</param>
+    /// <param name="error">The error reply, also used when the text is not a number.</param>
     public static long AtLeast(this Bytes text, long minimum, string error) =>
         TryNumber(text.Span) is { } number && number >= minimum ? number : throw new ErrorReplyException(error);
 

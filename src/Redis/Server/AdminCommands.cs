@@ -3,7 +3,7 @@ using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
 
-/// <summary><c>CONFIG</c> and <c>SLOWLOG</c>. What clients can change or inspect is kept by each partition.</summary>
+/// <summary><c>CONFIG</c> and <c>SLOWLOG</c>. Each partition stores the settings and the slow log.</summary>
 internal sealed class AdminCommands(IFormation formation, UnitRouter router, RedisOptions options)
 {
     /// <summary>The fixed settings that clients and redis-benchmark read.</summary>

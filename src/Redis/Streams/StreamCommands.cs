@@ -25,7 +25,7 @@ internal static class StreamCommands
     ];
 
     /// <param name="Limit">0 for none.</param>
-    /// <param name="End">The index of the first argument that is no option.</param>
+    /// <param name="End">The index of the first argument after the options.</param>
     private readonly record struct Options(long? MaxLength, StreamId? MinId, long Limit, bool MustExist, int End);
 
     private static Options ParseOptions(ReadOnlySpan<Bytes> args, bool isAdding)

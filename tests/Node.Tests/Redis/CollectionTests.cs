@@ -2,7 +2,7 @@ using Failover.Core.Store;
 
 namespace Failover.Node.Tests.Redis;
 
-/// <summary>What a comparison with Redis cannot show: effects, limits, partitions, upgrades and JSON.</summary>
+/// <summary>Behavior outside the differential test: effects, limits, partitions, upgrades and JSON.</summary>
 public sealed class CollectionTests
 {
     private const int Large = 3000;
