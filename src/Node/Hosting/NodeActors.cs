@@ -34,6 +34,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly PrimaryServices _services;
     private readonly NodeSettings _settings;
     private readonly NodeDirectory _disk;
+    private readonly ReplicaDisk _replicaDisk;
     private readonly ActorSystem _system;
     private readonly FailoverMetrics _metrics;
     private readonly ILogger _log;
@@ -84,6 +85,7 @@ internal sealed partial class NodeActors : IDisposable
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
         _memory = new VoterMemory(disk);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
             _knowledge.LearnPartitions(stored);
         _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
@@ -237,7 +239,7 @@ internal sealed partial class NodeActors : IDisposable
 
     private IActorRef StartReplica(PartitionId partition)
     {
-        var (store, recovered, attach) = ReplicaDisk.Open(_settings, _disk, partition, _metrics);
+        var (store, recovered, attach) = _replicaDisk.Open(partition);
         foreach (var problem in recovered.Problems)
             LogDataLost(partition, problem);
         if (recovered.TailCut is { } cut)
