@@ -7,7 +7,7 @@ internal readonly struct SegmentHeader
 {
     public const string Kind = "FOVRLOG";
 
-    /// <param name="log">Tells this log's segments from stray files. A replica's own log has the replica's id.</param>
+    /// <param name="log">Tells this log's segments from stray files. A format 3 log has its replica's id.</param>
     public SegmentHeader(int format, DataId log, long firstFrame)
     {
         Bytes =
@@ -43,7 +43,7 @@ internal readonly record struct SectionHeader(Guid Replica, int Length)
 /// </summary>
 /// <param name="Length">Bytes of content; never 0, so that zeros are never a header.</param>
 /// <param name="ContentSum">The content's checksum.</param>
-/// <param name="Number">Counts the frames of a data directory without gaps.</param>
+/// <param name="Number">Counts the frames of a log without gaps.</param>
 /// <param name="Sum">
 /// The checksum of all before it and of the segment's header: no value that a client stores looks like a frame.
 /// </param>

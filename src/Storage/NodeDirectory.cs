@@ -71,9 +71,6 @@ internal sealed class NodeDirectory : IDisposable
 
     private string Stopped => Path.Combine(Root, "stopped");
 
-    /// <summary>The path of a partition's directory, which may not exist yet.</summary>
-    public string Partition(PartitionId partition) => Path.Combine(Root, $"partition-{partition}");
-
     /// <summary>A small file of the node's own, such as its acceptor's promise.</summary>
     public DurableFile File(string name) => new(Path.Combine(Root, name), _disk);
 
@@ -89,8 +86,7 @@ internal sealed class NodeDirectory : IDisposable
     {
         if (_format >= format)
             return;
-        _format = format;
-        Save(Incarnation.Value);
+        Save(Incarnation.Value, format);
     }
 
     /// <summary>Records a graceful shutdown for the next process's <see cref="WasStopped"/>.</summary>
@@ -157,7 +153,7 @@ internal sealed class NodeDirectory : IDisposable
         return new Incarnation(next);
     }
 
-    private void Save(long incarnation)
+    private void Save(long incarnation, int format = FileFormat.Legacy)
     {
         lock (_identity)
         {
@@ -166,8 +162,9 @@ internal sealed class NodeDirectory : IDisposable
             using var writer = new BinaryWriter(content);
             writer.Write(_last);
             writer.Write(_node.Value);
-            _identity.Format = _format;
+            _identity.Format = Math.Max(_format, format);
             _identity.Save(content.ToArray());
+            _format = _identity.Format;
         }
     }
 }

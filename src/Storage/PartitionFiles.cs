@@ -3,111 +3,101 @@ using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>
-/// One replica's snapshot and the log after it. Synchronous; <see cref="ReplicaStore"/> provides the thread.
-/// </summary>
+/// <summary>One replica's own directory in format 3, which older releases read: a snapshot and the log after it.</summary>
 /// <remarks>
-/// Not thread-safe, except that the action returned by <see cref="Checkpoint"/> may run concurrently with anything but
-/// <see cref="Install"/>. An exception from any other member leaves the instance unusable.
+/// Not thread-safe, except that the action returned by <see cref="Checkpoint"/> may run concurrently with anything. Cancel
+/// it before <see cref="Install"/> and <see cref="Dispose"/>, which wait for it. An exception from any other member leaves
+/// the instance unusable.
 /// </remarks>
 internal sealed class PartitionFiles : IDisposable
 {
-    private const string Unfinished = DiskExtensions.Unfinished;
-    private const string SegmentExtension = ".segment";
-    private const string SnapshotExtension = ".snapshot";
-
+    private readonly Lock _writingSnapshot = new();
     private readonly IDisk _disk;
     private readonly string _directory;
     private readonly DataId _data;
-    private readonly SegmentedLog _log;
     private long _snapshotNumber;
     private long _coveredBytes;
 
-    private PartitionFiles(
-        IDisk disk,
-        string directory,
-        DataId data,
-        long snapshotNumber,
-        LogRecovery log,
-        StorageOptions options
-    )
+    private PartitionFiles(IDisk disk, LogReader log, long snapshotNumber, StorageOptions options)
     {
-        _disk = disk;
-        _directory = directory;
-        _data = data;
-        _snapshotNumber = snapshotNumber;
-        _log = new SegmentedLog(disk, directory, data, options.SegmentBytes, log);
+        (_disk, _directory, _data, _snapshotNumber) = (disk, log.Directory, log.Id, snapshotNumber);
+        Log = new SegmentedLog(disk, log, options.SegmentBytes);
     }
 
-    /// <summary>Content bytes added and not yet committed.</summary>
-    public int PendingBytes => _log.PendingBytes;
+    public SegmentedLog Log { get; }
 
     /// <summary>Log bytes written since the latest snapshot. Thread-safe.</summary>
-    public long BytesSinceSnapshot => _log.Bytes - Volatile.Read(ref _coveredBytes);
-
-    public static string Segment(string directory, long firstFrame) =>
-        Path.Combine(directory, $"{firstFrame:D20}{SegmentExtension}");
+    public long BytesSinceSnapshot => Log.Bytes - Volatile.Read(ref _coveredBytes);
 
     public static string Snapshot(string directory, long number) =>
-        Path.Combine(directory, $"{number:D20}{SnapshotExtension}");
+        Path.Combine(directory, $"{number:D20}{SnapshotFile.Extension}");
 
     /// <summary>Reads the directory, or creates it.</summary>
-    public static (PartitionFiles Files, Recovered Recovered) Open(IDisk disk, string directory, StorageOptions options)
+    /// <param name="id">The id if the directory is empty; by default a new one.</param>
+    public static (PartitionFiles Files, Recovered Recovered) Open(
+        IDisk disk,
+        string directory,
+        StorageOptions options,
+        DataId? id = null
+    )
     {
         directory = Path.GetFullPath(directory);
         try
         {
-            return Open(disk, directory, options, []);
+            return Recover(disk, directory, options, id);
         }
         catch (CorruptFileException damage)
         {
             // One atomic rename: files left behind could be mistaken for a shorter log.
-            var number = 1;
-            while (disk.List(Path.GetDirectoryName(directory)!).Contains($"{directory}.damaged-{number}"))
-                number++;
-            disk.Rename(directory, $"{directory}.damaged-{number}");
-            return Open(disk, directory, options, [damage.Problem]);
+            disk.Rename(directory, disk.DamagedName(directory));
+            var (files, recovered) = Recover(disk, directory, options, id: null);
+            return (files, recovered with { Problems = [damage.Problem] });
         }
     }
 
-    private static (PartitionFiles, Recovered) Open(
-        IDisk disk,
-        string directory,
-        StorageOptions options,
-        ImmutableArray<StorageProblem> problems
-    )
+    /// <summary>Reads a directory that is no longer written, and whose log ends before frame <paramref name="end"/>.</summary>
+    /// <exception cref="CorruptFileException">Anything is missing or damaged, even the last frame.</exception>
+    public static ReplicaReplay Read(IDisk disk, string directory, long end)
+    {
+        if (disk.List(directory, SnapshotFile.Extension) is not [.., var newest])
+            throw new CorruptFileException(directory, 0, "the snapshot is missing");
+        var (log, replay) = ReadSnapshot(disk, directory, newest);
+        log.ReadBefore(end, replay.Read);
+        return replay;
+    }
+
+    private static (PartitionFiles, Recovered) Recover(IDisk disk, string directory, StorageOptions options, DataId? id)
     {
         disk.CreateDirectory(directory);
         disk.SyncDirectory(Path.GetDirectoryName(directory)!);
         // A killed process may have renamed files without syncing the directory.
         disk.SyncDirectory(directory);
-        foreach (var path in disk.List(directory).Where(p => p.EndsWith(Unfinished, StringComparison.Ordinal)))
+        foreach (var path in disk.List(directory, DiskExtensions.Unfinished))
             disk.Delete(path);
         Convert(disk, directory, options);
-        var files = disk.List(directory).Where(p => p != DowngradeGuard.PathIn(directory)).ToArray();
-        var segments = files.Where(p => p.EndsWith(SegmentExtension, StringComparison.Ordinal)).ToArray();
-        var snapshots = files.Where(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)).ToArray();
+        var segments = disk.List(directory, LogSegment.Extension);
+        var snapshots = disk.List(directory, SnapshotFile.Extension);
         if (snapshots is not [.., var newest])
-            return Create(disk, directory, options, problems, segments);
+            return Create(disk, directory, options, id ?? new DataId(Guid.NewGuid()), segments);
 
-        var snapshot = SnapshotFile.Read(disk, newest);
-        if (snapshot.Log != snapshot.Data)
-            throw new UnknownFormatException(newest, "with a log that partitions share");
-        var first = Segment(directory, snapshot.FirstFrame);
-        var needed = segments.Where(p => string.CompareOrdinal(p, first) >= 0).ToArray();
-        if (needed is [])
-            throw new CorruptFileException(first, 0, "is missing");
-        var log = new LogRecovery(disk, snapshot.Data, snapshot.FirstFrame, snapshot.Snapshot);
-        foreach (var path in needed)
-            log.Read(path, isLast: path == needed[^1]);
-        foreach (var path in segments.Concat(snapshots).Except([newest, .. needed]))
+        var (log, replay) = ReadSnapshot(disk, directory, newest);
+        log.Recover(replay.Read);
+        if (log.Segments is [])
+            throw new CorruptFileException(LogSegment.PathIn(directory, log.NextFrame), 0, "is missing");
+        foreach (var path in segments.Concat(snapshots).Except([newest, .. log.Segments.Select(s => s.Path)]))
             disk.Delete(path);
         var number = long.Parse(Path.GetFileNameWithoutExtension(newest), CultureInfo.InvariantCulture);
-        return (
-            new PartitionFiles(disk, directory, snapshot.Data, number, log, options),
-            new Recovered(snapshot.Data, log.Committed, log.Entries, problems, log.TailCut)
-        );
+        return (new PartitionFiles(disk, log, number, options), replay.Result() with { TailCut = log.TailCut });
     }
+
+    private static (LogReader Log, ReplicaReplay Replay) ReadSnapshot(IDisk disk, string directory, string path)
+    {
+        var file = SnapshotFile.Read(disk, path);
+        return (new(disk, directory, FileFormat.Legacy, file.Data, file.FirstFrame), new(file.Data, file.Snapshot));
+    }
+
+    private static PartitionFiles Empty(IDisk disk, string directory, DataId data, StorageOptions options) =>
+        new(disk, new LogReader(disk, directory, FileFormat.Legacy, data, 1), 0, options);
 
     /// <summary>
     /// Migrates format 1. Renaming the new snapshot is the commit point: until then the old files are intact, and an
@@ -115,26 +105,24 @@ internal sealed class PartitionFiles : IDisposable
     /// </summary>
     private static void Convert(IDisk disk, string directory, StorageOptions options)
     {
-        var files = disk.List(directory);
-        var former = files.Where(Format1Reader.Has).ToArray();
+        var former = disk.List(directory).Where(Format1Reader.Has).ToArray();
         if (former is [])
             return;
-        if (!files.Any(p => p.EndsWith(SnapshotExtension, StringComparison.Ordinal)))
+        if (disk.List(directory, SnapshotFile.Extension) is [])
         {
-            foreach (var path in files.Where(p => p.EndsWith(SegmentExtension, StringComparison.Ordinal)))
+            foreach (var path in disk.List(directory, LogSegment.Extension))
                 disk.Delete(path);
             var (data, snapshot, entries) = new Format1Reader(disk, directory).Read();
-            var empty = new LogRecovery(disk, data, 1, Core.Replication.Snapshot.Empty);
-            using var converted = new PartitionFiles(disk, directory, data, 0, empty, options);
-            var file = new SnapshotFile(data, converted._log.StartSegment(), snapshot);
+            using var converted = Empty(disk, directory, data, options);
+            var file = new SnapshotFile(data, converted.Log.StartSegment(), snapshot);
             foreach (var entry in entries)
             {
-                converted.Add(entry);
-                if (converted.PendingBytes >= options.GroupBytes)
-                    converted.Commit();
+                converted.Log.Add(entry);
+                if (converted.Log.PendingBytes >= options.GroupBytes)
+                    converted.Log.Commit();
             }
 
-            converted.Commit();
+            converted.Log.Commit();
             converted.Put(file, 0, CancellationToken.None);
         }
 
@@ -149,7 +137,7 @@ internal sealed class PartitionFiles : IDisposable
         IDisk disk,
         string directory,
         StorageOptions options,
-        ImmutableArray<StorageProblem> problems,
+        DataId data,
         string[] segments
     )
     {
@@ -161,28 +149,10 @@ internal sealed class PartitionFiles : IDisposable
             disk.Delete(path);
         }
 
-        var data = new DataId(Guid.NewGuid());
-        var files = new PartitionFiles(
-            disk,
-            directory,
-            data,
-            0,
-            new(disk, data, 1, Core.Replication.Snapshot.Empty),
-            options
-        );
+        var files = Empty(disk, directory, data, options);
         files.Install(Core.Replication.Snapshot.Empty);
-        return (files, new Recovered(data, Core.Replication.Snapshot.Empty, [], problems, TailCut: null));
+        return (files, new Recovered(data, Core.Replication.Snapshot.Empty, [], [], TailCut: null));
     }
-
-    public void Add(LogEntry entry) => _log.Add(entry);
-
-    public void AddTruncation(long sequence) => _log.AddTruncation(sequence);
-
-    /// <summary>Marks the entries up to <paramref name="sequence"/> as committed, for recovery.</summary>
-    public void AddCommitted(long sequence) => _log.AddCommitted(sequence);
-
-    /// <summary>Makes everything added durable.</summary>
-    public void Commit() => _log.Commit();
 
     /// <summary>Replaces snapshot and log. Everything added must have been committed.</summary>
     /// <remarks>
@@ -190,7 +160,7 @@ internal sealed class PartitionFiles : IDisposable
     /// the old snapshot and log, or the new snapshot and an empty log.
     /// </remarks>
     public void Install(Snapshot snapshot) =>
-        Put(new SnapshotFile(_data, _log.StartSegment(), snapshot), _log.Bytes, CancellationToken.None);
+        Put(new SnapshotFile(_data, Log.StartSegment(), snapshot), Log.Bytes, CancellationToken.None);
 
     /// <summary>
     /// Prepares a snapshot that replaces the log up to its position. Everything added must have been committed: were the
@@ -201,31 +171,25 @@ internal sealed class PartitionFiles : IDisposable
     /// </returns>
     public Action<CancellationToken> Checkpoint(Snapshot snapshot)
     {
-        var file = new SnapshotFile(_data, _log.FirstNeededFrame(snapshot.At.Sequence), snapshot);
-        var bytes = _log.Bytes;
+        var file = new SnapshotFile(_data, Log.FirstNeededFrame(snapshot.At.Sequence), snapshot);
+        var bytes = Log.Bytes;
         return cancellation => Put(file, bytes, cancellation);
     }
 
-    public void Dispose() => _log.Dispose();
+    public void Dispose()
+    {
+        lock (_writingSnapshot)
+            Log.Dispose();
+    }
 
     private void Put(SnapshotFile snapshot, long coveredBytes, CancellationToken cancellation)
     {
-        var path = Snapshot(_directory, _snapshotNumber + 1);
-        try
+        lock (_writingSnapshot)
         {
-            snapshot.Write(_disk, path + Unfinished, cancellation);
+            snapshot.Publish(_disk, Snapshot(_directory, _snapshotNumber + 1), cancellation);
+            _disk.Delete(Snapshot(_directory, _snapshotNumber++));
+            Volatile.Write(ref _coveredBytes, coveredBytes);
+            Log.DropBefore(snapshot.FirstFrame).ForEach(_disk.Delete);
         }
-        catch
-        {
-            // On a full disk the partial file would block log writes.
-            _disk.Delete(path + Unfinished);
-            throw;
-        }
-
-        _disk.Rename(path + Unfinished, path);
-        _disk.SyncDirectory(_directory);
-        _disk.Delete(Snapshot(_directory, _snapshotNumber++));
-        Volatile.Write(ref _coveredBytes, coveredBytes);
-        _log.DropBefore(snapshot.FirstFrame);
     }
 }

@@ -5,7 +5,7 @@ using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>Appends to a partition's log. Records are buffered and become durable one frame at a time.</summary>
+/// <summary>Appends to a log. Records are buffered and become durable one frame at a time.</summary>
 /// <remarks>
 /// Not thread-safe, except for <see cref="DropBefore"/>. After an exception the end of the log on disk is unknown, and
 /// nothing more may be committed.
@@ -18,14 +18,12 @@ internal sealed class SegmentedLog : IDisposable
     /// </summary>
     private const int ZeroedAheadBytes = 256 << 10;
 
-    /// <summary>Reserved at the start of each group. Format 3 has no section header and skips that many bytes.</summary>
-    private const int HeaderBytes = FrameHeader.Bytes + SectionHeader.Bytes;
-
     private static readonly byte[] _zeros = new byte[ZeroedAheadBytes];
 
     private readonly IDisk _disk;
     private readonly string _directory;
-    private readonly DataId _data;
+    private readonly DataId _id;
+    private readonly int _format;
     private readonly int _segmentBytes;
     private readonly MemoryStream _group = new();
     private readonly BinaryWriter _writer;
@@ -33,80 +31,81 @@ internal sealed class SegmentedLog : IDisposable
 
     private LogSegment _active;
     private IDiskFile? _file;
-    private int _format;
     private uint _segmentSum;
     private long _offset;
     private long _length;
     private long _zeroedTo;
-    private long _nextFrame;
     private long _bytes;
     private long _groupLargest;
 
+    /// <summary>The replica of the open section, and where that begins in the group.</summary>
+    private (DataId Replica, int At)? _section;
+
     /// <summary>Continues a recovered log. The first commit starts a new segment.</summary>
-    public SegmentedLog(IDisk disk, string directory, DataId data, int segmentBytes, LogRecovery recovered)
+    public SegmentedLog(IDisk disk, LogReader recovered, int segmentBytes)
     {
-        _disk = disk;
-        _directory = directory;
-        _data = data;
-        _segmentBytes = segmentBytes;
+        (_disk, _segmentBytes) = (disk, segmentBytes);
+        (_directory, _id, _format) = (recovered.Directory, recovered.Id, recovered.Format);
         _writer = new BinaryWriter(_group);
-        _format = recovered.Format;
-        _bytes = recovered.Bytes;
-        _nextFrame = recovered.NextFrame;
+        _bytes = recovered.Segments.Sum(s => s.Bytes);
+        NextFrame = recovered.NextFrame;
         _segments = new(recovered.Segments);
         _active = recovered.Segments.LastOrDefault() ?? new LogSegment("none", 0);
+        BeginGroup();
     }
 
+    /// <summary>Called when a new segment exists, before anything is written to it.</summary>
+    public Action? Rolled { get; init; }
+
+    /// <summary>The frame that the buffered records will be in.</summary>
+    public long NextFrame { get; private set; }
+
+    public IEnumerable<LogSegment> Segments => _segments;
+
     /// <summary>Content bytes collected and not yet committed.</summary>
-    public int PendingBytes => Math.Max(0, (int)_group.Length - HeaderBytes);
+    public int PendingBytes => (int)_group.Length - FrameHeader.Bytes;
 
     /// <summary>The length of all frames read and written. Any thread may read it.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>In the shared log, names the replica of the records that follow in this frame.</summary>
+    public void Select(DataId replica)
+    {
+        if (_section?.Replica == replica)
+            return;
+        EndSection();
+        _section = (replica, (int)_group.Length);
+        _group.Write(_zeros, 0, SectionHeader.Bytes);
+    }
+
     public void Add(LogEntry entry)
     {
-        if (_format == FileFormat.Legacy && EntryCodec.IsExecuted(entry))
-            Upgrade();
-        BeginGroup();
         _group.Write(entry.Record.Span);
         _groupLargest = Math.Max(_groupLargest, entry.Sequence);
     }
 
-    public void AddTruncation(long sequence)
-    {
-        BeginGroup();
-        new LogMark(IsTruncation: true, sequence).WriteTo(_writer);
-    }
-
-    public void AddCommitted(long sequence)
-    {
-        BeginGroup();
-        new LogMark(IsTruncation: false, sequence).WriteTo(_writer);
-    }
+    public void Add(LogMark mark) => mark.WriteTo(_writer);
 
     /// <summary>Writes the buffered records as one frame and syncs it.</summary>
     public void Commit()
     {
         if (PendingBytes == 0)
             return;
+        EndSection();
         var frame = _group.GetBuffer().AsSpan(0, (int)_group.Length);
-        if (_format == FileFormat.Legacy)
-            frame = frame[SectionHeader.Bytes..];
-        else
-            MemoryMarshal.Write(frame[FrameHeader.Bytes..], new SectionHeader(_data.Value, PendingBytes));
         if (_file is null || _offset + frame.Length > _length)
             Roll(frame.Length);
-        MemoryMarshal.Write(frame, FrameHeader.For(frame[FrameHeader.Bytes..], _nextFrame, _segmentSum));
+        MemoryMarshal.Write(frame, FrameHeader.For(frame[FrameHeader.Bytes..], NextFrame, _segmentSum));
         ZeroAheadOf(_offset + frame.Length);
         _file.Write(frame, _offset);
         _file.Sync();
 
         _offset += frame.Length;
-        _nextFrame++;
+        NextFrame++;
         Volatile.Write(ref _bytes, _bytes + frame.Length);
         _active.Contains(_groupLargest);
-        _group.SetLength(0);
-        _groupLargest = 0;
+        _active.Bytes += frame.Length;
+        BeginGroup();
     }
 
     /// <summary>Starts a new segment, so that all earlier ones can be deleted.</summary>
@@ -114,9 +113,9 @@ internal sealed class SegmentedLog : IDisposable
     public long StartSegment()
     {
         Invariant.Holds(PendingBytes == 0);
-        if (_file is null || _nextFrame != _active.FirstFrame)
+        if (_file is null || NextFrame != _active.FirstFrame)
             Roll(0);
-        return _nextFrame;
+        return NextFrame;
     }
 
     /// <summary>Which frames are still needed when a snapshot covers all entries up to <paramref name="sequence"/>.</summary>
@@ -124,37 +123,43 @@ internal sealed class SegmentedLog : IDisposable
     public long FirstNeededFrame(long sequence) =>
         _segments.SkipWhile(s => s != _active && s.LargestSequence <= sequence).First().FirstFrame;
 
-    /// <summary>Deletes the segments before <paramref name="firstFrame"/>: the snapshot on disk replaces them.</summary>
-    public void DropBefore(long firstFrame)
+    /// <returns>The first frame of the segment that holds <paramref name="frame"/>, or of the newest one.</returns>
+    public long SegmentOf(long frame) => _segments.LastOrDefault(s => s.FirstFrame <= frame)?.FirstFrame ?? NextFrame;
+
+    /// <summary>Forgets the segments before <paramref name="firstFrame"/>.</summary>
+    /// <returns>Their files. Deleting them needs no sync: recovery deletes an obsolete segment that reappears.</returns>
+    public List<string> DropBefore(long firstFrame)
     {
-        // Not synced: recovery deletes an obsolete segment that reappears after a power failure.
+        List<string> paths = [];
         while (_segments.TryPeek(out var oldest) && oldest.FirstFrame < firstFrame && _segments.TryDequeue(out _))
-            _disk.Delete(oldest.Path);
+            paths.Add(oldest.Path);
+        return paths;
     }
 
     public void Dispose() => _file?.Dispose();
 
-    /// <summary>The current group starts a segment in the newest format.</summary>
-    private void Upgrade()
-    {
-        DowngradeGuard.Write(_disk, _directory);
-        _file?.Dispose();
-        (_file, _format) = (null, FileFormat.Newest);
-    }
-
     private void BeginGroup()
     {
-        if (_group.Length > 0)
+        _group.SetLength(FrameHeader.Bytes);
+        _group.Position = FrameHeader.Bytes;
+        _groupLargest = 0;
+    }
+
+    private void EndSection()
+    {
+        if (_section is not var (replica, at))
             return;
-        _group.SetLength(HeaderBytes);
-        _group.Position = HeaderBytes;
+        var length = (int)_group.Length - at - SectionHeader.Bytes;
+        MemoryMarshal.Write(_group.GetBuffer().AsSpan(at), new SectionHeader(replica.Value, length));
+        _section = null;
     }
 
     private void ZeroAheadOf(long end)
     {
         if (end <= _zeroedTo)
             return;
-        _zeroedTo = Math.Min(_length, end + ZeroedAheadBytes);
+        // In proportion to the segment, so that a nearly idle log stays small.
+        _zeroedTo = Math.Min(_length, end + Math.Min(ZeroedAheadBytes, 8 * end));
         _file!.Write(_zeros.AsSpan(0, (int)(_zeroedTo - end)), end);
     }
 
@@ -163,16 +168,18 @@ internal sealed class SegmentedLog : IDisposable
     private void Roll(int frameBytes)
     {
         _file?.Dispose();
-        var header = new SegmentHeader(_format, _data, _nextFrame);
+        var header = new SegmentHeader(_format, _id, NextFrame);
         _length = Math.Max(_segmentBytes, header.Bytes.Length + frameBytes);
-        var path = PartitionFiles.Segment(_directory, _nextFrame);
+        var path = LogSegment.PathIn(_directory, NextFrame);
         // Atomically, so that a bad header always means corruption.
-        _disk.WriteAtomically(path, header.Bytes, _length);
+        // Only the shared log is preallocated: a node may have a thousand of the others.
+        _disk.WriteAtomically(path, header.Bytes, reserve: _format == FileFormat.Legacy ? 0 : _length);
 
         _file = _disk.Open(path, FileMode.Open);
         _segmentSum = header.Sum;
         _zeroedTo = _offset = header.Bytes.Length;
-        if (_active.FirstFrame != _nextFrame)
-            _segments.Enqueue(_active = new LogSegment(path, _nextFrame));
+        if (_active.FirstFrame != NextFrame)
+            _segments.Enqueue(_active = new LogSegment(path, NextFrame));
+        Rolled?.Invoke();
     }
 }

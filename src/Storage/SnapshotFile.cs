@@ -8,14 +8,34 @@ namespace Failover.Storage;
 /// <param name="FirstFrame">The snapshot replaces the log's frames before this one.</param>
 internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snapshot)
 {
+    public const string Extension = ".snapshot";
+
     private const string Kind = "FOVRSNP";
     private const int ChunkBytes = 32 << 10;
 
     /// <summary>Small enough that the log's next fdatasync never waits for a large backlog.</summary>
     private const int SyncEveryBytes = 1 << 20;
 
-    /// <summary>The log that continues it. This release gives each replica its own, with the replica's id.</summary>
-    public DataId Log { get; init; } = Data;
+    /// <summary>Durably creates the file, which appears under its name only once it is complete.</summary>
+    /// <returns>Its length.</returns>
+    public long Publish(IDisk disk, string path, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var unfinished = path + DiskExtensions.Unfinished;
+        try
+        {
+            Write(disk, unfinished, cancellation);
+        }
+        catch
+        {
+            // On a full disk the partial file would block log writes.
+            disk.Delete(unfinished);
+            throw;
+        }
+
+        disk.Move(unfinished, path);
+        return disk.LengthOf(path);
+    }
 
     /// <summary>Writes and syncs the file: in format 3 until the partition has applied an executed entry.</summary>
     public void Write(IDisk disk, string path, CancellationToken cancellation = default)
@@ -29,9 +49,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         long synced = 0;
         var checksum = 0u;
 
-        writer.Write(Data.Value.ToByteArray());
-        if (!isLegacy)
-            writer.Write(Log.Value.ToByteArray());
+        writer.Write(Data);
         writer.Write(FirstFrame);
         writer.Write(Snapshot.At);
         writer.Write(Snapshot.Epochs.Length);
@@ -76,8 +94,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         var isLegacy = Verify(reader, path) == FileFormat.Legacy;
         try
         {
-            var data = new DataId(new Guid(reader.ReadExactly(16)));
-            var log = isLegacy ? data : new DataId(new Guid(reader.ReadExactly(16)));
+            var data = reader.ReadId();
             var firstFrame = reader.ReadInt64();
             var snapshot = new Snapshot(
                 reader.ReadPosition(),
@@ -89,7 +106,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
                 isLegacy ? Format3Codec.ReadMap(reader) : ReadMap(reader),
                 SessionCodec.Read(reader.ReadExactly(file.Length - file.Position))
             );
-            return new SnapshotFile(data, firstFrame, snapshot) { Log = log };
+            return new SnapshotFile(data, firstFrame, snapshot);
         }
         catch (InvalidDataException unknown)
         {

@@ -1,6 +1,10 @@
 namespace Failover.Storage;
 
-/// <summary>How a partition's log uses the disk.</summary>
-/// <param name="SegmentBytes">The size of a log segment. Segments are preallocated, and deleted as a whole.</param>
+/// <summary>How a node's log uses the disk.</summary>
+/// <param name="SegmentBytes">The size of a log segment. Segments are deleted as a whole.</param>
 /// <param name="GroupBytes">The size at which a group is committed even though more is queued.</param>
-internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupBytes = 1 << 20);
+/// <param name="LogBytes">
+/// A replica that needs more than this much of the shared log is checkpointed, so that old segments can be deleted.
+/// Replicas with large snapshots may need more: see <see cref="NodeFiles.TakeLaggards"/>.
+/// </param>
+internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupBytes = 1 << 20, long LogBytes = 128 << 20);

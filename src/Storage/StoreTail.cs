@@ -3,24 +3,25 @@ using Failover.Core.Replication;
 namespace Failover.Storage;
 
 /// <summary>
-/// Tracks the end of the log on the caller's thread and rejects operations that would leave a gap, which would
-/// otherwise be detected only at the next start.
+/// Tracks the uncommitted end of a replica's log on the caller's thread. It rejects operations that would leave a gap,
+/// which would otherwise be detected only at the next start.
 /// </summary>
 internal sealed class StoreTail
 {
-    private readonly List<EpochStart> _epochs = [];
+    /// <summary>The entries after <see cref="_floor"/>.</summary>
+    private readonly List<LogEntry> _entries = [];
     private Position _floor;
 
     public StoreTail(Recovered recovered)
     {
-        Position = _floor = recovered.Snapshot.At;
-        Append([.. recovered.Entries.Where(e => e.Sequence > _floor.Sequence)]);
+        _floor = recovered.Snapshot.At;
+        Append([.. recovered.Entries.Where(e => e.Sequence > _floor.Sequence)], committed: 0);
     }
 
-    public Position Position { get; private set; }
+    public Position Position => _entries is [.., var last] ? last.Position : _floor;
 
     /// <summary>Accepts all entries, or none if they are not contiguous.</summary>
-    public void Append(ImmutableArray<LogEntry> entries)
+    public void Append(ImmutableArray<LogEntry> entries, long committed)
     {
         var before = Position;
         foreach (var entry in entries)
@@ -29,12 +30,8 @@ internal sealed class StoreTail
                 throw new ArgumentException($"Entry {entry.Position} does not follow {before}.");
             before = entry.Position;
         }
-        foreach (var entry in entries)
-        {
-            if (_epochs is not [.., var last] || last.Epoch < entry.Position.Epoch)
-                _epochs.Add(new EpochStart(entry.Position.Epoch, entry.Sequence));
-        }
-        Position = before;
+        _entries.AddRange(entries.AsSpan());
+        DropThrough(Math.Min(committed, before.Sequence));
     }
 
     /// <returns>Whether any entry follows <paramref name="sequence"/>.</returns>
@@ -43,21 +40,32 @@ internal sealed class StoreTail
         ArgumentOutOfRangeException.ThrowIfLessThan(sequence, _floor.Sequence);
         if (sequence >= Position.Sequence)
             return false;
-        _epochs.RemoveAll(e => e.First > sequence);
-        Position = sequence == _floor.Sequence ? _floor : new Position(_epochs[^1].Epoch, sequence);
+        var kept = (int)(sequence - _floor.Sequence);
+        _entries.RemoveRange(kept, _entries.Count - kept);
         return true;
     }
 
     public void Install(Position at)
     {
-        _epochs.Clear();
-        Position = _floor = at;
+        _entries.Clear();
+        _floor = at;
     }
 
-    public void Checkpoint(Position at)
+    /// <returns>The entries after <paramref name="at"/>.</returns>
+    public LogEntry[] Checkpoint(Position at)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(at.Sequence, Position.Sequence);
         ArgumentOutOfRangeException.ThrowIfLessThan(at.Sequence, _floor.Sequence);
-        _floor = at;
+        DropThrough(at.Sequence);
+        return [.. _entries];
+    }
+
+    private void DropThrough(long sequence)
+    {
+        if (sequence <= _floor.Sequence)
+            return;
+        var count = (int)(sequence - _floor.Sequence);
+        _floor = _entries[count - 1].Position;
+        _entries.RemoveRange(0, count);
     }
 }

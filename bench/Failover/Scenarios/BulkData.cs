@@ -34,7 +34,7 @@ internal sealed record BulkData(int Keys, int ValueBytes)
     public static async Task Snapshot(LocalFormation formation, RunningNode node)
     {
         await using var redis = await Connect(node);
-        var directory = Path.Combine(formation.Directory, node.Name, "partition-0");
+        var directory = Path.Combine(formation.Directory, node.Name, "store");
         var existing = Directory.GetFiles(directory, "*.snapshot");
         var filler = new string('x', 16_000);
         using var timeout = new CancellationTokenSource(Stage.Patience * 5);

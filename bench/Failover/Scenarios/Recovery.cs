@@ -40,7 +40,7 @@ internal static class Recovery
                 {
                     (await formation.Run("down")).Succeeded();
                     foreach (var node in Stage.DataNodes(formation))
-                        bytes = Fill(Path.Combine(formation.Directory, node, "partition-0"));
+                        bytes = Fill(Path.Combine(formation.Directory, node));
                     var up = formation.Up(order.Options);
                     times.Add(await Serving(formation));
                     await up;
@@ -89,7 +89,8 @@ internal static class Recovery
                 written.Set();
             },
         };
-        var (store, recovered) = ReplicaStore.Open(directory, new StorageOptions(), callbacks);
+        using var node = NodeStore.Open(directory, new StorageOptions(), new NodeStoreCallbacks());
+        var (store, recovered) = node.Open(new PartitionId(0), callbacks);
         using (store)
         {
             var tail = recovered.Tail;

@@ -85,7 +85,7 @@ internal sealed partial class NodeActors : IDisposable
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
         _memory = new VoterMemory(disk);
-        _replicaDisk = new ReplicaDisk(settings, disk, metrics);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, _log);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
             _knowledge.LearnPartitions(stored);
         _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
@@ -179,6 +179,7 @@ internal sealed partial class NodeActors : IDisposable
         _otherSite?.Dispose();
         _probe.Dispose();
         _secrets.Dispose();
+        _replicaDisk.Dispose();
     }
 
     private IActorRef? Replica(PartitionId partition) =>

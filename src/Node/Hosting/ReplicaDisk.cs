@@ -1,89 +1,129 @@
-using System.Globalization;
 using Akka.Actor;
 using Failover.Core.Replication;
 using Failover.Node.Metrics;
+using Failover.Node.Replication;
 
 namespace Failover.Node.Hosting;
 
 /// <summary>Opens and deletes this node's replicas, and routes the storage's reports to their actors.</summary>
 /// <remarks>Thread-safe. Calls for one partition take effect in order.</remarks>
-internal sealed class ReplicaDisk(NodeSettings settings, NodeDirectory disk, FailoverMetrics metrics)
+internal sealed partial class ReplicaDisk : IDisposable
 {
-    private readonly Dictionary<PartitionId, ReplicaStore> _open = [];
-    private Task _deletions = Task.CompletedTask;
+    private readonly NodeDirectory _disk;
+    private readonly LocalRoutes _local;
 
-    /// <summary>The partitions that have a replica on disk, in order; none in memory mode.</summary>
-    public ImmutableArray<PartitionId> Stored =>
-        settings.Replication.Durable
-            ?
-            [
-                .. Directory
-                    .GetDirectories(disk.Root, "partition-*")
-                    .Select(path => Path.GetFileName(path)["partition-".Length..])
-                    .Where(number => number.All(char.IsAsciiDigit))
-                    .Select(number => int.Parse(number, CultureInfo.InvariantCulture))
-                    .Order()
-                    .Select(number => new PartitionId(number)),
-            ]
-            : [];
+    /// <summary>Null in memory mode.</summary>
+    private readonly NodeStore? _store;
+
+    /// <summary>The reports of one group commit. Only the writer thread uses it.</summary>
+    private readonly List<(PartitionId Partition, IActorRef Actor, Position Through)> _persisted = [];
+
+    /// <summary>Recovers all replicas on disk, and keeps each in memory until it is opened or deleted.</summary>
+    /// <exception cref="StorageException">The files cannot be read.</exception>
+    public ReplicaDisk(
+        NodeSettings settings,
+        NodeDirectory disk,
+        FailoverMetrics metrics,
+        LocalRoutes local,
+        ILogger log
+    )
+    {
+        (_disk, _local) = (disk, local);
+        if (!settings.Replication.Durable || !settings.HasData)
+            return;
+        var callbacks = new NodeStoreCallbacks
+        {
+            BeforeSharing = () => disk.Upgrade(FileFormat.Newest),
+            Defer = local.Loop is { } loop ? loop.AfterBatch : action => action(),
+            Synced = metrics.LogFsync,
+            Reported = Deliver,
+        };
+        _store = NodeStore.Open(disk.Root, new(LogBytes: 2 * settings.Replication.SnapshotAfter), callbacks);
+        if (_store.Damage is { } damage)
+            LogDataLost(log, damage);
+        if (_store.TailCut is { } cut)
+            LogTailCut(log, cut);
+    }
+
+    /// <inheritdoc cref="NodeStore.Stored"/>
+    public ImmutableArray<PartitionId> Stored => _store?.Stored ?? [];
 
     /// <summary>
-    /// Recovers or creates a replica, and closes the partition's previous store. It may wait for the disk, so do not call
-    /// it on an event loop.
+    /// Opens or creates a replica, and closes the partition's previous store. It may wait for the disk, so do not call it
+    /// on an event loop.
     /// </summary>
     /// <returns>The store (null in memory mode), its content, and a callback that takes the replica's actor.</returns>
     public (ReplicaStore? Store, Recovered Recovered, Action<IActorRef> Attach) Open(PartitionId partition)
     {
-        if (!settings.Replication.Durable)
+        if (_store is null)
         {
             // Memory is lost with the process: each process's replica is another one.
             var empty = new Recovered(new DataId(Guid.NewGuid()), Snapshot.Empty, [], [], null);
             return (null, empty, _ => { });
         }
 
+        if (_disk.Format == FileFormat.Newest)
+            _store.UseSharedLog();
         // Nothing is written, so nothing is answered, before the actor exists.
         IActorRef actor = ActorRefs.Nobody;
         var callbacks = new StorageCallbacks
         {
-            Persisted = through =>
-                Volatile.Read(ref actor).Tell(new ReplicaInput.Persisted(through), ActorRefs.NoSender),
-            Failed = failed =>
-                Volatile.Read(ref actor).Tell(new ReplicaInput.StorageFailed(failed.Message), ActorRefs.NoSender),
-            Synced = metrics.LogFsync,
+            Persisted = through => _persisted.Add((partition, Volatile.Read(ref actor), through)),
+            Failed = failed => Tell(new ReplicaInput.StorageFailed(failed.Message)),
+            CheckpointDue = () => Tell(new CheckpointDue()),
         };
-        Task.WhenAny(Volatile.Read(ref _deletions)).Wait();
-        lock (_open)
-        {
-            _open.GetValueOrDefault(partition)?.Dispose();
-            var (store, recovered) = ReplicaStore.Open(disk.Partition(partition), new StorageOptions(), callbacks);
-            _open[partition] = store;
-            return (store, recovered, started => Volatile.Write(ref actor, started));
-        }
+        var (store, recovered) = _store.Open(partition, callbacks);
+        return (store, recovered, started => Volatile.Write(ref actor, started));
+
+        void Tell(object message) => Volatile.Read(ref actor).Tell(message, ActorRefs.NoSender);
     }
 
     /// <summary>
     /// Durably deletes a replica, if there is one, without blocking the caller. Its store is closed and ignores further
     /// operations. A crash leaves the whole replica or none; the next <see cref="Open"/> creates one with a new id.
     /// </summary>
-    public Task Delete(PartitionId partition)
+    public Task Delete(PartitionId partition) => _store?.Delete(partition) ?? Task.CompletedTask;
+
+    public void Dispose() => _store?.Dispose();
+
+    /// <summary>Wakes the event loop once for the whole group.</summary>
+    private void Deliver()
     {
-        lock (_open)
+        var group = _persisted.ToArray();
+        _persisted.Clear();
+        if (_local.Loop is { } loop)
+            loop.Post(TellAll);
+        else
+            TellAll();
+
+        void TellAll()
         {
-            _open.Remove(partition, out var store);
-            return _deletions = _deletions.ContinueWith(
-                _ =>
-                {
-                    store?.Dispose();
-                    var path = disk.Partition(partition);
-                    if (!Directory.Exists(path))
-                        return;
-                    var trash = $"{path}.deleted-{Guid.NewGuid():N}";
-                    Directory.Move(path, trash);
-                    LocalDisk.Instance.SyncDirectory(disk.Root);
-                    Directory.Delete(trash, recursive: true);
-                },
-                TaskScheduler.Default
-            );
+            foreach (var (partition, actor, through) in group)
+            {
+                var input = new ReplicaInput.Persisted(through);
+                if (
+                    _local.Loop is { IsCurrent: true }
+                    && _local.Replicas[partition.Value] is { } replica
+                    && replica.Is(actor)
+                )
+                    replica.AtEndOfTurn(input);
+                else
+                    actor.Tell(input, ActorRefs.NoSender);
+            }
         }
     }
+
+    [LoggerMessage(
+        EventId = 60,
+        Level = LogLevel.Error,
+        Message = "this node's log is damaged and was moved aside ({Problem}); its replicas start empty and join anew"
+    )]
+    private static partial void LogDataLost(ILogger log, StorageProblem problem);
+
+    [LoggerMessage(
+        EventId = 61,
+        Level = LogLevel.Information,
+        Message = "the last write in the log is incomplete and was set aside ({Cut})"
+    )]
+    private static partial void LogTailCut(ILogger log, StorageProblem cut);
 }

@@ -73,6 +73,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<Sweep>(OnSweep);
         Receive<ReplySent>(OnReplySent);
         Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
+        Receive<CheckpointDue>(_ => TakeCheckpoint());
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<MemoryShare>(OnMemoryShare);
         Receive<ListItems>(m =>
@@ -113,6 +114,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _store?.Dispose();
     }
 
+    public bool Is(IActorRef actor) => _self.Equals(actor);
+
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
     public void WakeReplica(Instant at) => _wakeUp.At(at);
@@ -149,6 +152,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void Drive(ReplicaInput input)
     {
+        if (input is ReplicaInput.ViewCommitted { Executes: true })
+            _store?.UseSharedLog();
         try
         {
             _station.Tell(input);
@@ -164,7 +169,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         // It only waits for the others of its batch: what comes of it shows when that is flushed.
         if (input is ReplicaInput.Write)
             return;
-        TakeCheckpoint();
+        if (_store?.LogBytesSinceSnapshot >= _checkpointFailedAt + CheckpointAfter)
+            TakeCheckpoint();
         _size.Set(_replica.Count, _replica.Size);
     }
 
@@ -311,7 +317,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void TakeCheckpoint()
     {
-        if (_store is null || _checkpointing || _store.LogBytesSinceSnapshot < _checkpointFailedAt + CheckpointAfter)
+        if (_store is null || _checkpointing)
             return;
         _checkpointing = true;
         _store
@@ -330,6 +336,9 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _log.Warning("no snapshot of partition {0} could be written: {1}", _setup.Options.Partition, failure.Message);
     }
 }
+
+/// <inheritdoc cref="StorageCallbacks.CheckpointDue"/>
+internal sealed record CheckpointDue;
 
 /// <summary>The reader of the other site's log, or of this one for the other site; answered with an <see cref="Answer"/>.</summary>
 internal sealed record OtherSiteAsks(Func<RequestToken, ReplicaInput.BetweenSites> Make);

@@ -17,6 +17,10 @@ internal static class BinaryParts
         writer.Write7BitEncodedInt64(position.Sequence);
     }
 
+    public static void Write(this BinaryWriter writer, DataId id) => writer.Write(id.Value.ToByteArray());
+
+    public static DataId ReadId(this BinaryReader reader) => new(new Guid(reader.ReadExactly(16)));
+
     public static Bytes ReadText(this BinaryReader reader) => new(reader.ReadExactly(reader.Read7BitEncodedInt()));
 
     public static Position ReadPosition(this BinaryReader reader) =>

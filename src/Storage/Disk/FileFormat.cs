@@ -11,7 +11,7 @@ internal static class FileFormat
     /// <summary>The oldest format that is still written. Its small files have no magic number.</summary>
     public const int Legacy = 3;
 
-    /// <summary>Adds executed entries, typed values and log sections.</summary>
+    /// <summary>Adds executed entries, typed values and the shared log.</summary>
     public const int Newest = 6;
 
     public const int MagicBytes = 8;

@@ -23,7 +23,7 @@ internal interface IDisk
     /// <summary>Atomically renames a directory or a file, replacing an existing file.</summary>
     void Rename(string from, string to);
 
-    /// <summary>Deletes a file if it exists.</summary>
+    /// <summary>Deletes a file, or a directory with its content, if it exists.</summary>
     void Delete(string path);
 
     /// <summary>Makes creations, renames and deletions in the directory survive a power failure.</summary>
@@ -55,6 +55,31 @@ internal static class DiskExtensions
         }
         disk.Rename(path + Unfinished, path);
         disk.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+
+    /// <summary>Durably renames a file or a directory, possibly into another directory.</summary>
+    public static void Move(this IDisk disk, string from, string to)
+    {
+        disk.Rename(from, to);
+        foreach (var directory in new[] { to, from }.Select(Path.GetDirectoryName).Distinct())
+            disk.SyncDirectory(directory!);
+    }
+
+    /// <summary>An unused name under which to keep something that is damaged.</summary>
+    public static string DamagedName(this IDisk disk, string path) =>
+        Enumerable
+            .Range(1, int.MaxValue)
+            .Select(number => $"{path}.damaged-{number}")
+            .Except(disk.List(Path.GetDirectoryName(path)!))
+            .First();
+
+    public static string[] List(this IDisk disk, string directory, string extension) =>
+        Array.FindAll(disk.List(directory), path => path.EndsWith(extension, StringComparison.Ordinal));
+
+    public static long LengthOf(this IDisk disk, string path)
+    {
+        using var file = disk.OpenRead(path);
+        return file.Length;
     }
 
     public static byte[] ReadAll(this IDisk disk, string path)

@@ -42,7 +42,13 @@ internal sealed partial class LocalDisk : IDisk
             File.Move(from, to, overwrite: true);
     }
 
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path)
+    {
+        if (Directory.Exists(path))
+            Directory.Delete(path, recursive: true);
+        else
+            File.Delete(path);
+    }
 
     public void SyncDirectory(string path)
     {

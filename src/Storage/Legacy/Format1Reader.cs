@@ -8,7 +8,7 @@ namespace Failover.Storage.Legacy;
 /// Reads a replica's directory in the first format: <c>identity</c>, one <c>snapshot-N.snap</c>, and the log since in
 /// <c>log-N.seg</c>, where N is the number of the first frame.
 /// </summary>
-/// <remarks>The end of the log is detected as in <see cref="LogRecovery"/>. Format 1 has no commit marks.</remarks>
+/// <remarks>The end of the log is detected as in <see cref="LogReader"/>. Format 1 has no commit marks.</remarks>
 internal sealed class Format1Reader(IDisk disk, string directory)
 {
     private const ulong SnapshotMagic = 0x31504E5352564F46; // "FOVRSNP1"

@@ -25,7 +25,10 @@ public sealed class RecoveryTests
     [InlineData(Damage.OlderCopy, "recovery-wait")]
     public async Task A_damaged_standby_waits_for_the_intact_primary_and_nothing_is_lost(Damage damage, string cause)
     {
-        await using var formation = await LocalFormation.Start();
+        // A replica has no snapshot before its first checkpoint.
+        await using var formation = await LocalFormation.Start(
+            damage == Damage.BitInSnapshot ? ["--set", "failover.replication.snapshot-after=64KiB"] : []
+        );
         var (intact, damaged) = await RestartWithoutThePrimary(formation, damage);
 
         await formation.UntilOutage(cause, Entry, damaged);
@@ -163,8 +166,8 @@ public sealed class RecoveryTests
             return;
         }
 
-        var pattern = damage == Damage.BitInSnapshot ? "0*.snapshot" : "*.segment";
-        var file = Directory.GetFiles(Path.Combine(data, "partition-0"), pattern).Max()!;
+        var pattern = damage == Damage.BitInSnapshot ? "*.snapshot" : "*.segment";
+        var file = Directory.GetFiles(Path.Combine(data, "store"), pattern).Max()!;
         var bytes = File.ReadAllBytes(file);
         var end = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
         if (damage == Damage.HalfTheLog)

@@ -43,7 +43,7 @@ public sealed class MigrationTests
             node =>
                 Directory.GetFiles(
                     Path.Combine(formation.Directory, node.Name),
-                    "0*.snapshot",
+                    "*.snapshot",
                     SearchOption.AllDirectories
                 )
                     is [_, ..]

@@ -5,9 +5,12 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>Snapshots: of the replica's own state, beside the appends, and installed from elsewhere.</summary>
 public sealed class CheckpointTests : ReplicaStoreStories
 {
-    [Fact]
-    public void An_installed_snapshot_replaces_everything()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_installed_snapshot_replaces_everything(bool shares)
     {
+        Shares = shares;
         Open();
         Store.Append(Entries(1, 1, 20));
         Store.Install(SnapshotAt(At(3, 10)));
@@ -20,9 +23,12 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Same(Entries(3, 11, 12), recovered.Entries);
     }
 
-    [Fact]
-    public async Task A_checkpoint_drops_the_log_it_covers_while_appends_go_on()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_checkpoint_drops_the_log_it_covers_while_appends_go_on(bool shares)
     {
+        Shares = shares;
         Options = Options with { GroupBytes = 4 << 10 };
         Open();
         Store.Append(Entries(1, 1, 200, 2_000));
@@ -34,7 +40,7 @@ public sealed class CheckpointTests : ReplicaStoreStories
         var done = Store.Checkpoint(SnapshotAt(At(1, 190)));
         IsHeld();
         Store.Append(Entries(1, 201, 201));
-        Assert.Equal(At(1, 201), Persisted());
+        PersistedUntil(At(1, 201));
         Assert.False(done.IsCompleted);
         Release(2);
 
@@ -46,11 +52,15 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Same([.. Entries(1, 191, 200, 2_000), .. Entries(1, 201, 201)], recovered.Entries);
     }
 
-    [Fact]
-    public async Task A_snapshot_that_is_installed_during_a_checkpoint_has_the_last_word()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_snapshot_that_is_installed_during_a_checkpoint_has_the_last_word(bool shares)
     {
+        Shares = shares;
         Open();
         Store.Append(Entries(1, 1, 5));
+        PersistedUntil(At(1, 5));
         Hold("open", ".snapshot");
         var done = Store.Checkpoint(SnapshotAt(At(1, 5)));
         IsHeld();

@@ -2,11 +2,11 @@ using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;
 
-/// <summary>A log whose files were cut or changed behind the store's back. It has three frames: entries 1-2, 3-4, 5-6.</summary>
+/// <summary>A format 3 log whose files were cut or changed behind the store's back. It has three frames: entries 1-2, 3-4, 5-6.</summary>
 public sealed class DamageTests
 {
     private const string Directory = "/data/partition-0";
-    private static readonly string Segment = PartitionFiles.Segment(Directory, 1);
+    private static readonly string Segment = LogSegment.PathIn(Directory, 1);
     private static readonly StorageOptions Options = new(SegmentBytes: 64 << 10);
 
     private readonly SimulatedDisk _whole = new();
@@ -22,8 +22,8 @@ public sealed class DamageTests
         for (var first = 1; first <= 5; first += 2)
         {
             foreach (var entry in Entries(1, first, first + 1))
-                files.Add(entry);
-            files.Commit();
+                files.Log.Add(entry);
+            files.Log.Commit();
             _ends.Add(HeaderBytes + (int)files.BytesSinceSnapshot);
         }
         files.Dispose();
@@ -101,8 +101,8 @@ public sealed class DamageTests
             files =>
             {
                 foreach (var entry in Entries(2, 5, 9))
-                    files.Add(entry);
-                files.Commit();
+                    files.Log.Add(entry);
+                files.Log.Commit();
             }
         );
 

@@ -37,18 +37,17 @@ public sealed class EntryCodecTests
             writer.Write(entry.Record.Span);
         var records = content.ToArray();
         new LogMark(IsTruncation: true, 42).WriteTo(writer);
-        new LogMark(IsTruncation: false, 7).WriteTo(writer);
+        new LogMark(IsTruncation: false, 7L << 40).WriteTo(writer);
 
         Assert.Equal(entries, EntryCodec.TakeAll(records));
         Assert.Equal(entries[1].Command, new Command.Put("", "\"ü\""));
         Assert.Equal(session, entries[1].Session);
-        using var reader = new BinaryReader(content);
-        content.Position = 0;
-        Assert.Null(LogMark.Read(reader));
-        content.Position = records.Length;
-        Assert.Equal(new LogMark(IsTruncation: true, 42), LogMark.Read(reader));
-        Assert.Equal(new LogMark(IsTruncation: false, 7), LogMark.Read(reader));
-        Assert.Equal(content.Length, content.Position);
+        ReadOnlyMemory<byte> rest = content.ToArray();
+        Assert.Null(LogMark.Take(ref rest));
+        rest = rest[records.Length..];
+        Assert.Equal(new LogMark(IsTruncation: true, 42), LogMark.Take(ref rest));
+        Assert.Equal(new LogMark(IsTruncation: false, 7L << 40), LogMark.Take(ref rest));
+        Assert.True(rest.IsEmpty);
     }
 
     [Theory]

@@ -12,7 +12,7 @@ namespace Failover.Node.Tests.Storage;
 public sealed class FormatTests : IDisposable
 {
     private const string Partition = "/data/partition-0";
-    private static readonly string Segment = PartitionFiles.Segment(Partition, 1);
+    private static readonly string Segment = LogSegment.PathIn(Partition, 1);
     private static readonly string Snapshot = PartitionFiles.Snapshot(Partition, 1);
 
     private static readonly ImmutableSortedDictionary<PartitionId, View> NoViews = ImmutableSortedDictionary<
@@ -152,66 +152,6 @@ public sealed class FormatTests : IDisposable
         Assert.True(again.Incarnation > known);
     }
 
-    [Fact]
-    public void The_log_changes_to_format_6_with_its_first_executed_entry_and_stays_there()
-    {
-        LogEntry[] entries = [Entry(1, 1), Entry(1, 2), Executed(At(1, 3), Set("a", "b")), Entry(1, 4)];
-        Append(entries[..1]);
-        Assert.Equal(["FOVRLOG3", "FOVRSNP3"], Magics());
-
-        Append(entries[1..3]);
-        Append(entries[3..]);
-
-        // Older releases open the last snapshot first.
-        Assert.Equal(["FOVRLOG3", "FOVRSNP3", "FOVRLOG6", "FOVRLOG6", "FOVRSNP6"], Magics());
-        Assert.Equal(entries, Append([]).Entries.ToArray());
-
-        IEnumerable<string> Magics() =>
-            _disk.List(Partition).Select(f => System.Text.Encoding.ASCII.GetString(_disk[f], 0, 8));
-    }
-
-    [Fact]
-    public void A_replica_reads_only_its_own_sections_of_a_frame()
-    {
-        var own = Create();
-        var segment = new SegmentHeader(6, own, 1);
-        byte[] content =
-        [
-            .. Section(own.Value, Entry(1, 1)),
-            .. Section(Guid.NewGuid(), Entry(7, 9)),
-            .. Section(own.Value, Entry(1, 2)),
-        ];
-        _disk[Segment] =
-        [
-            .. segment.Bytes,
-            .. MemoryMarshal.AsBytes([FrameHeader.For(content, 1, segment.Sum)]),
-            .. content,
-        ];
-
-        Same(Entries(1, 1, 2), Append([]).Entries);
-
-        static byte[] Section(Guid replica, LogEntry entry) =>
-            [.. replica.ToByteArray(), .. BitConverter.GetBytes(entry.Record.Length), .. entry.Record.Span];
-    }
-
-    [Fact]
-    public void A_snapshot_that_continues_in_a_shared_log_is_refused_and_not_set_aside()
-    {
-        new SnapshotFile(Create(), 1, TypedSnapshot()) { Log = new(Guid.NewGuid()) }.Write(_disk, Snapshot);
-
-        Assert.Throws<UnknownFormatException>(() => Append([]));
-    }
-
-    /// <returns>The partition's content before the entries were appended.</returns>
-    private Recovered Append(LogEntry[] entries)
-    {
-        var (files, recovered) = PartitionFiles.Open(_disk, Partition, new(SegmentBytes: 4 << 10));
-        Array.ForEach(entries, files.Add);
-        files.Commit();
-        files.Dispose();
-        return recovered;
-    }
-
     private NodeDirectory Open() => NodeDirectory.Open(_directory.Path, new NodeId("app1"), new FakeTimeProvider());
 
     private int[] Formats(params string[] names) =>
@@ -227,8 +167,8 @@ public sealed class FormatTests : IDisposable
     private DataId Create()
     {
         var (files, recovered) = PartitionFiles.Open(_disk, Partition, new(SegmentBytes: 4 << 10));
-        files.Add(Entry(1, 1));
-        files.Commit();
+        files.Log.Add(Entry(1, 1));
+        files.Log.Commit();
         files.Dispose();
         return recovered.Data;
     }

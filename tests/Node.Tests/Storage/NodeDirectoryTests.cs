@@ -18,7 +18,6 @@ public sealed class NodeDirectoryTests : IDisposable
         {
             first = opened.Incarnation;
             opened.File("acceptor").Save([1, 2]);
-            Assert.Equal(_directory["data/app1/partition-3"], opened.Partition(new PartitionId(3)));
         }
 
         using var again = Open("data/app1");
@@ -81,8 +80,8 @@ public sealed class NodeDirectoryTests : IDisposable
         var snapshot = StorageSamples.SnapshotAt(StorageSamples.At(1, 5));
         var (files, _) = PartitionFiles.Open(LocalDisk.Instance, path, new());
         files.Install(snapshot);
-        files.Add(StorageSamples.Entry(1, 6));
-        files.Commit();
+        files.Log.Add(StorageSamples.Entry(1, 6));
+        files.Log.Commit();
         files.Dispose();
 
         (files, var recovered) = PartitionFiles.Open(LocalDisk.Instance, path, new());
@@ -90,7 +89,7 @@ public sealed class NodeDirectoryTests : IDisposable
         Assert.Equal(StorageSamples.Describe(snapshot), StorageSamples.Describe(recovered.Snapshot));
         StorageSamples.Same([StorageSamples.Entry(1, 6)], recovered.Entries);
 
-        File.Delete(PartitionFiles.Segment(path, 1));
+        File.Delete(LogSegment.PathIn(path, 1));
         (files, recovered) = PartitionFiles.Open(LocalDisk.Instance, path, new());
         files.Dispose();
         Assert.Single(recovered.Problems);

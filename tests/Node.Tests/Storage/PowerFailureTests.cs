@@ -3,8 +3,8 @@ using static Failover.Node.Tests.Storage.StorageSamples;
 namespace Failover.Node.Tests.Storage;
 
 /// <summary>
-/// Seeded lives of a replica's directory: appends, truncations, checkpoints and installed snapshots, with the power
-/// failing at any disk operation. A failure names its seed: <c>new Life(seed).Live()</c> replays it.
+/// Seeded lives of a node with three replicas: appends, truncations, checkpoints, installed snapshots, deletions and the
+/// move to the shared log, with the power failing at any disk operation. <c>new Life(seed).Live()</c> replays a failure.
 /// </summary>
 public sealed class PowerFailureTests
 {
@@ -24,62 +24,55 @@ public sealed class PowerFailureTests
         }
     }
 
-    /// <summary>The content of a replica: a base that nothing explains any more, and the entries since.</summary>
-    private sealed record State(Position Base, ImmutableList<LogEntry> Entries)
+    private sealed class Replica(int partition)
     {
-        public static State Empty { get; } = new(Position.Zero, []);
+        public PartitionId Partition { get; } = new(partition);
 
-        public Position Tail => Entries is [.., var last] ? last.Position : Base;
+        /// <summary>The committed state, and each one since. Recovery must find one of them.</summary>
+        public List<ReplicaModel> States { get; } = [ReplicaModel.None];
 
-        public Position At(long sequence) =>
-            sequence == Base.Sequence ? Base : Entries[(int)(sequence - Base.Sequence - 1)].Position;
+        public ReplicaModel Latest => States[^1];
 
-        public State Truncated(long sequence) =>
-            this with
-            {
-                Entries = Entries.GetRange(0, (int)(sequence - Base.Sequence)),
-            };
+        public HashSet<DataId> Ids { get; } = [];
 
-        public bool IsWhatWas(Recovered recovered)
+        public long Floor { get; set; }
+
+        public SnapshotJob? Checkpoint { get; set; }
+
+        public bool IsWritten { get; set; }
+
+        public void Settle(ReplicaModel state)
         {
-            var at = recovered.Snapshot.At;
-            return at.Sequence >= Base.Sequence
-                && at.Sequence <= Tail.Sequence
-                && At(at.Sequence) == at
-                && recovered.Entries.SequenceEqual(Entries.Skip((int)(at.Sequence - Base.Sequence)))
-                && Describe(recovered.Snapshot) == Describe(at == Position.Zero ? Snapshot.Empty : SnapshotAt(at));
+            States.Clear();
+            States.Add(state);
         }
     }
 
     private sealed class Life(int seed)
     {
-        private const string Directory = "/data/partition-0";
         private readonly Random _random = new(seed);
-        private readonly StorageOptions _options = new(SegmentBytes: 64 << 10);
+        private readonly StorageOptions _options = new(SegmentBytes: 16 << 10);
+        private readonly Replica[] _replicas = [new(0), new(1), new(2)];
         private SimulatedDisk _disk = new();
-        private PartitionFiles? _files;
-        private State _committed = State.Empty;
-        private State _inFlight = State.Empty;
-        private long _floor;
+        private NodeFiles _files = null!;
         private long _epoch = 1;
-        private DataId? _data;
-        private Action<CancellationToken>? _checkpoint;
+        private bool _refusesOlderReleases;
 
         public void Live()
         {
+            var sharesFrom = _random.Next(12);
             for (var life = 0; life < 12; life++)
             {
-                _disk.PowerFailsAfter = _random.Next(3) == 0 ? _random.Next(12) : _random.Next(120);
+                _disk.PowerFailsAfter = _random.Next(3) == 0 ? _random.Next(30) : _random.Next(250);
                 try
                 {
                     Open();
+                    _files.Shares = life >= sharesFrom;
                     while (true)
-                        Step();
+                        Step(_replicas[_random.Next(_replicas.Length)]);
                 }
                 catch (PowerFailureException)
                 {
-                    _files?.Dispose();
-                    _files = null;
                     // Now and then only the process dies: what it finds again is real, though not all of it is synced yet.
                     if (_random.Next(3) != 0)
                         _disk = _disk.AfterPowerFailure(_random);
@@ -92,99 +85,134 @@ public sealed class PowerFailureTests
 
         private void Open()
         {
-            if (_disk.Files.Any(f => f.EndsWith(".segment", StringComparison.Ordinal) && _disk[f][7] == '6'))
-                Assert.Contains($"{Directory}/format.snapshot", _disk.Files);
-            var (files, recovered) = PartitionFiles.Open(_disk, Directory, _options);
-            _files = files;
-            Assert.Empty(recovered.Problems);
-            Assert.True(_data is null || _data == recovered.Data, "the data became another's");
-            _data = recovered.Data;
-            var found =
-                _committed.IsWhatWas(recovered) ? _committed
-                : _inFlight.IsWhatWas(recovered) ? _inFlight
-                : throw new InvalidOperationException(
-                    $"found {recovered.Snapshot.At} to {recovered.Tail}, committed {_committed.Tail}, in flight {_inFlight.Tail}"
-                );
-            _committed = _inFlight = found;
-            _floor = recovered.Snapshot.At.Sequence;
-            _checkpoint = null;
+            if (!_refusesOlderReleases)
+                Assert.Empty(_disk.List("/data/store", LogSegment.Extension));
+            _files = NodeFiles.Open(_disk, "/data", _options);
+            _files.BeforeSharing = () => _refusesOlderReleases = true;
+            Assert.Null(_files.Damage);
+            Array.ForEach(_replicas, Load);
         }
 
-        private void Step()
+        private void Load(Replica replica)
         {
-            switch (_random.Next(12))
+            var recovered = _files.Load(replica.Partition)();
+            Assert.Empty(recovered.Problems);
+            var found =
+                replica.States.Find(s => s.Matches(recovered))
+                ?? throw new InvalidOperationException(
+                    $"partition {replica.Partition} has {recovered.Snapshot.At} to {recovered.Tail}, expected {string.Join(" or ", replica.States.Select(s => s.Tail))}"
+                );
+            Assert.True(replica.Ids.Add(recovered.Data) || found.Id is not null, "a deleted replica's id came back");
+            replica.Settle(found with { Id = recovered.Data });
+            (replica.Floor, replica.Checkpoint) = (recovered.Snapshot.At.Sequence, null);
+        }
+
+        private void Step(Replica replica)
+        {
+            switch (_random.Next(24))
             {
-                case 0:
-                    Truncate();
+                case 0 or 1 when replica.Latest.Tail.Sequence > replica.Floor:
+                    var sequence = _random.NextInt64(replica.Floor, replica.Latest.Tail.Sequence);
+                    replica.States.Add(replica.Latest.Truncated(sequence));
+                    _files.Add(replica.Partition, new LogMark(IsTruncation: true, sequence));
+                    _epoch++;
                     break;
-                case 1 or 2 when _checkpoint is null:
-                    var at = _committed.At(
-                        _random.NextInt64(Math.Max(_floor, _committed.Base.Sequence), _committed.Tail.Sequence + 1)
-                    );
-                    if (at != Position.Zero)
-                        (_checkpoint, _floor) = (_files!.Checkpoint(SnapshotAt(at)), at.Sequence);
+                case 2 or 3 or 4 or 5 or 6 or 7:
+                    AdvanceCheckpoint(replica);
                     break;
-                case 3 or 4 when _checkpoint is { } checkpoint:
-                    checkpoint(CancellationToken.None);
-                    _checkpoint = null;
+                case 8:
+                    Install(replica);
                     break;
-                case 5 when _random.Next(3) == 0:
-                    Install();
+                case 9 when _random.Next(2) == 0:
+                    Commit();
+                    replica.States.Add(ReplicaModel.None);
+                    _files.Delete(replica.Partition);
+                    Commit();
+                    Load(replica);
+                    break;
+                case 10:
+                    Commit();
+                    Load(replica);
+                    break;
+                case 11:
+                    Array.ForEach(_files.TakeGarbage(), _disk.Delete);
+                    break;
+                case 12 or 13 or 14 or 15:
+                    Commit();
                     break;
                 default:
-                    Append();
+                    for (var count = _random.Next(1, 4); count > 0; count--)
+                        Add(replica);
                     break;
             }
         }
 
-        private void Append()
+        /// <summary>Other operations come between a checkpoint's start, its write and its end.</summary>
+        private void AdvanceCheckpoint(Replica replica)
         {
-            for (var count = _random.Next(1, 6); count > 0; count--)
-                Add();
+            if (replica.Checkpoint is not { } job)
+            {
+                Commit();
+                var at = replica.Latest.At(_random.NextInt64(replica.Floor, replica.Latest.Tail.Sequence + 1));
+                if (at == Position.Zero)
+                    return;
+                replica.Checkpoint = _files.Checkpoint(
+                    replica.Partition,
+                    SnapshotAt(at),
+                    replica.Latest.After(at.Sequence)
+                );
+                (replica.Floor, replica.IsWritten) = (at.Sequence, false);
+            }
+            else if (replica.IsWritten)
+            {
+                Commit();
+                job.Finish();
+                replica.Checkpoint = null;
+            }
+            else
+            {
+                try
+                {
+                    job.Write();
+                    replica.IsWritten = true;
+                }
+                catch (OperationCanceledException)
+                {
+                    replica.Checkpoint = null;
+                }
+            }
+        }
+
+        private void Install(Replica replica)
+        {
             Commit();
-        }
-
-        private void Truncate()
-        {
-            if (_committed.Tail.Sequence <= _floor)
-                return;
-            var sequence = _random.NextInt64(_floor, _committed.Tail.Sequence);
-            if (_random.Next(2) == 0)
-                Add();
-            _files!.AddTruncation(sequence);
-            _inFlight = _inFlight.Truncated(sequence);
-            _epoch++;
-            if (_random.Next(2) == 0)
-                Add();
+            // Ahead of the log, or behind its end as after a diverged term.
+            var at = At(++_epoch, Math.Max(1, replica.Latest.Tail.Sequence + _random.Next(-5, 6)));
+            var job = _files.Install(replica.Partition, SnapshotAt(at));
+            Add(_replicas.First(other => other != replica));
             Commit();
+            replica.States.Add(replica.Latest with { Base = at, Entries = [] });
+            job.Write();
+            Assert.True(job.Finish());
+            replica.Floor = at.Sequence;
         }
 
-        private void Install()
+        private void Add(Replica replica)
         {
-            // Ahead of the log, or behind its end as after a diverged reign.
-            var at = StorageSamples.At(++_epoch, Math.Max(1, _committed.Tail.Sequence + _random.Next(-5, 6)));
-            _inFlight = new State(at, []);
-            _checkpoint = null;
-            _files!.Install(SnapshotAt(at));
-            _committed = _inFlight;
-            _floor = at.Sequence;
-        }
-
-        private void Add()
-        {
-            var length = _random.Next(10) == 0 ? _random.Next(60_000) : _random.Next(600);
-            var entry = Entry(_epoch, _inFlight.Tail.Sequence + 1, length);
-            // Most runs change to format 6 at some point, in the middle of a group too.
-            if (_random.Next(40) == 0)
+            var length = _random.Next(20) == 0 ? _random.Next(20_000) : _random.Next(600);
+            var entry = Entry(_epoch, replica.Latest.Tail.Sequence + 1, length);
+            // An executed entry moves its replica to the shared log, in the middle of a group too.
+            if (_random.Next(60) == 0)
                 entry = Executed(entry.Position, Set("key", "value"));
-            _files!.Add(entry);
-            _inFlight = _inFlight with { Entries = _inFlight.Entries.Add(entry) };
+            replica.States.Add(replica.Latest with { Entries = replica.Latest.Entries.Add(entry) });
+            _files.Add(replica.Partition, entry);
         }
 
         private void Commit()
         {
-            _files!.Commit();
-            _committed = _inFlight;
+            _files.Commit();
+            foreach (var replica in _replicas)
+                replica.Settle(replica.Latest);
         }
     }
 }

@@ -18,7 +18,7 @@ public sealed class ReleaseTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public void Every_key_is_there_with_its_version_and_value_also_at_the_second_start(string release)
+    public void Every_key_is_there_with_its_version_and_value_also_after_moving_to_the_shared_log(string release)
     {
         ReleaseData.Unpack(release, _directory.Path);
         foreach (var node in new[] { "app1", "app2" })
@@ -27,18 +27,18 @@ public sealed class ReleaseTests : IDisposable
             for (var start = 1; start <= 2; start++)
             {
                 using var opened = Open(node);
-                var (files, recovered) = PartitionFiles.Open(
-                    LocalDisk.Instance,
-                    opened.Partition(new PartitionId(0)),
-                    new()
-                );
-                files.Dispose();
+                using var files = NodeFiles.Open(LocalDisk.Instance, opened.Root, new());
+                var recovered = files.Load(new PartitionId(0))();
 
+                Assert.Null(files.Damage ?? files.TailCut);
                 Assert.Empty(recovered.Problems);
                 Assert.Null(recovered.TailCut);
                 Assert.Equal(data ?? recovered.Data, recovered.Data);
                 data = recovered.Data;
                 IsMapOf(release, recovered);
+                files.Shares = true;
+                files.Add(new PartitionId(0), new LogMark(IsTruncation: true, recovered.Tail.Sequence));
+                files.Commit();
             }
         }
     }

@@ -5,7 +5,6 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>The store with its thread. Tests wait for what it reports, and hold its disk where an order matters.</summary>
 public abstract class ReplicaStoreStories : IDisposable
 {
-    protected const string Directory = "/data/partition-0";
     private protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _held = new(0);
@@ -19,26 +18,35 @@ public abstract class ReplicaStoreStories : IDisposable
 
     private protected StorageOptions Options { get; set; } = new(SegmentBytes: 64 << 10);
 
+    private protected NodeStoreCallbacks Callbacks { get; set; } = new();
+
+    private protected bool Shares { get; set; } = true;
+
+    private protected NodeStore Node { get; private set; } = null!;
+
     private protected ReplicaStore Store { get; private set; } = null!;
 
     public void Dispose()
     {
         Release(1_000);
-        Store.Dispose();
+        Node.Dispose();
         GC.SuppressFinalize(this);
     }
 
     private protected Recovered Open()
     {
         var callbacks = new StorageCallbacks { Persisted = Reports.Add, Failed = Failures.Add };
-        (Store, var recovered) = ReplicaStore.Open(Directory, Options, callbacks, Disk);
+        Node = NodeStore.Open("/data", Options, Callbacks, Disk);
+        if (Shares)
+            Node.UseSharedLog();
+        (Store, var recovered) = Node.Open(new PartitionId(0), callbacks);
         return recovered;
     }
 
     private protected Recovered Reopen()
     {
         Disk.Before = null;
-        Store.Dispose();
+        Node.Dispose();
         return Open();
     }
 
@@ -54,7 +62,12 @@ public abstract class ReplicaStoreStories : IDisposable
     private protected void Hold(string operation, string file) =>
         Disk.Before = (o, path) =>
         {
-            if (o != operation || !path.Contains(file, StringComparison.Ordinal))
+            // Creating a segment is not part of any story.
+            if (
+                o != operation
+                || !path.Contains(file, StringComparison.Ordinal)
+                || path.EndsWith(".segment.tmp", StringComparison.Ordinal)
+            )
                 return;
             _held.Release();
             _released.Wait();

@@ -40,11 +40,6 @@ public sealed class ReplicaStoreTests : ReplicaStoreStories
     [Fact]
     public void A_commit_before_a_snapshot_was_installed_says_nothing_of_the_entries_behind_it()
     {
-        // The group ends with its last entry, so that what is known of it waits for the next one.
-        Options = Options with
-        {
-            GroupBytes = 1,
-        };
         Open();
         Store.Append(Entries(1, 1, 9), committed: 9);
         Store.Install(Snapshot.Empty);
@@ -149,8 +144,8 @@ public sealed class ReplicaStoreTests : ReplicaStoreStories
         Disk.Before = null;
         Store.Append(Entries(1, 3, 3));
         Store.TruncateAfter(1);
-        await Assert.ThrowsAsync<IOException>(() => Store.Checkpoint(SnapshotAt(At(1, 1))));
-        Store.Dispose();
+        await Assert.ThrowsAsync<StorageException>(() => Store.Checkpoint(SnapshotAt(At(1, 1))));
+        Node.Dispose();
 
         Assert.Contains("the disk is gone", failure!.Message, StringComparison.Ordinal);
         Assert.Empty(Reports);

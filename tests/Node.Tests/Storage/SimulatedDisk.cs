@@ -20,7 +20,17 @@ internal sealed class SimulatedDisk : IDisk
     /// <summary>Called before each operation with its name and path; what it throws, the operation throws.</summary>
     public Action<string, string>? Before { get; set; }
 
-    public IEnumerable<string> Files => _files.Keys;
+    /// <summary>Called with each file that is read.</summary>
+    public Action<string>? Read { get; set; }
+
+    public IEnumerable<string> Files
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _files.Keys];
+        }
+    }
 
     public byte[] this[string path]
     {
@@ -62,6 +72,7 @@ internal sealed class SimulatedDisk : IDisk
 
     public Stream OpenRead(string path)
     {
+        Read?.Invoke(path);
         lock (_lock)
             return _files.ContainsKey(path) ? new MemoryStream(this[path]) : throw new FileNotFoundException(path);
     }
@@ -86,10 +97,9 @@ internal sealed class SimulatedDisk : IDisk
         Enter("rename", from);
         lock (_lock)
         {
-            foreach (
-                var name in _files.Keys.Where(p => $"{p}/".StartsWith($"{from}/", StringComparison.Ordinal)).ToArray()
-            )
-                Change(new NameChange(to + name[from.Length..], name, _files[name]));
+            // A journal commits a directory's earlier changes no later than its new name.
+            Persist(c => IsIn(from, Path.GetDirectoryName(c.Name)!));
+            Change(new NameChange(to, from, _files.GetValueOrDefault(from)));
         }
     }
 
@@ -104,11 +114,17 @@ internal sealed class SimulatedDisk : IDisk
     {
         Enter("fsync", path);
         lock (_lock)
-        {
-            foreach (var change in _changes.Where(c => Path.GetDirectoryName(c.Name) == path))
-                change.Apply(_durableFiles);
-            _changes.RemoveAll(c => Path.GetDirectoryName(c.Name) == path);
-        }
+            Persist(c => Path.GetDirectoryName(c.Name) == path || Path.GetDirectoryName(c.From) == path);
+    }
+
+    private static bool IsIn(string directory, string path) =>
+        $"{path}/".StartsWith($"{directory}/", StringComparison.Ordinal);
+
+    private void Persist(Predicate<NameChange> which)
+    {
+        foreach (var change in _changes.FindAll(which))
+            change.Apply(_durableFiles);
+        _changes.RemoveAll(which);
     }
 
     private void Change(NameChange change)
@@ -160,12 +176,17 @@ internal sealed class SimulatedDisk : IDisk
         public void Dispose() { }
     }
 
-    /// <summary>A name now means this content, or none; with <paramref name="From"/>, the old name means nothing.</summary>
+    /// <summary>A name now means this content, or none; with <paramref name="From"/>, a file or a whole directory was renamed.</summary>
     private sealed record NameChange(string Name, string? From, SimulatedContent? Content)
     {
         public void Apply(Dictionary<string, SimulatedContent> names)
         {
-            names.Remove(From ?? Name);
+            foreach (var (name, content) in names.Where(n => IsIn(From ?? Name, n.Key)).ToArray())
+            {
+                names.Remove(name);
+                if (From is not null)
+                    names[Name + name[From.Length..]] = content;
+            }
             if (Content is not null)
                 names[Name] = Content;
         }

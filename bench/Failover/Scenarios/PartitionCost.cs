@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using System.Globalization;
+using Failover.Formation;
+
+namespace Failover.Bench.Failover.Scenarios;
+
+/// <summary>
+/// What partitions cost: <c>SET</c>s per second and disk use with 1 partition and with 16. Both formations run at once and
+/// take turns, so they meet the same machine. All clients connect to the primary of partition 0. Needs redis-benchmark.
+/// </summary>
+internal static class PartitionCost
+{
+    private const int Partitions = 16;
+    private const int Writes = 20_000;
+    private const int WarmUpRounds = 3;
+
+    public static Task<Row> Run(Order order) =>
+        Stage.On(
+            order.Options,
+            one => Stage.On([.. order.Options, "--partitions", $"{Partitions}"], many => Run(order, one, many))
+        );
+
+    private static async Task<Row> Run(Order order, LocalFormation one, LocalFormation many)
+    {
+        var (single, several) = (await Primary(one, 1), await Primary(many, Partitions));
+        var rounds = new List<(double One, double Many)>();
+        for (var round = 0; round < WarmUpRounds + order.Rounds; round++)
+            rounds.Add((await Rate(single, order.Writers), await Rate(several, order.Writers)));
+        rounds.RemoveRange(0, WarmUpRounds);
+        return new Row(
+            "partitions",
+            [
+                ("clients", Row.Number(order.Writers)),
+                ("SET/s, 1", Row.Number((long)Median(rounds.Select(r => r.One)))),
+                ($"SET/s, {Partitions}", Row.Number((long)Median(rounds.Select(r => r.Many)))),
+                ("ratio", Median(rounds.Select(r => r.Many / r.One)).ToString("0.00", CultureInfo.InvariantCulture)),
+                ("disk, 1", Disk(one)),
+                ($"disk, {Partitions}", Disk(many)),
+            ],
+            []
+        );
+    }
+
+    private static async Task<RunningNode> Primary(LocalFormation formation, int partitions)
+    {
+        var copies = Stage.DataNodes(formation).Length;
+        var cluster = await formation.Until(
+            Stage.Entry(formation),
+            c => Enumerable.Range(0, partitions).All(p => c.Serves(p) && c.InSync(p).Length == copies),
+            "all partitions in sync",
+            Stage.Patience
+        );
+        return formation.Node(cluster.Primary()!);
+    }
+
+    private static async Task<double> Rate(RunningNode node, int clients)
+    {
+        var port = node.Redis.Split(':')[^1];
+        var started = Stopwatch.GetTimestamp();
+        var arguments = $"-p {port} -c {clients} -n {Writes} -r 10000 -d 100 -t set -q".Split(' ');
+        (await CommandLine.Run("redis-benchmark", arguments, Stage.Patience)).Succeeded();
+        return Writes / Stopwatch.GetElapsedTime(started).TotalSeconds;
+    }
+
+    private static double Median(IEnumerable<double> values) => values.Order().ElementAt(values.Count() / 2);
+
+    /// <summary>All nodes together, preallocated space included.</summary>
+    private static string Disk(LocalFormation formation)
+    {
+        var files = new DirectoryInfo(formation.Directory).EnumerateFiles("*", SearchOption.AllDirectories);
+        return $"{Row.Number(files.Sum(file => file.Exists ? file.Length : 0) >> 20)} MB";
+    }
+}

@@ -1,0 +1,176 @@
+using System.Runtime.InteropServices;
+
+namespace Failover.Storage;
+
+/// <summary>One file of a log.</summary>
+internal sealed class LogSegment(string path, long firstFrame)
+{
+    public const string Extension = ".segment";
+
+    public string Path => path;
+
+    public long FirstFrame => firstFrame;
+
+    /// <summary>The length of its frames.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>The largest sequence ever written to it; 0 when there is none. Meaningless in the shared log.</summary>
+    /// <remarks>
+    /// Truncations do not lower it. Say this segment ends with 61, and the next one begins with 62 and then truncates
+    /// after 49. If this one counted as ending with 49, a snapshot at 49 would delete it, and replaying the next one would
+    /// begin with 62.
+    /// </remarks>
+    public long LargestSequence { get; private set; }
+
+    public static string PathIn(string directory, long firstFrame) =>
+        System.IO.Path.Combine(directory, $"{firstFrame:D20}{Extension}");
+
+    public void Contains(long sequence) => LargestSequence = Math.Max(LargestSequence, sequence);
+}
+
+/// <summary>One replica's records in one frame.</summary>
+/// <param name="Offset">Where the records begin in the segment.</param>
+internal readonly record struct LogSection(
+    DataId Replica,
+    LogSegment Segment,
+    long Frame,
+    int Offset,
+    ReadOnlyMemory<byte> Records
+);
+
+/// <summary>Reads a log's frames in order, and finds its end.</summary>
+/// <remarks>
+/// A frame is written only after the sync of the one before. So a place where no valid frame stands is
+/// <list type="number">
+/// <item>the clean end, when only zeros follow;</item>
+/// <item>a torn write, when something follows, but no later frame's header: it is moved to a <c>.torn</c> file;</item>
+/// <item>damage, when a later frame or a later segment follows: acknowledged entries would be missing.</item>
+/// </list>
+/// Damage to exactly the last frame looks like a torn write until a new segment follows it. That is one reason why a
+/// restarted replica's log is compared with the others before a promotion.
+/// </remarks>
+/// <param name="format">Format 3 is one replica's log and has its id; format 6 is the shared log.</param>
+internal sealed class LogReader(IDisk disk, string directory, int format, DataId id, long firstFrame)
+{
+    public string Directory => directory;
+
+    public int Format => format;
+
+    public DataId Id => id;
+
+    public List<LogSegment> Segments { get; } = [];
+
+    public long NextFrame { get; private set; } = firstFrame;
+
+    /// <summary>Where a torn last frame was cut off; null when the log ended cleanly.</summary>
+    public StorageProblem? TailCut { get; private set; }
+
+    /// <summary>Reads to the end of the log, and cuts off a torn last frame.</summary>
+    /// <exception cref="CorruptFileException">Entries that were acknowledged are missing or damaged.</exception>
+    /// <exception cref="UnknownFormatException">A later release wrote them.</exception>
+    public void Recover(Action<LogSection> found)
+    {
+        var paths = Paths();
+        foreach (var path in paths)
+            Read(path, isLast: path == paths[^1], long.MaxValue, found);
+    }
+
+    /// <summary>Reads the frames before <paramref name="end"/> and changes nothing, so the log may be in use.</summary>
+    /// <inheritdoc cref="Recover" path="/exception"/>
+    public void ReadBefore(long end, Action<LogSection> found)
+    {
+        foreach (var path in Paths().TakeWhile(_ => NextFrame < end))
+            Read(path, isLast: false, end, found);
+        if (NextFrame < end)
+            throw new CorruptFileException(directory, 0, $"frame {NextFrame} is missing");
+    }
+
+    private string[] Paths()
+    {
+        var first = LogSegment.PathIn(directory, NextFrame);
+        return [.. disk.List(directory, LogSegment.Extension).Where(p => string.CompareOrdinal(p, first) >= 0)];
+    }
+
+    private void Read(string path, bool isLast, long end, Action<LogSection> found)
+    {
+        var bytes = disk.ReadAll(path);
+        FileFormat.Detect(path, bytes, SegmentHeader.Kind, format);
+        var header = new SegmentHeader(format, id, NextFrame);
+        if (!bytes.AsSpan().StartsWith(header.Bytes))
+            throw new CorruptFileException(path, 0, $"is not the log of {id} from frame {NextFrame} on");
+        var segment = new LogSegment(path, NextFrame);
+        Segments.Add(segment);
+
+        var at = header.Bytes.Length;
+        while (NextFrame < end && FrameHeader.Read(bytes.AsSpan(at), header.Sum) is { } frame)
+        {
+            var begin = at + FrameHeader.Bytes;
+            if (
+                frame.Number != NextFrame
+                || frame.Length > bytes.Length - begin
+                || Checksum.Of(bytes.AsSpan(begin, frame.Length)) != frame.ContentSum
+            )
+                break;
+            at = begin + frame.Length;
+            if (format == FileFormat.Legacy)
+                found(new LogSection(id, segment, NextFrame, begin, bytes.AsMemory(begin..at)));
+            else
+                ReadSections(segment, bytes.AsMemory(0, at), begin, found);
+            NextFrame++;
+        }
+
+        segment.Bytes = at - header.Bytes.Length;
+        if (NextFrame < end && bytes.AsSpan(at).ContainsAnyExcept((byte)0))
+        {
+            CheckTornTail(path, bytes, at, header.Sum, isLast);
+            using var torn = disk.Open(path + ".torn", FileMode.Create);
+            torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
+            torn.Sync();
+        }
+
+        if (isLast)
+            Seal(path, at);
+    }
+
+    private void ReadSections(LogSegment segment, ReadOnlyMemory<byte> upToHere, int at, Action<LogSection> found)
+    {
+        while (at < upToHere.Length)
+        {
+            var begin = at + SectionHeader.Bytes;
+            if (
+                !MemoryMarshal.TryRead(upToHere.Span[at..], out SectionHeader section)
+                || (uint)section.Length > upToHere.Length - begin
+            )
+                throw new CorruptFileException(segment.Path, at, "a section exceeds its frame");
+            at = begin + section.Length;
+            found(new LogSection(new DataId(section.Replica), segment, NextFrame, begin, upToHere[begin..at]));
+        }
+    }
+
+    private void CheckTornTail(string path, byte[] bytes, int at, uint sum, bool isLast)
+    {
+        TailCut = new StorageProblem(path, at, $"frame {NextFrame} was cut short while it was written");
+        if (!isLast)
+            throw new CorruptFileException(path, at, $"frame {NextFrame} is damaged, yet another file follows");
+        for (var next = at; next < bytes.Length; next++)
+        {
+            if (FrameHeader.Read(bytes.AsSpan(next), sum) is { } later && later.Number > NextFrame)
+                throw new CorruptFileException(
+                    path,
+                    at,
+                    $"frame {NextFrame} is damaged, yet frame {later.Number} follows at offset {next}"
+                );
+        }
+    }
+
+    /// <summary>
+    /// Cuts off a torn frame and syncs the rest: a killed process may have left its last writes in the page cache, and
+    /// they count as durable from now on.
+    /// </summary>
+    private void Seal(string path, long end)
+    {
+        using var file = disk.Open(path, FileMode.Open);
+        file.SetLength(end);
+        file.Sync();
+    }
+}

@@ -1,0 +1,227 @@
+using Failover.Core.Replication;
+
+namespace Failover.Storage;
+
+/// <summary>Reads replicas: all of them at start-up, with one pass over the shared log, and a single one later.</summary>
+internal sealed partial class NodeFiles
+{
+    /// <summary>Recovers the replicas in a data directory, and sets aside what is corrupt.</summary>
+    /// <exception cref="UnknownFormatException">A later release wrote the files.</exception>
+    public static NodeFiles Open(IDisk disk, string root, StorageOptions options)
+    {
+        var layout = new StoreLayout(Path.GetFullPath(root));
+        NodeFiles files;
+        try
+        {
+            files = OpenShared(disk, layout, options);
+        }
+        catch (CorruptFileException damage)
+        {
+            // One atomic rename takes the ids away together with the data.
+            disk.Move(layout.Store, disk.DamagedName(layout.Store));
+            files = OpenShared(disk, layout, options);
+            files.Damage = damage.Problem;
+        }
+
+        files.RecoverPrivate();
+        files.Commit();
+        files.Sweep();
+        return files;
+    }
+
+    /// <summary>Creates the replica if there is none, and cancels its snapshots. No records may be pending.</summary>
+    /// <returns>A function that yields the replica's content, on any thread, before the replica writes again.</returns>
+    public Func<Recovered> Load(PartitionId partition)
+    {
+        var slot = SlotOf(partition);
+        slot.CancelSnapshots();
+        var found = slot.Found;
+        slot.Found = null;
+        if (slot.Entry.Kind == ReplicaKind.Absent)
+            (slot.Entry, HasUnlisted) = (slot.Entry with { Kind = ReplicaKind.Empty }, true);
+        if (found is null && slot.Private is { } files)
+        {
+            files.Dispose();
+            found = OpenPrivate(slot);
+        }
+        if (found is not null)
+            return () => found;
+
+        var (entry, end) = (slot.Entry, _log.NextFrame);
+        var first = slot.Pin is { } pin ? _log.SegmentOf(pin) : end;
+        return () =>
+        {
+            var replay = ReadBase(_disk, _layout, entry);
+            ReadSections(entry, first, end, replay.Read);
+            return replay.Result();
+        };
+    }
+
+    /// <exception cref="CorruptFileException">The catalog or the shared log is damaged.</exception>
+    private static NodeFiles OpenShared(IDisk disk, StoreLayout layout, StorageOptions options)
+    {
+        var catalog = OpenCatalog(disk, layout);
+        var slots = catalog.Entries.ToDictionary(e => e.Partition, e => new Slot(e));
+        var replays = new Dictionary<DataId, (Slot Slot, ReplicaReplay Replay)>();
+        var damaged = new List<(Slot Slot, StorageProblem Problem)>();
+        foreach (var slot in slots.Values.Where(s => s.Entry.Kind == ReplicaKind.Shared))
+        {
+            try
+            {
+                var replay = ReadBase(disk, layout, slot.Entry);
+                replays[slot.Entry.Id] = (slot, replay);
+                slot.Bytes = replay.Bytes;
+                slot.SnapshotBytes = slot.Entry.Snapshot > 0 ? disk.LengthOf(layout.Snapshot(slot.Entry)) : 0;
+            }
+            catch (CorruptFileException damage)
+            {
+                damaged.Add((slot, damage.Problem));
+            }
+        }
+
+        var log = new LogReader(disk, layout.Store, FileFormat.Newest, catalog.Log, catalog.FirstSegment);
+        log.Recover(Replay);
+        if ((log.Segments.LastOrDefault()?.FirstFrame ?? 0) < catalog.LastSegment)
+            throw new CorruptFileException(LogSegment.PathIn(layout.Store, catalog.LastSegment), 0, "is missing");
+        if (catalog.Entries.Any(e => e.FirstFrame > log.NextFrame + 1))
+            throw new CorruptFileException(layout.Store, 0, $"frame {log.NextFrame} and later ones are missing");
+
+        var files = new NodeFiles(disk, layout, options, log, slots);
+        foreach (var (slot, replay) in replays.Values)
+        {
+            slot.Found = replay.Result();
+            // The last frame was damaged after a snapshot had covered it. Its number is used again.
+            files._mustSave |= slot.Entry.FirstFrame > log.NextFrame;
+            slot.Entry = slot.Entry with { FirstFrame = Math.Min(slot.Entry.FirstFrame, log.NextFrame) };
+        }
+        foreach (var (slot, problem) in damaged)
+            files.SetAside(slot.Entry, catalog.FirstSegment, problem);
+        return files;
+
+        void Replay(LogSection section)
+        {
+            if (!replays.TryGetValue(section.Replica, out var replica) || section.Frame < replica.Slot.Entry.FirstFrame)
+                return;
+            try
+            {
+                // A copy, or a few entries of each replica would keep every segment in memory.
+                replica.Replay.Read(section with { Records = section.Records.ToArray() });
+                replica.Slot.Wrote(section.Frame, section.Records.Length);
+            }
+            catch (CorruptFileException damage)
+            {
+                replays.Remove(section.Replica);
+                damaged.Add((replica.Slot, damage.Problem));
+            }
+        }
+    }
+
+    private static Catalog OpenCatalog(IDisk disk, StoreLayout layout)
+    {
+        disk.CreateDirectory(layout.Store);
+        disk.SyncDirectory(layout.Root);
+        if (Catalog.Load(disk, layout.Store) is { } catalog)
+            return catalog;
+        // The catalog is the first file to be created.
+        if (disk.List(layout.Store).Except(disk.List(layout.Store, DiskExtensions.Unfinished)).Any())
+            throw new CorruptFileException(Catalog.PathIn(layout.Store), 0, "is missing");
+        catalog = new Catalog(new DataId(Guid.NewGuid()), FirstSegment: 1, LastSegment: 0, []);
+        catalog.Save(disk, layout.Store);
+        return catalog;
+    }
+
+    /// <summary>Reads what the replica's sections of the shared log continue.</summary>
+    private static ReplicaReplay ReadBase(IDisk disk, StoreLayout layout, CatalogEntry entry)
+    {
+        try
+        {
+            if (entry.PrivateEnd > 0)
+                return PartitionFiles.Read(disk, layout.Retired(entry), entry.PrivateEnd);
+            if (entry.Snapshot == 0)
+                return new ReplicaReplay(entry.Id, Snapshot.Empty);
+            var file = SnapshotFile.Read(disk, layout.Snapshot(entry));
+            return file.Data == entry.Id
+                ? new ReplicaReplay(entry.Id, file.Snapshot)
+                : throw new CorruptFileException(layout.Snapshot(entry), 0, "belongs to another replica");
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new CorruptFileException(layout.BaseOf(entry).Single(), 0, "is missing");
+        }
+    }
+
+    private void ReadSections(CatalogEntry entry, long firstSegment, long end, Action<LogSection> found) =>
+        new LogReader(_disk, _layout.Store, FileFormat.Newest, _id, firstSegment).ReadBefore(
+            end,
+            section =>
+            {
+                if (section.Replica == entry.Id && section.Frame >= entry.FirstFrame)
+                    found(section);
+            }
+        );
+
+    /// <summary>Keeps one damaged replica's snapshot and a copy of its records, and gives the partition a new id.</summary>
+    private void SetAside(CatalogEntry entry, long firstSegment, StorageProblem problem)
+    {
+        var aside = _disk.DamagedName(_layout.Private(entry.Partition));
+        _disk.CreateDirectory(aside);
+        using (var records = _disk.Open(Path.Combine(aside, "records"), FileMode.Create))
+        {
+            long length = 0;
+            ReadSections(
+                entry,
+                firstSegment,
+                _log.NextFrame,
+                section =>
+                {
+                    records.Write(section.Records.Span, length);
+                    length += section.Records.Length;
+                }
+            );
+            records.Sync();
+        }
+
+        _disk.SyncDirectory(aside);
+        _disk.SyncDirectory(_layout.Root);
+        foreach (var path in _layout.BaseOf(entry).Intersect(_disk.List(_layout.Store)))
+            _disk.Move(path, Path.Combine(aside, Path.GetFileName(path)));
+        var slot = _slots[entry.Partition] = Slot.Absent(entry.Partition);
+        slot.Entry = slot.Entry with { Kind = ReplicaKind.Empty };
+        slot.Found = new Recovered(slot.Entry.Id, Snapshot.Empty, [], [problem], TailCut: null);
+        _mustSave = true;
+    }
+
+    /// <summary>The directories decide, not the catalog: an older release may have created or replaced them.</summary>
+    private void RecoverPrivate()
+    {
+        var (inStore, inRoot) = (_disk.List(_layout.Store).ToHashSet(), _disk.List(_layout.Root).ToHashSet());
+        foreach (var entry in _slots.Values.Select(s => s.Entry).Where(e => e.Kind == ReplicaKind.Private).ToArray())
+        {
+            var path = _layout.Private(entry.Partition);
+            if (inRoot.Contains(path))
+                continue;
+            if (inStore.Contains(_layout.Retired(entry)))
+                _disk.Move(_layout.Retired(entry), path);
+            else
+                Delete(entry.Partition);
+        }
+
+        foreach (var slot in _layout.PrivatePartitions(_disk).Select(SlotOf))
+        {
+            var path = _layout.Private(slot.Entry.Partition);
+            if (slot.Entry.Kind == ReplicaKind.Shared)
+                _disk.Move(path, _disk.DamagedName(path));
+            else
+                slot.Found = OpenPrivate(slot);
+        }
+    }
+
+    /// <summary>Deletes what the catalog does not name: unfinished files, and garbage that a crash has left.</summary>
+    private void Sweep()
+    {
+        var needed = _slots.Values.SelectMany(s => _layout.BaseOf(s.Entry)).Concat(_log.Segments.Select(s => s.Path));
+        foreach (var path in _disk.List(_layout.Store).Where(StoreLayout.IsDisposable).Except(needed))
+            _disk.Delete(path);
+        _garbage.Clear();
+    }
+}

@@ -1,0 +1,224 @@
+using System.Diagnostics;
+
+namespace Failover.Storage;
+
+/// <summary>Connects a <see cref="NodeStore"/> to its node. All must return quickly.</summary>
+internal sealed record NodeStoreCallbacks
+{
+    /// <inheritdoc cref="NodeFiles.BeforeSharing"/>
+    public Action BeforeSharing { get; init; } = () => { };
+
+    /// <summary>
+    /// Runs an action once the caller has queued all operations that belong together, so that they form one group.
+    /// </summary>
+    public Action<Action> Defer { get; init; } = action => action();
+
+    /// <summary>How long a group's write and sync took. Called on the writer thread.</summary>
+    public Action<TimeSpan>? Synced { get; init; }
+
+    /// <summary>Called on the writer thread after a group's <see cref="StorageCallbacks.Persisted"/> calls.</summary>
+    public Action? Reported { get; init; }
+}
+
+/// <summary>
+/// Persists all of a node's replicas with group commit: one writer thread syncs everything that was queued during the
+/// previous <c>fdatasync</c> with the next one. One more thread writes checkpoints, and one writes installed snapshots.
+/// </summary>
+/// <remarks>Thread-safe. Operations on one partition take effect in order. A failed log write fails all replicas.</remarks>
+internal sealed partial class NodeStore : IDisposable
+{
+    /// <summary>How long the writer waits for more new replicas before it lists them in the catalog.</summary>
+    private static readonly TimeSpan ListAfter = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Guards the queue and the fields up to <see cref="_closing"/>.</summary>
+    private readonly object _lock = new();
+    private readonly SortedSet<int> _stored;
+    private List<StoreOperation> _queue = [];
+    private bool _isReleased;
+    private bool _isDeferred;
+    private bool _closing;
+
+    private readonly IDisk _disk;
+    private readonly NodeFiles _files;
+    private readonly NodeStoreCallbacks _callbacks;
+    private readonly int _groupBytes;
+    private readonly Action _release;
+    private readonly Thread _writer;
+    private readonly Worker _checkpoints = new("failover-checkpoints");
+    private readonly Worker _installs = new("failover-installs");
+    private volatile bool _shares;
+
+    /// <summary>When the group commit in flight started; 0 if there is none.</summary>
+    private long _syncingSince;
+
+    private NodeStore(IDisk disk, NodeFiles files, StorageOptions options, NodeStoreCallbacks callbacks)
+    {
+        (_disk, _files, _groupBytes, _callbacks) = (disk, files, options.GroupBytes, callbacks);
+        _files.BeforeSharing = callbacks.BeforeSharing;
+        _stored = [.. files.Stored.Select(p => p.Value)];
+        _release = Release;
+        _writer = new Thread(Run) { Name = "failover-log", IsBackground = true };
+        _writer.Start();
+    }
+
+    /// <inheritdoc cref="NodeFiles.Damage"/>
+    public StorageProblem? Damage => _files.Damage;
+
+    /// <inheritdoc cref="NodeFiles.TailCut"/>
+    public StorageProblem? TailCut => _files.TailCut;
+
+    /// <summary>
+    /// The partitions that have a replica, in order. A crash may omit one that was just created and has written nothing;
+    /// opening it yields the same id.
+    /// </summary>
+    public ImmutableArray<PartitionId> Stored
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _stored.Select(number => new PartitionId(number))];
+        }
+    }
+
+    /// <summary>The age of the group commit in flight. It reveals a hung disk, which reports no error.</summary>
+    public TimeSpan SyncingFor =>
+        Volatile.Read(ref _syncingSince) is var since and not 0 ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
+
+    /// <summary>Recovers all replicas in a data directory and starts the threads.</summary>
+    /// <exception cref="StorageException">
+    /// An I/O error. Corruption is reported in <see cref="Damage"/> and <see cref="Recovered.Problems"/> instead.
+    /// </exception>
+    public static NodeStore Open(string root, StorageOptions options, NodeStoreCallbacks callbacks, IDisk? disk = null)
+    {
+        disk ??= LocalDisk.Instance;
+        try
+        {
+            return new NodeStore(disk, NodeFiles.Open(disk, root, options), options, callbacks);
+        }
+        catch (Exception e) when (StorageException.ShouldWrap(e))
+        {
+            throw new StorageException("open", root, e.Message, e);
+        }
+    }
+
+    /// <summary>No older release needs to read this node's files any more: replicas may move to the shared log.</summary>
+    public void UseSharedLog() => _shares = true;
+
+    /// <summary>Opens or creates a replica, and closes the partition's previous store. It waits for the writer thread.</summary>
+    /// <exception cref="StorageException">An I/O error, now or earlier.</exception>
+    public (ReplicaStore Store, Recovered Recovered) Open(PartitionId partition, StorageCallbacks callbacks)
+    {
+        var (session, request) = (new StoreSession(partition, callbacks), new StoreOperation.Open());
+        lock (_lock)
+        {
+            _stored.Add(partition.Value);
+            Post(new(session, request));
+        }
+
+        try
+        {
+            ObjectDisposedException.ThrowIf(!request.Done.Task.GetAwaiter().GetResult(), this);
+            var recovered = request.Load!();
+            return (new ReplicaStore(this, session, recovered), recovered);
+        }
+        catch (Exception e) when (StorageException.ShouldWrap(e))
+        {
+            throw new StorageException("open", $"partition {partition}", e.Message, e);
+        }
+    }
+
+    /// <summary>
+    /// Durably deletes a replica, if there is one, and closes its store. A crash leaves the whole replica or none; the next
+    /// one gets a new id.
+    /// </summary>
+    public Task Delete(PartitionId partition)
+    {
+        var request = new StoreOperation.Delete();
+        lock (_lock)
+        {
+            _stored.Remove(partition.Value);
+            Post(new(new StoreSession(partition, null), request));
+        }
+        return request.Done.Task;
+    }
+
+    /// <summary>Drains the queue, cancels running checkpoints and closes the files.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _closing = _isReleased = true;
+            System.Threading.Monitor.Pulse(_lock);
+        }
+
+        _writer.Join();
+        _files.Dispose();
+        _installs.Dispose();
+        _checkpoints.Dispose();
+    }
+
+    /// <summary>Queues a replica's operation. The writer sees it when <see cref="NodeStoreCallbacks.Defer"/> says so.</summary>
+    internal void Enqueue(StoreOperation operation)
+    {
+        lock (_lock)
+        {
+            if (!TryAdd(operation) || _isDeferred)
+                return;
+            _isDeferred = true;
+        }
+        _callbacks.Defer(_release);
+    }
+
+    private void Post(StoreOperation operation)
+    {
+        lock (_lock)
+        {
+            _isReleased |= TryAdd(operation);
+            System.Threading.Monitor.Pulse(_lock);
+        }
+    }
+
+    private bool TryAdd(StoreOperation operation)
+    {
+        if (_closing && operation.What is not StoreOperation.Installed)
+        {
+            RequestOf(operation)?.Done.TrySetResult(false);
+            return false;
+        }
+        _queue.Add(operation);
+        return true;
+    }
+
+    private void Release()
+    {
+        lock (_lock)
+        {
+            (_isDeferred, _isReleased) = (false, _queue.Count > 0);
+            System.Threading.Monitor.Pulse(_lock);
+        }
+    }
+
+    /// <summary>Waits without spinning, which a BlockingCollection would do, and swaps the queue for an empty list.</summary>
+    /// <param name="batch">Stays empty if it is time to list new replicas.</param>
+    /// <returns>False once the store is closed and everything is done.</returns>
+    private bool Take(ref List<StoreOperation> batch)
+    {
+        lock (_lock)
+        {
+            while (!_isReleased)
+            {
+                if (_closing && _held.Count == 0)
+                    return false;
+                var mustList = _files.HasUnlisted && _failure is null;
+                if (!System.Threading.Monitor.Wait(_lock, mustList ? ListAfter : Timeout.InfiniteTimeSpan))
+                    return true;
+            }
+
+            (batch, _queue, _isReleased) = (_queue, batch, false);
+            return true;
+        }
+    }
+
+    private static StoreOperation.Request? RequestOf(StoreOperation operation) =>
+        operation.What as StoreOperation.Request ?? (operation.What as StoreOperation.Written)?.Checkpoint;
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+
+namespace Failover.Storage;
+
+/// <summary>The names of the replicas' files in a data directory. <c>docs/formats.md</c> lists them.</summary>
+internal sealed record StoreLayout(string Root)
+{
+    private const string Prefix = "partition-";
+    private const string RetiredExtension = ".format3";
+
+    /// <summary>Holds the catalog, the shared log, and everything that this log continues.</summary>
+    public string Store { get; } = Path.Combine(Root, "store");
+
+    /// <summary>Whether a file in <see cref="Store"/> may be deleted if the catalog does not name it.</summary>
+    public static bool IsDisposable(string path) =>
+        Path.GetExtension(path)
+            is LogSegment.Extension
+                or SnapshotFile.Extension
+                or RetiredExtension
+                or DiskExtensions.Unfinished;
+
+    /// <summary>A replica's own directory, which older releases read.</summary>
+    public string Private(PartitionId partition) => Path.Combine(Root, $"{Prefix}{partition}");
+
+    /// <summary>A replica's own directory after it has moved to the shared log.</summary>
+    public string Retired(CatalogEntry entry) =>
+        Path.Combine(Store, $"{Prefix}{entry.Partition}.{entry.Id.Value:N}{RetiredExtension}");
+
+    public string Snapshot(CatalogEntry entry) =>
+        Path.Combine(Store, $"{Prefix}{entry.Partition}.{entry.Snapshot:D10}{SnapshotFile.Extension}");
+
+    /// <summary>The snapshot or directory that a replica's sections of the shared log continue, if any.</summary>
+    public string[] BaseOf(CatalogEntry entry) =>
+        entry.PrivateEnd > 0 ? [Retired(entry)]
+        : entry.Snapshot > 0 ? [Snapshot(entry)]
+        : [];
+
+    public IEnumerable<PartitionId> PrivatePartitions(IDisk disk)
+    {
+        foreach (var path in disk.List(Root))
+        {
+            var digits = path.AsSpan(path.LastIndexOf('-') + 1);
+            if (int.TryParse(digits, CultureInfo.InvariantCulture, out var n) && path == Private(new PartitionId(n)))
+                yield return new PartitionId(n);
+        }
+    }
+}
