@@ -18,23 +18,30 @@ public static class ProbeCodec
     public const int MaxFrameBytes = 1 << 20;
 
     /// <summary>The frame with its length in front, ready to be sent.</summary>
-    public static byte[] Encode(Heartbeat heartbeat) =>
-        Encode(
-            new ProbeFramePb
-            {
-                Heartbeat = new()
-                {
-                    Report = ToWire(heartbeat.Report),
-                    SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
-                    Terms = heartbeat.Terms is { } terms
-                        ? new() { RelianceTicks = terms.Reliance.Ticks, DurationTicks = terms.Duration.Ticks }
-                        : null,
-                },
-            }
-        );
+    public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
+
+    /// <param name="known">The receiver's <see cref="ProbeBase"/>; null to send everything.</param>
+    internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known)
+    {
+        var changed = known is null ? null : ProbeBase.Changes(known.Report.Replicas, heartbeat.Report.Replicas);
+        var wire = new HeartbeatPb
+        {
+            Report = ToWire(heartbeat.Report with { Replicas = changed ?? heartbeat.Report.Replicas }),
+            SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
+            Terms = heartbeat.Terms is { } terms
+                ? new() { RelianceTicks = terms.Reliance.Ticks, DurationTicks = terms.Duration.Ticks }
+                : null,
+        };
+        if (changed is not null)
+            wire.BaseTicks = known!.SentAt.SinceStart.Ticks;
+        return Encode(new ProbeFramePb { Heartbeat = wire });
+    }
 
     /// <inheritdoc cref="Encode(Heartbeat)"/>
-    public static byte[] Encode(Votes votes)
+    public static byte[] Encode(Votes votes) => Encode(votes, null);
+
+    /// <inheritdoc cref="Encode(Heartbeat, Heartbeat)"/>
+    internal static byte[] Encode(Votes votes, Votes? known)
     {
         var wire = new VotesPb
         {
@@ -48,7 +55,9 @@ public static class ProbeCodec
             wire.WallMilliseconds = wall.UnixMilliseconds;
         if (votes.AnsweredAt is { } answeredAt)
             wire.AnsweredAtTicks = answeredAt.SinceStart.Ticks;
-        foreach (var (partition, epoch, granted) in votes.Answers)
+        if (known is not null && known.Answers.SequenceEqual(votes.Answers))
+            wire.BaseTicks = known.SentAt.SinceStart.Ticks;
+        foreach (var (partition, epoch, granted) in wire.HasBaseTicks ? [] : votes.Answers)
             wire.Answers.Add(
                 new LeaseAnswerPb
                 {
@@ -83,7 +92,10 @@ public static class ProbeCodec
 
     /// <returns>A <see cref="Heartbeat"/>, <see cref="Votes"/> or a <see cref="RegisterEnvelope"/>.</returns>
     /// <exception cref="InvalidDataException">The bytes are not a frame.</exception>
-    public static object Decode(ReadOnlySpan<byte> body)
+    public static object Decode(ReadOnlySpan<byte> body) => Decode(body, new ProbeBase());
+
+    /// <param name="known">What has arrived on the connection so far.</param>
+    internal static object Decode(ReadOnlySpan<byte> body, ProbeBase known)
     {
         try
         {
@@ -91,7 +103,9 @@ public static class ProbeCodec
             return wire.FrameCase switch
             {
                 ProbeFramePb.FrameOneofCase.Heartbeat => new Heartbeat(
-                    FromWire(wire.Heartbeat.Report),
+                    wire.Heartbeat.HasBaseTicks
+                        ? known.Complete(FromWire(wire.Heartbeat.Report), At(wire.Heartbeat.BaseTicks))
+                        : FromWire(wire.Heartbeat.Report),
                     At(wire.Heartbeat.SentAtTicks)
                 )
                 {
@@ -102,7 +116,19 @@ public static class ProbeCodec
                 ProbeFramePb.FrameOneofCase.Votes => new Votes(
                     new(wire.Votes.Voter),
                     At(wire.Votes.SentAtTicks),
-                    [.. wire.Votes.Answers.Select(a => new LeaseAnswer(new(a.Partition), new(a.Epoch), a.Granted))]
+                    wire.Votes.HasBaseTicks
+                        ? known.AnswersOf(
+                            ProcessId.Of(new(wire.Votes.Voter), new(wire.Votes.Run)),
+                            At(wire.Votes.BaseTicks)
+                        )
+                        :
+                        [
+                            .. wire.Votes.Answers.Select(a => new LeaseAnswer(
+                                new(a.Partition),
+                                new(a.Epoch),
+                                a.Granted
+                            )),
+                        ]
                 )
                 {
                     Run = new(wire.Votes.Run),

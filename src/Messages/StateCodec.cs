@@ -186,6 +186,7 @@ public static class StateCodec
             Epoch = entry.Epoch.Value,
             Reason = entry.Reason,
             Evidence = { entry.Evidence },
+            Others = entry.Others,
         };
         if (entry.Partition is { } partition)
             wire.Partition = partition.Value;
@@ -227,5 +228,8 @@ public static class StateCodec
             wire.Reason,
             [.. wire.Evidence],
             wire.Phases is { } phases ? FromWire(phases) : null
-        );
+        )
+        {
+            Others = wire.Others,
+        };
 }

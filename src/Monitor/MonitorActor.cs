@@ -91,7 +91,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
     private void MoveAway(PolicyEffect.MoveAway move)
     {
         var why = string.Join("; ", move.Evidence);
-        Decided($"{move.Reason} ({why}): {move.Target} shall lead partition {move.Partition}");
+        Decided(move.Partition, move.Reason, $" ({why})", move.Target, "");
         var id = ++_questions;
         _moves[move.Partition] = (id, move);
         _setup
@@ -148,16 +148,19 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
         if (change is not Change.Promote promote)
             return;
         var evidence = promote.Evidence.IsEmpty ? "" : $" ({string.Join("; ", promote.Evidence)})";
-        var message =
-            $"{promote.Reason}{evidence}: {promote.Target.Node} shall lead partition {promote.Partition} in epoch {promote.Epoch.Next}";
-        Decided(message);
+        Decided(promote.Partition, promote.Reason, evidence, promote.Target.Node, $" in epoch {promote.Epoch.Next}");
     }
 
-    private void Decided(string message)
-    {
-        _log.Info("{0}", message);
-        Context.System.EventStream.Publish(new Happening("decision", message));
-    }
+    private void Decided(PartitionId partition, string reason, string evidence, NodeId target, string when) =>
+        PartitionLog
+            .Of(Context.System)
+            .Announce(
+                _log,
+                "decision",
+                partition,
+                $"{reason}: {target} shall lead",
+                $"{reason}{evidence}: {target} shall lead partition {partition}{when}"
+            );
 
     private static void AnswerOperator(OperatorToken token, FailoverForced answer) =>
         ((IActorRef)token.Asker).Tell(answer);

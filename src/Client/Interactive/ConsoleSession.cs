@@ -143,7 +143,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
             one.Epoch.Value,
             one.From?.Value,
             one.To?.Value,
-            one.Reason,
+            one.Explanation,
             one.Evidence,
             one.Phases is { } phases ? new(phases.Drained, phases.Detected, phases.Decided, phases.Promoted) : null
         );

@@ -19,14 +19,16 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     private readonly Dictionary<PartitionId, (NodeId Holder, Incarnation Incarnation, Instant SentAt)> _releases = [];
 
     /// <param name="Binds">Until when the holder may rely on it. Only a release ends it sooner.</param>
-    private sealed record Grant(
+    /// <param name="Checked">The accepted state that allowed it.</param>
+    private readonly record struct Grant(
         NodeId Holder,
         Incarnation Incarnation,
         Epoch Epoch,
         long Known,
         Instant SentAt,
         Instant Binds,
-        Instant Ends
+        Instant Ends,
+        FormationState? Checked
     );
 
     /// <summary>Notes a process that claims every <see cref="LeaseOptions.ClaimEvery"/>: a grant to it may end sooner after its death.</summary>
@@ -73,28 +75,30 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         // It counts voters that no longer decide.
         if (known < state?.LeasesNeed)
             return false;
-        var accepted = state?.ViewOf(partition);
+        var isRenewal = _grants.TryGetValue(partition, out var grant);
+        var isChecked = ReferenceEquals(grant.Checked, state) && grant.Epoch == epoch && grant.Holder == holder;
         if (
-            accepted is not null
+            !isChecked
+            && state?.ViewOf(partition) is { } accepted
             && (accepted.Epoch > epoch || (accepted.Epoch == epoch && accepted.Primary.Node != holder))
         )
             return false;
         if (_newest.TryGetValue(holder, out var newest) && newest > incarnation)
             return false;
-        if (_grants.TryGetValue(partition, out var grant) && grant.Epoch > epoch)
+        if (isRenewal && grant.Epoch > epoch)
             return false;
         if (WasReleased(partition, holder, incarnation, sentAt))
             return false;
         // Overtaken by a later claim, it still counts from now: the grant must not end before the holder's reliance on it.
         var newestSentAt =
-            grant is not null && grant.Incarnation == incarnation && grant.SentAt > sentAt ? grant.SentAt : sentAt;
+            isRenewal && grant.Incarnation == incarnation && grant.SentAt > sentAt ? grant.SentAt : sentAt;
         var (binds, ends) =
             terms is { } stated && !Mutant.OwnLeaseTerms
                 ? (now + (stated.Reliance * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
                 : (now + AssumedGrace(holder, incarnation).AtMost(options.GrantDuration), now + options.GrantDuration);
 
         // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
-        if (grant?.Epoch == epoch && grant.Binds > binds)
+        if (isRenewal && grant.Epoch == epoch && grant.Binds > binds)
             binds = grant.Binds;
         _grants[partition] = new Grant(
             holder,
@@ -103,7 +107,8 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
             known,
             newestSentAt,
             binds,
-            ends > binds ? ends : binds
+            ends > binds ? ends : binds,
+            state
         );
         return true;
     }
@@ -247,12 +252,14 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 
         if (accepted is null || !(QuarantineEnds(next ?? accepted, isRenewed: false) > now))
             return held;
+        var ifRenewed = QuarantineEnds(next ?? accepted, isRenewed: true);
+        var otherwise = QuarantineEnds(next ?? accepted, isRenewed: false);
         foreach (var (partition, view) in accepted.Views)
         {
             if (
-                QuarantineEnds(next ?? accepted, _grants.ContainsKey(partition)) is { } ends
+                (_grants.ContainsKey(partition) ? ifRenewed : otherwise) is { } ends
                 && ends > now
-                && !(_grants.GetValueOrDefault(partition)?.Ends >= ends)
+                && !(_grants.TryGetValue(partition, out var grant) && grant.Ends >= ends)
             )
                 held.Add(new HeldLease(partition, view.Epoch, view.Primary.Node, ends - now));
         }

@@ -6,7 +6,11 @@ namespace Failover.Core.Leases;
 /// <remarks>One owner drives it. All instants are on the holder's own clock; a grant counts from when its heartbeat was sent.</remarks>
 public sealed class LeaseHold(LeaseOptions options)
 {
-    private readonly Dictionary<NodeId, Instant> _grantedUntil = [];
+    /// <summary>A list, because searching a few voters is cheaper than hashing a name.</summary>
+    private readonly List<(NodeId Voter, Instant Until)> _grants = [];
+
+    /// <summary>The last result of <see cref="HeldUntil(Electorate)"/>; null once the grants have changed.</summary>
+    private (Electorate Voters, Instant? Until)? _held;
     private Epoch _epoch;
 
     /// <summary>Grants to heartbeats sent until then were given back.</summary>
@@ -26,7 +30,8 @@ public sealed class LeaseHold(LeaseOptions options)
         _releasedAt = null;
         _fruitfulAt = null;
         _restsUntil = null;
-        _grantedUntil.Clear();
+        _grants.Clear();
+        _held = null;
     }
 
     /// <summary>
@@ -62,7 +67,8 @@ public sealed class LeaseHold(LeaseOptions options)
     public void Release(Instant now)
     {
         _releasedAt = now;
-        _grantedUntil.Clear();
+        _grants.Clear();
+        _held = null;
     }
 
     /// <summary>A voter granted the lease in answer to the heartbeat sent at <paramref name="sentAt"/>.</summary>
@@ -75,15 +81,39 @@ public sealed class LeaseHold(LeaseOptions options)
             return;
         // Replies may overtake each other, and terms may shrink.
         var until = sentAt + (reliance ?? options.Reliance);
-        if (!_grantedUntil.TryGetValue(voter, out var known) || known < until)
-            _grantedUntil[voter] = until;
+        var index = IndexOf(voter);
+        if (index < 0)
+            _grants.Add((voter, until));
+        else if (_grants[index].Until < until)
+            _grants[index] = (voter, until);
+        _held = null;
     }
 
     /// <summary>The connection to a voter broke: it may be gone, and what it granted with it.</summary>
-    public void Forget(NodeId voter) => _grantedUntil.Remove(voter);
+    public void Forget(NodeId voter)
+    {
+        if (IndexOf(voter) is var index and >= 0)
+            _grants.RemoveAt(index);
+        _held = null;
+    }
 
     /// <summary>Until when a majority of <paramref name="voters"/> keeps its grant whatever it hears; null if there is no such majority.</summary>
     public Instant? HeldUntil(Electorate voters)
+    {
+        if (_held is not { } held || held.Voters.Voters != voters.Voters || held.Voters.Former != voters.Former)
+            _held = held = (voters, HeldByBothLists(voters));
+        return held.Until;
+    }
+
+    private int IndexOf(NodeId voter)
+    {
+        var index = _grants.Count - 1;
+        while (index >= 0 && _grants[index].Voter.Value != voter.Value)
+            index--;
+        return index;
+    }
+
+    private Instant? HeldByBothLists(Electorate voters)
     {
         var held = HeldUntil(voters.Voters);
         if (voters.Former.IsEmpty || held is null || HeldUntil(voters.Former) is not { } former)
@@ -98,8 +128,8 @@ public sealed class LeaseHold(LeaseOptions options)
         var count = 0;
         foreach (var voter in voters)
         {
-            if (_grantedUntil.TryGetValue(voter, out var at))
-                newest[count++] = at.SinceStart.Ticks;
+            if (IndexOf(voter) is var index and >= 0)
+                newest[count++] = _grants[index].Until.SinceStart.Ticks;
         }
 
         if (count < needed)

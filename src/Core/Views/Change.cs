@@ -168,17 +168,16 @@ public abstract partial record Change
 
         private protected override bool IsIn(FormationState state, Signature signature)
         {
-            foreach (var entry in state.History)
-            {
-                if (
-                    (entry.Partition, entry.Kind) == (Partition, Kind)
-                    && entry.Epoch > Epoch
-                    && (entry.To, entry.At, entry.By) == (Target.Node, signature.At, signature.By)
-                )
-                    return true;
-            }
-
-            return false;
+            var view = state.Views[Partition];
+            if (view.Epoch <= Epoch)
+                return false;
+            var own = state.History.Where(entry => entry.Partition == Partition && entry.Epoch > Epoch).ToArray();
+            // After a decision about many partitions the history may not list this one. Then the view shows the outcome.
+            return own.All(entry => !IsPromotion(entry.Kind)) && state.Views.Count > HistoryFolding.MostAlike
+                ? view.Epoch == Epoch.Next && view.Primary == Target && view.PrimaryRun == TargetRun
+                : own.Any(entry =>
+                    (entry.Kind, entry.To, entry.At, entry.By) == (Kind, Target.Node, signature.At, signature.By)
+                );
         }
     }
 
@@ -280,14 +279,10 @@ public abstract partial record Change
 
             return new ChangeResult.Refused("that promotion is no longer in the history");
         }
-
-        private static bool IsPromotion(DecisionKind kind) =>
-            kind
-                is DecisionKind.Failover
-                    or DecisionKind.Switchover
-                    or DecisionKind.Forced
-                    or DecisionKind.ForcedInSync;
     }
+
+    private static bool IsPromotion(DecisionKind kind) =>
+        kind is DecisionKind.Failover or DecisionKind.Switchover or DecisionKind.Forced or DecisionKind.ForcedInSync;
 }
 
 /// <param name="At">The proposer's wall clock.</param>

@@ -103,11 +103,7 @@ public sealed record FormationState(
             reason,
             evidence ?? []
         );
-        return this with
-        {
-            Version = Version + 1,
-            History = History.Length < HistoryLimit ? History.Add(what) : History.RemoveAt(0).Add(what),
-        };
+        return this with { Version = Version + 1, History = HistoryFolding.With(this, what) };
     }
 }
 
@@ -128,7 +124,15 @@ public sealed record HistoryEvent(
     string Reason,
     ImmutableArray<string> Evidence,
     PhaseTimes? Phases = null
-);
+)
+{
+    /// <summary>For how many more partitions the same was decided. They have no entries of their own.</summary>
+    internal int Others { get; init; }
+
+    /// <summary>The reason, with the count of <see cref="Others"/>.</summary>
+    internal string Explanation =>
+        Others == 0 ? Reason : $"{Reason} (and {Others} more {(Others == 1 ? "partition" : "partitions")})";
+}
 
 /// <summary>How long the steps of a failover or switchover took, in milliseconds, each from the end of the one before.</summary>
 /// <param name="Detected">From the last sign of life to the suspicion.</param>

@@ -22,16 +22,16 @@ public sealed partial class Proposer
                 break;
             case ChangeResult.Next next:
                 _tried.Add(_current.Id);
-                Accept(TakeAlong(next.State), now, effects);
+                Accept(TakeAlong(next.State, mayChange: true), now, effects);
                 break;
             case ChangeResult.Unchanged unchanged:
                 // The state that was read may not be committed yet; accepting it again makes it so.
-                Accept(unchanged.State, now, effects);
+                Accept(TakeAlong(unchanged.State, mayChange: false), now, effects);
                 break;
             case ChangeResult.Refused refused:
                 // A refusal must not rest on a state that never gets committed, either.
                 _refusal = refused.Reason;
-                Accept(current, now, effects);
+                Accept(TakeAlong(current, mayChange: false), now, effects);
                 break;
         }
     }
@@ -40,38 +40,49 @@ public sealed partial class Proposer
     /// A node that dies may have led many partitions, and a round for each would keep the last one waiting. So changes of other partitions'
     /// views go into the same state, unless a lease stands in the way of one: that would hold up the rest.
     /// </summary>
-    private FormationState TakeAlong(FormationState state)
+    /// <param name="mayChange">False if the state is only confirmed: then only proposals that leave it unchanged join the round.</param>
+    private FormationState? TakeAlong(FormationState? state, bool mayChange)
     {
-        if (_current!.Change.OnlyPartition is null)
+        if (state is null || _waiting.Count == 0 || _current!.Change.OnlyPartition is not { } first)
             return state;
+        var leases = _promises.ToDictionary(p => p.Key, p => p.Value.Leases.ToLookup(lease => lease.Partition));
+        var waits = _promises.ToDictionary(p => p.Key, p => LeaseWait(state, p.Value.Leases));
+
+        // Only a partition's oldest proposal is considered, which keeps their order.
+        HashSet<PartitionId> seen = [first];
         for (var left = _waiting.Count; left > 0; left--)
         {
             var other = _waiting.Dequeue();
-            if (
-                other.Change.OnlyPartition is { } partition
-                && partition != _current.Change.OnlyPartition
-                && !_along.Exists(a => a.Change.OnlyPartition == partition)
-                && other.Change.ApplyTo(state, other.Signature) is ChangeResult.Next next
-                && LeaseWait(next.State) == TimeSpan.Zero
-            )
-            {
-                state = next.State;
-                _along.Add(other);
-                _tried.Add(other.Id);
-            }
-            else
-            {
+            if (other.Change.OnlyPartition is not { } partition || !seen.Add(partition) || !TryTake(other, partition))
                 _waiting.Enqueue(other);
-            }
         }
 
         return state;
+
+        bool TryTake(ProposerInput.Propose other, PartitionId partition)
+        {
+            var result = other.Change.ApplyTo(state, other.Signature);
+            if (result is ChangeResult.Next { State: var next })
+            {
+                // Only this partition's leases can forbid more than before.
+                TimeSpan WaitOf(NodeId voter) => waits[voter].AtLeast(LeaseWait(next, leases[voter][partition]));
+                if (!mayChange || LeaseWait(next.Electorate, WaitOf) > TimeSpan.Zero)
+                    return false;
+                foreach (var voter in leases.Keys)
+                    waits[voter] = WaitOf(voter);
+                state = next;
+                _tried.Add(other.Id);
+            }
+
+            _along.Add((other, (result as ChangeResult.Refused)?.Reason));
+            return true;
+        }
     }
 
     /// <summary>The round has not ended well: each is proposed again, with another one or by itself.</summary>
     private void LeaveBehind()
     {
-        foreach (var other in _along)
+        foreach (var (other, _) in _along)
             _waiting.Enqueue(other);
         _along.Clear();
     }

@@ -144,17 +144,22 @@ public sealed partial class Proposer
 
     /// <summary>How long until a majority of those who answered may accept the state.</summary>
     private TimeSpan LeaseWait(FormationState state) =>
-        state
-            .Electorate.Lists.Select(list =>
-                _promises
-                    .Where(p => list.Contains(p.Key) && !p.Value.Forgetful)
-                    .Select(p => LeaseWait(state, p.Value))
-                    .Order()
-                    .Take(FormationState.MajorityOf(list.Length))
-                    .LastOrDefault()
-            )
-            .Max();
+        LeaseWait(state.Electorate, voter => LeaseWait(state, _promises[voter].Leases));
 
-    private static TimeSpan LeaseWait(FormationState state, RegisterMessage.Promise promise) =>
-        promise.Leases.Where(l => l.Forbids(state)).Select(l => l.Remaining).DefaultIfEmpty(TimeSpan.Zero).Max();
+    private TimeSpan LeaseWait(Electorate electorate, Func<NodeId, TimeSpan> waitOf) =>
+        electorate.Lists.Max(list =>
+            list.Where(Remembers).Select(waitOf).Order().Take(FormationState.MajorityOf(list.Length)).LastOrDefault()
+        );
+
+    private static TimeSpan LeaseWait(FormationState state, IEnumerable<HeldLease> leases)
+    {
+        var longest = TimeSpan.Zero;
+        foreach (var lease in leases)
+        {
+            if (lease.Remaining > longest && lease.Forbids(state))
+                longest = lease.Remaining;
+        }
+
+        return longest;
+    }
 }

@@ -45,8 +45,8 @@ public sealed partial class Proposer(ProposerOptions options)
     /// <summary>Somebody was asked to accept these, in this round or an earlier one: they may happen.</summary>
     private readonly HashSet<ProposalId> _tried = [];
 
-    /// <summary>The state that is being accepted contains these as well.</summary>
-    private readonly List<ProposerInput.Propose> _along = [];
+    /// <summary>The state that is being accepted decides these as well.</summary>
+    private readonly List<(ProposerInput.Propose Proposal, string? Refusal)> _along = [];
 
     private enum Phase
     {
@@ -106,7 +106,7 @@ public sealed partial class Proposer(ProposerOptions options)
         }
 
         var kept = _waiting.Where(p => p.Id != id).ToArray();
-        if (kept.Length == _waiting.Count && _along.RemoveAll(p => p.Id == id) == 0)
+        if (kept.Length == _waiting.Count && _along.RemoveAll(p => p.Proposal.Id == id) == 0)
             return;
         _waiting.Clear();
         foreach (var propose in kept)
@@ -239,10 +239,12 @@ public sealed partial class Proposer(ProposerOptions options)
         }
 
         var done = new ProposalOutcome.Done(_proposed);
-        foreach (var other in _along)
+        foreach (var (other, refusal) in _along)
         {
             _tried.Remove(other.Id);
-            effects.Add(new ProposerEffect.Finished(other.Id, done));
+            effects.Add(
+                new ProposerEffect.Finished(other.Id, refusal is null ? done : new ProposalOutcome.Refused(refusal))
+            );
         }
 
         _along.Clear();

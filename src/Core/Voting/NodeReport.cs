@@ -7,6 +7,7 @@ namespace Failover.Core.Voting;
 /// <param name="Formation">The formation it belongs to; null if it has never heard of one.</param>
 /// <param name="Version">The newest committed state it knows; 0 for none.</param>
 /// <param name="Monitoring">The Monitor singleton runs on it.</param>
+/// <param name="Replicas">Sorted by partition.</param>
 public sealed record NodeReport(
     NodeId Node,
     Incarnation Incarnation,
@@ -49,13 +50,16 @@ public sealed record NodeReport(
 
     public ReplicaReport? Of(PartitionId partition)
     {
-        // A data node lists all partitions in order, except while it starts.
+        // Sorted by partition, so one that lists all partitions has each at its own index.
         if ((uint)partition.Value < Replicas.Length && Replicas[partition.Value].Partition == partition)
             return Replicas[partition.Value];
-        foreach (var replica in Replicas)
+        for (var (low, high) = (0, Replicas.Length - 1); low <= high; )
         {
-            if (replica.Partition == partition)
-                return replica;
+            var middle = (low + high) / 2;
+            var order = Replicas[middle].Partition.CompareTo(partition);
+            if (order == 0)
+                return Replicas[middle];
+            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
         }
 
         return null;
@@ -70,9 +74,11 @@ public sealed record NodeReport(
             || Replicas.Length != told.Replicas.Length
         )
             return true;
+        if (Replicas == told.Replicas)
+            return false;
         for (var i = 0; i < Replicas.Length; i++)
         {
-            if (Replicas[i].DiffersFrom(told.Replicas[i]))
+            if (!ReferenceEquals(Replicas[i], told.Replicas[i]) && Replicas[i].DiffersFrom(told.Replicas[i]))
                 return true;
         }
 
@@ -112,7 +118,7 @@ public sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, lon
 /// <param name="Last">Its last entry, committed or not.</param>
 /// <param name="Commit">Sequence up to which it knows entries to be committed.</param>
 /// <param name="Released">It has given its lease back and serves no more in this epoch.</param>
-/// <param name="Idle">For how long the replica's own work has stood still; heartbeats come from elsewhere.</param>
+/// <param name="Idle">For how long the replica's own work has stood still. Heartbeats carry zero until it counts as hung.</param>
 /// <param name="Trouble">Why it cannot take part; null when all is well.</param>
 public sealed record ReplicaReport(
     PartitionId Partition,
@@ -141,5 +147,5 @@ public sealed record ReplicaReport(
     /// <inheritdoc cref="NodeReport.DiffersFrom"/>
     public bool DiffersFrom(ReplicaReport told) =>
         (Replica, Role, Epoch, Released, Trouble) != (told.Replica, told.Role, told.Epoch, told.Released, told.Trouble)
-        || IsUnconfirmed != told.IsUnconfirmed;
+        || (Partition, IsUnconfirmed) != (told.Partition, told.IsUnconfirmed);
 }

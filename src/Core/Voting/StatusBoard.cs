@@ -26,6 +26,16 @@ public sealed record ReplicaStatus(
 
     /// <summary>When a primary counts as <see cref="Obstacle.Stalled"/> unless it commits; null while nothing waits.</summary>
     internal Instant? StallsAt { get; init; }
+
+    /// <param name="ailment">The node's, which counts for a replica without trouble of its own.</param>
+    internal ReplicaReport ToReport(Instant now, string? ailment) =>
+        new(Partition, Replica, Role, Epoch, Last, Commit, Released, IdleAt(now), Trouble ?? ailment)
+        {
+            IsUnconfirmed = IsUnconfirmed,
+            Obstacle = now >= StallsAt ? Obstacle.Stalled : Obstacle,
+        };
+
+    internal TimeSpan IdleAt(Instant now) => now > ActiveAt ? now - ActiveAt : TimeSpan.Zero;
 }
 
 /// <summary>
@@ -190,25 +200,8 @@ public sealed class StatusBoard(int partitions)
         var reports = ImmutableArray.CreateBuilder<ReplicaReport>(_count);
         for (var i = 0; i < _count; i++)
         {
-            if (Volatile.Read(ref _replicas[i]) is not { } status)
-                continue;
-            reports.Add(
-                new ReplicaReport(
-                    status.Partition,
-                    status.Replica,
-                    status.Role,
-                    status.Epoch,
-                    status.Last,
-                    status.Commit,
-                    status.Released,
-                    now > status.ActiveAt ? now - status.ActiveAt : TimeSpan.Zero,
-                    status.Trouble ?? Ailment
-                )
-                {
-                    IsUnconfirmed = status.IsUnconfirmed,
-                    Obstacle = now >= status.StallsAt ? Obstacle.Stalled : status.Obstacle,
-                }
-            );
+            if (Volatile.Read(ref _replicas[i]) is { } status)
+                reports.Add(status.ToReport(now, Ailment));
         }
 
         return reports.DrainToImmutable();

@@ -16,6 +16,9 @@ public sealed partial class Voter
     /// <summary>Since when each primary on this node has had no lease.</summary>
     private readonly Dictionary<PartitionId, Instant> _lapses = [];
 
+    /// <summary>Most partitions of a node get equal leases, and share the object.</summary>
+    private Lease _published = Lease.None;
+
     private LeaseHold LeaseOf(PartitionId partition) =>
         _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new LeaseHold(_options.Lease);
 
@@ -59,7 +62,9 @@ public sealed partial class Voter
         // An epoch of an earlier term ends first.
         if (_state?.Site is { } site && lease.Epoch < site.FirstEpoch)
             until = null;
-        if (_board.LeaseOf(partition).Publish(new Lease(lease.Epoch, until)))
+        if (_published.Epoch != lease.Epoch || _published.HeldUntil != until)
+            _published = new Lease(lease.Epoch, until);
+        if (_board.LeaseOf(partition).Publish(_published))
             TellReplica(partition, ReplicaInput.LeaseRenewed.Instance);
     }
 
@@ -69,17 +74,33 @@ public sealed partial class Voter
             Publish(partition, lease);
     }
 
-    private void ShowToAcceptor(NodeReport report, LeaseTerms? terms, Instant sentAt)
+    /// <summary>The accepted state counts too: it may be committed before this node learns of it.</summary>
+    private bool MayVote =>
+        _state is null
+        || _voters.All.Contains(_options.Self)
+        || (_acceptor.State.State is { } accepted && accepted.Electorate.All.Contains(_options.Self));
+
+    private LeaseClaim[] ClaimsOf(Peer peer, NodeReport report)
     {
-        if (report.Speaks.Newest >= Level.Named)
-            _grants.ClaimsOften(report.Node, report.Incarnation);
-        var claims = new List<LeaseClaim>();
+        var hungAfter = report.Timing?.HungAfter ?? _options.Detection.HungAfter;
+        if (peer.Claims.Replicas == report.Replicas && peer.Claims.HungAfter == hungAfter)
+            return peer.Claims.All;
+        List<LeaseClaim> claims = [];
         foreach (var replica in report.Replicas)
         {
-            if (replica.Released || replica.Claims(report.Timing?.HungAfter ?? _options.Detection.HungAfter))
+            if (replica.Released || replica.Claims(hungAfter))
                 claims.Add(new LeaseClaim(replica.Partition, replica.Epoch, replica.Released));
         }
 
+        peer.Claims = (report.Replicas, hungAfter, [.. claims]);
+        return peer.Claims.All;
+    }
+
+    private void ShowToAcceptor(Peer peer, NodeReport report, LeaseTerms? terms, Instant sentAt)
+    {
+        if (report.Speaks.Newest >= Level.Named)
+            _grants.ClaimsOften(report.Node, report.Incarnation);
+        var claims = MayVote ? ClaimsOf(peer, report) : [];
         StepAcceptor(
             new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims) { Terms = terms }
         );

@@ -37,6 +37,9 @@ public sealed partial class Voter
 
         public NodeReport? Report { get; set; }
 
+        /// <summary>Its latest lease claims, and what they were derived from.</summary>
+        public (ImmutableArray<ReplicaReport> Replicas, TimeSpan HungAfter, LeaseClaim[] All) Claims { get; set; }
+
         /// <summary>When it sent the newest heartbeat that came, on its own clock.</summary>
         public Instant? SentAt { get; set; }
 
@@ -88,7 +91,7 @@ public sealed partial class Voter
         if (!TryHear(heartbeat, out var peer))
             return;
         peer.Link = link;
-        ShowToAcceptor(heartbeat.Report, heartbeat.Terms, heartbeat.SentAt);
+        ShowToAcceptor(peer, heartbeat.Report, heartbeat.Terms, heartbeat.SentAt);
         Echo(peer, heartbeat, link);
         Judge(peer);
     }

@@ -193,6 +193,7 @@ public sealed partial class Voter
                     _mustRead |= finished.Outcome is ProposalOutcome.Unknown;
                     _proposals.Remove(finished.Id, out var ended);
                     var (proposal, since) = ended;
+                    TellOfViewIfNewer(proposal.Asker, finished.Outcome);
                     _effects.Add(
                         new VoterEffect.ProposalEnded(proposal.Asker, proposal.Change, finished.Outcome, _now - since)
                     );
@@ -252,6 +253,7 @@ public sealed partial class Voter
             _effects.Add(new VoterEffect.SaveFormation(state.Formation));
         }
 
+        var before = _state;
         _state = state;
         _voters = state.Electorate;
         if (_limits is null && state.Level >= Level.Measured)
@@ -261,7 +263,7 @@ public sealed partial class Voter
         StepProposer(new ProposerInput.Learned(state));
         StepAcceptor(new AcceptorInput.Learned(state));
         // The replicas first: anything else that hears of a new primary sends it requests at once.
-        TellOfView(state);
+        TellOfViews(before, state);
         _effects.Add(new VoterEffect.StateLearned(state));
     }
 

@@ -29,28 +29,63 @@ public sealed partial class Voter
             TellReplica(partition, WhatWasRead(partition));
     }
 
-    private void TellOfView(FormationState state) =>
-        TellReplicas(partition =>
-            state.ViewOf(partition) is { } view
-                ? new ReplicaInput.ViewCommitted(view, state.Version, state.Site) { Executes = state.Executes }
-                : null
-        );
+    /// <summary>Only replicas for which something has changed are notified.</summary>
+    private void TellOfViews(FormationState? before, FormationState state)
+    {
+        var concernsAll = before is null || before.Site != state.Site || before.Executes != state.Executes;
+        foreach (var partition in _board.Partitions)
+        {
+            if (concernsAll || before!.ViewOf(partition) != state.ViewOf(partition))
+                TellOfView(partition, state);
+        }
+    }
+
+    private void TellOfView(PartitionId partition, FormationState state)
+    {
+        if (state.ViewOf(partition) is { } view)
+            TellReplica(
+                partition,
+                new ReplicaInput.ViewCommitted(view, state.Version, state.Site) { Executes = state.Executes }
+            );
+    }
+
+    /// <summary>
+    /// A replica adopts the view in its proposal's outcome if that version is newer than the last it was told of. It is not told of
+    /// every version, so an outdated outcome could otherwise replace the current view.
+    /// </summary>
+    private void TellOfViewIfNewer(object asker, ProposalOutcome outcome)
+    {
+        if (
+            asker is PartitionId partition
+            && outcome is ProposalOutcome.Done { State: { } done }
+            && _state?.Version > done.Version
+        )
+            TellOfView(partition, _state);
+    }
+
+    private ReplicaInput.ProcessGone Gone(NodeId node) => new(node, _peers[node].Report is { IsStopping: true });
 
     private void TellThatGone(NodeId node)
     {
-        var wasStopped = _peers[node].Report is { IsStopping: true };
-        TellReplicas(_ => new ReplicaInput.ProcessGone(node, wasStopped));
+        var gone = Gone(node);
+        TellReplicas(_ => gone);
     }
 
     /// <summary>A replica that follows has no use for the news that a process is gone. One that begins to lead has.</summary>
-    private void TellWhoIsGone()
+    private void TellWhoIsGone(NodeReport? before, NodeReport report)
     {
-        if (_itself.Report!.Replicas.All(r => r.Role != ReplicaRole.Promoting))
-            return;
         foreach (var (node, peer) in _peers)
         {
-            if (peer.Health.Probe == ProbeState.Refused)
-                TellThatGone(node);
+            if (peer.Health.Probe != ProbeState.Refused)
+                continue;
+            foreach (var replica in report.Replicas)
+            {
+                if (
+                    replica.Role == ReplicaRole.Promoting
+                    && (before?.Of(replica.Partition) is not { } earlier || replica.DiffersFrom(earlier))
+                )
+                    TellReplica(replica.Partition, Gone(node));
+            }
         }
     }
 }

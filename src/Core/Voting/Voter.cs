@@ -45,7 +45,14 @@ public sealed partial class Voter
     /// <summary>Settings are larger than the rest of a heartbeat, and constant.</summary>
     private static readonly TimeSpan SettingsEvery = TimeSpan.FromSeconds(1);
 
+    /// <summary>Role changes beyond <see cref="MostUrgentBeats"/> in a row share one heartbeat per period.</summary>
+    private static readonly TimeSpan CoalesceFor = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Enough for a failover or switchover of one partition.</summary>
+    private const int MostUrgentBeats = 4;
+
     private readonly VoterOptions _options;
+    private readonly ReportCache _reports;
     private readonly StatusBoard _board;
     private readonly LeaseGrants _grants;
     private readonly Acceptor _acceptor;
@@ -57,6 +64,8 @@ public sealed partial class Voter
     private Instant _nextBeat;
     private Instant _lastBeat;
     private Instant? _settingsSentAt;
+    private int _urgentBeats;
+    private bool _hasUnsentChange;
 
     // Of the step that is being taken.
     private Instant _now;
@@ -69,6 +78,7 @@ public sealed partial class Voter
     {
         _options = options;
         _board = board;
+        _reports = new ReportCache(board, options.Detection.HungAfter, UnlessItRests);
         _formation = formation;
         // The configured list founds a formation. Later the voters may be others.
         _voters = recovered.State?.Electorate ?? options.Voters;
@@ -136,8 +146,7 @@ public sealed partial class Voter
                 OnReplicaStarted(started.Partition);
                 break;
             case VoterInput.ReplicaChanged:
-                Beat();
-                TellWhoIsGone();
+                OnReplicaChanged();
                 break;
             case VoterInput.MonitorRuns monitor:
                 _monitors = monitor.Running;
@@ -177,6 +186,8 @@ public sealed partial class Voter
             StepAcceptor(AcceptorInput.DeadlineReached.Instance);
         if (_now >= _nextBeat)
         {
+            if (!_hasUnsentChange)
+                _urgentBeats = 0;
             Beat();
             JudgeAll();
         }
@@ -185,13 +196,28 @@ public sealed partial class Voter
             ReadFromMajority();
     }
 
+    private void OnReplicaChanged()
+    {
+        if (_urgentBeats < MostUrgentBeats)
+        {
+            _urgentBeats++;
+            Beat();
+            return;
+        }
+
+        _hasUnsentChange = true;
+        if (_lastBeat + CoalesceFor < _nextBeat)
+            _nextBeat = _lastBeat + CoalesceFor;
+    }
+
     /// <summary>Tells everybody how this node stands. With it the node claims the leases of what it leads, from itself as well.</summary>
     private void Beat()
     {
         AdaptToNetwork();
         AgreeOnWallTime();
         var report = Report();
-        var leads = report.Replicas.Any(r => r.Claims(_options.Detection.HungAfter));
+        var leads = Array.Exists(ClaimsOf(_itself, report), claim => !claim.Released);
+        _hasUnsentChange = false;
         _nextBeat = _now + (leads ? ClaimEvery : _options.Lease.Interval);
         // No two are sent at the same instant: the others take the second one for a repetition.
         _lastBeat = _now > _lastBeat ? _now : _lastBeat + TimeSpan.FromTicks(1);
@@ -201,20 +227,16 @@ public sealed partial class Voter
         else
             _settingsSentAt = _now;
         _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, _lastBeat) { Terms = _terms }));
-        ShowToAcceptor(report, _terms, _now);
+        ShowToAcceptor(_itself, report, _terms, _now);
+        var before = _itself.Report;
         _itself.Report = report;
         TellIfNews(_itself, new Assessment(Verdict.Alive, [], _now));
+        if (before?.Replicas != report.Replicas)
+            TellWhoIsGone(before, report);
     }
 
     private NodeReport Report() =>
-        new(
-            _options.Self,
-            _options.Incarnation,
-            _formation,
-            _state?.Version ?? 0,
-            _monitors,
-            [.. _board.Report(_now).Select(UnlessItRests)]
-        )
+        new(_options.Self, _options.Incarnation, _formation, _state?.Version ?? 0, _monitors, _reports.At(_now))
         {
             Speaks = _options.Speaks,
             Signs = _board.Signs,

@@ -45,7 +45,8 @@ internal sealed class FailoverTrail
     /// <summary>How many of them lie within <see cref="FailoverAlarms.Window"/> before <paramref name="now"/>.</summary>
     public int CountAt(Instant now)
     {
-        _within.RemoveAll(at => now - at > FailoverAlarms.Window);
+        while (_within is [var oldest, ..] && now - oldest > FailoverAlarms.Window)
+            _within.RemoveAt(0);
         return _within.Count;
     }
 }

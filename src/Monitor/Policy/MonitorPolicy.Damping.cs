@@ -35,6 +35,35 @@ public sealed partial class MonitorPolicy
                 moves.Add(entry.Epoch, at);
             }
         }
+
+        if (_state is not null)
+            FollowCounted(_state, state, now);
+    }
+
+    /// <summary>Failovers that the history only counts show in the views.</summary>
+    private void FollowCounted(FormationState before, FormationState state, Instant now)
+    {
+        var counted = state
+            .History.Where(e => e.Kind == DecisionKind.Failover && e.Others > 0)
+            .Where(e => !before.History.Any(known => known.Version == e.Version && known.Others == e.Others))
+            .Select(e => (e.From, e.To))
+            .ToHashSet();
+        if (counted.Count == 0)
+            return;
+        foreach (var (partition, former) in _views)
+        {
+            if (
+                state.ViewOf(partition) is not { } view
+                || view.Epoch <= former.Epoch
+                || !counted.Contains((former.Primary.Node, view.Primary.Node))
+            )
+                continue;
+            var (trail, moves) = TrailsOf(partition);
+            if (view.Epoch <= trail.Newest)
+                continue;
+            trail.Add(view.Epoch, now, FailedAtOnce(partition, trail));
+            moves.Add(view.Epoch, now);
+        }
     }
 
     /// <summary>Whether the primary that the last failover made failed at once; null: this policy did not watch it.</summary>
@@ -108,13 +137,17 @@ public sealed partial class MonitorPolicy
     {
         if (options.Mandate != Mandate.Monitor)
             return;
+        List<(PartitionId, int)> raised = [];
         foreach (var (partition, trails) in _trails)
         {
             var count = trails.Failovers.CountAt(now);
             if (count <= FailoverAlarms.Tolerated)
                 _flapping.Remove(partition);
             else if (_flapping.Add(partition))
-                effects.Add(new PolicyEffect.Alarm(FailoverAlarms.Sentence(partition, count)));
+                raised.Add((partition, count));
         }
+
+        foreach (var sentence in FailoverAlarms.Sentences(raised))
+            effects.Add(new PolicyEffect.Alarm(sentence));
     }
 }

@@ -1,6 +1,7 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Views;
+using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
@@ -14,7 +15,8 @@ public sealed partial class MonitorPolicy
         // A node that remembers a formation proves that there is one: the register is out of reach, not empty.
         if (_nodes.Values.Any(n => n.Report?.Formation is not null))
             return;
-        var givesUpWaitingAt = _startedAt!.Value + options.FoundingPatience;
+        // Data nodes take longer to start with many partitions, and one that misses the bootstrap leads none of them.
+        var givesUpWaitingAt = _startedAt!.Value + (options.FoundingPatience * (1 + (options.Partitions / 256)));
         var up = options.Voters.Count(IsUp);
         var everyoneIsReady = up == options.Voters.Length && !SomeReplicaStarts();
         if (!everyoneIsReady && (now < givesUpWaitingAt || up < FormationState.MajorityOf(options.Voters.Length)))
@@ -22,6 +24,10 @@ public sealed partial class MonitorPolicy
             LookAgainAt(givesUpWaitingAt > now ? givesUpWaitingAt : now + options.FoundingPatience);
             return;
         }
+
+        // A node with many replicas reports them ready over several heartbeats. It would be left out of the last partitions.
+        if (_nodes.Values.Any(n => IsUp(n.Node) && n.Report is { } report && IsPartlyStarted(report)))
+            return;
 
         var views = ImmutableSortedDictionary.CreateBuilder<PartitionId, View>();
         // No data node may be configured for as many partitions as this one. All nodes adopt the count that is committed.
@@ -52,6 +58,10 @@ public sealed partial class MonitorPolicy
             )
         );
     }
+
+    private static bool IsPartlyStarted(NodeReport report) =>
+        report.Replicas.Any(r => r.Role == ReplicaRole.Joining)
+        && report.Replicas.Any(r => r is { Role: ReplicaRole.Starting, Idle.Ticks: 0 });
 
     private bool SomeReplicaStarts() =>
         _nodes.Values.Any(n => n.Report is { } report && report.Replicas.Any(r => r.Role == ReplicaRole.Starting));

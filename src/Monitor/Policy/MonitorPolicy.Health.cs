@@ -40,8 +40,7 @@ public sealed partial class MonitorPolicy
         {
             RaiseAlarm(
                 partition,
-                $"partition {partition}: {view.Primary.Node} is unhealthy ({trouble}), and no healthy in-sync replica can take over",
-                effects
+                $"{view.Primary.Node} is unhealthy ({trouble}), and no healthy in-sync replica can take over"
             );
             return;
         }
@@ -99,13 +98,13 @@ public sealed partial class MonitorPolicy
         }
     }
 
-    private void OnMoveEnded(PolicyInput.MoveEnded ended, Instant now, ICollection<PolicyEffect> effects)
+    private void OnMoveEnded(PolicyInput.MoveEnded ended, Instant now)
     {
         if (ended.Refusal is not { } reason)
             return; // The view that says so is on its way.
         if (!_moves.TryGetValue(ended.Partition, out var move) || move.Epoch != ended.Epoch)
             return;
         _moves[ended.Partition] = move with { Until = now + MoveAgainAfter };
-        RaiseAlarm(ended.Partition, $"partition {ended.Partition}: its unhealthy primary stays: {reason}", effects);
+        RaiseAlarm(ended.Partition, $"its unhealthy primary stays: {reason}");
     }
 }

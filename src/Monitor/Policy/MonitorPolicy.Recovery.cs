@@ -27,13 +27,7 @@ public sealed partial class MonitorPolicy
             )
             : [];
 
-    private bool WaitsForRecovery(
-        PartitionId partition,
-        View view,
-        ReplicaId target,
-        Instant now,
-        ICollection<PolicyEffect> effects
-    )
+    private bool WaitsForRecovery(PartitionId partition, View view, ReplicaId target, Instant now)
     {
         var awaited = MayHaveMore(partition, view, target);
         if (awaited.IsEmpty)
@@ -48,9 +42,8 @@ public sealed partial class MonitorPolicy
             partition,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"partition {partition}: {target.Node} has restarted and may lack writes; waiting up to {options.RecoveryWait.TotalSeconds:0.###} s for {Names(awaited)}"
-            ),
-            effects
+                $"{target.Node} has restarted and may lack writes; waiting up to {options.RecoveryWait.TotalSeconds:0.###} s for {Names(awaited)}"
+            )
         );
         return true;
     }

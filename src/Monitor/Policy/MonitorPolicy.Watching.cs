@@ -8,25 +8,47 @@ namespace Failover.Monitor.Policy;
 /// <summary>Whether each partition's primary lives, and who takes over when it does not.</summary>
 public sealed partial class MonitorPolicy
 {
-    private void Watch(FormationState state, Instant now, ICollection<PolicyEffect> effects)
+    /// <summary>The partitions whose primary is down, unhealthy, unheard of or being replaced: any input may matter to them.</summary>
+    private readonly HashSet<PartitionId> _unsettled = [];
+
+    /// <summary>The other partitions depend only on their views and on what is known of their primaries.</summary>
+    /// <param name="observed">The node that the input was about.</param>
+    private void Watch(
+        FormationState state,
+        bool isNewState,
+        NodeId? observed,
+        Instant now,
+        ICollection<PolicyEffect> effects
+    )
     {
-        foreach (var (partition, view) in state.Views)
+        foreach (var (partition, view) in _views)
         {
-            var reasons = WhyDown(partition, view, now);
-            NoteDown(partition, view, reasons, now);
-            if (_pending.TryGetValue(partition, out var pending))
-                WithdrawIfPointless(pending, view, reasons, effects);
-            else if (
-                reasons is not null
-                && !state.Paused
-                && MayDecide(now)
-                && MayDecide(partition, now)
-                && MayFollow(partition, view, now)
-            )
-                FailOver(state, partition, view, reasons, now, effects);
-            else if (reasons is null)
-                Relieve(state, partition, view, now, effects);
+            if (isNewState || view.Primary.Node.Value == observed?.Value || _unsettled.Contains(partition))
+                Watch(state, partition, view, now, effects);
         }
+    }
+
+    private void Watch(
+        FormationState state,
+        PartitionId partition,
+        View view,
+        Instant now,
+        ICollection<PolicyEffect> effects
+    )
+    {
+        var reasons = WhyDown(partition, view, now);
+        NoteDown(partition, view, reasons, now);
+        if (_pending.TryGetValue(partition, out var pending))
+            WithdrawIfPointless(pending, view, reasons, effects);
+        else if (reasons is null)
+            Relieve(state, partition, view, now, effects);
+        else if (!state.Paused && MayDecide(now) && MayDecide(partition, now) && MayFollow(partition, view, now))
+            FailOver(state, partition, view, reasons, now, effects);
+
+        if (reasons is null && pending is null && IsUp(view.Primary.Node) && TroubleOfPrimary(partition, view) is null)
+            _unsettled.Remove(partition);
+        else
+            _unsettled.Add(partition);
     }
 
     private bool MayDecide(Instant now)
@@ -71,7 +93,7 @@ public sealed partial class MonitorPolicy
     private void WithdrawIfPointless(Pending pending, View view, Down? reasons, ICollection<PolicyEffect> effects)
     {
         var change = pending.Change;
-        if (change.Epoch != view.Epoch)
+        if (change.Epoch != view.Epoch || pending.Withdrawn)
             return;
         // A new run of the primary's process is alive too, but it must be promoted anew: it revives nothing.
         var revived = reasons is null && ReportOf(change.Partition, view.Primary) is { Role: not ReplicaRole.Starting };
@@ -188,15 +210,11 @@ public sealed partial class MonitorPolicy
         var target = MostCompleteFirst(partition, candidates).ThenBy(r => r == view.Primary).FirstOrDefault();
         if (target == default)
         {
-            RaiseAlarm(
-                partition,
-                $"partition {partition}: {down.Reason}, and no other in-sync replica can take over",
-                effects
-            );
+            RaiseAlarm(partition, $"{down.Reason}, and no other in-sync replica can take over");
             return;
         }
 
-        if (WaitsForRecovery(partition, view, target, now, effects))
+        if (WaitsForRecovery(partition, view, target, now))
             return;
         if (options.Mandate == Mandate.StandIn && target.Node != options.Self)
             return;
@@ -214,7 +232,7 @@ public sealed partial class MonitorPolicy
             view.Epoch,
             target,
             down.IsPlanned ? DecisionKind.Switchover : DecisionKind.Failover,
-            Lost(view, down),
+            Lost(partition, view),
             down.Reason,
             evidence
         );
@@ -247,24 +265,16 @@ public sealed partial class MonitorPolicy
             : null;
 
     /// <summary>The replicas that leave the in-sync set with the failed primary, so that the new one need not wait to find out.</summary>
-    private ImmutableArray<ReplicaId> Lost(View view, Down down) =>
+    private ImmutableArray<ReplicaId> Lost(PartitionId partition, View view) =>
         [
             .. view.InSync.Where(r =>
-                (r == view.Primary && !IsCandidate(r, view))
+                (r == view.Primary && !IsCandidate(partition, r, view))
                 || (_nodes.TryGetValue(r.Node, out var o) && o.Assessment.IsDown)
             ),
         ];
 
-    private bool IsCandidate(ReplicaId replica, View view) =>
+    private bool IsCandidate(PartitionId partition, ReplicaId replica, View view) =>
         IsUp(replica.Node)
-        && _nodes.GetValueOrDefault(replica.Node)?.Report is { } report
-        && report.Replicas.Any(r => r.Replica == replica && r.Epoch == view.Epoch && r.Role == ReplicaRole.Candidate);
-
-    private void RaiseAlarm(PartitionId partition, string message, ICollection<PolicyEffect> effects)
-    {
-        if (_alarms.TryGetValue(partition, out var raised) && raised == message)
-            return;
-        _alarms[partition] = message;
-        effects.Add(new PolicyEffect.Alarm(message));
-    }
+        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate } report
+        && report.Epoch == view.Epoch;
 }

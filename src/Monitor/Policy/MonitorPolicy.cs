@@ -23,8 +23,10 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
 
     /// <summary>When a partition may be decided about again after a proposal was refused.</summary>
     private readonly Dictionary<PartitionId, Instant> _notBefore = [];
-    private readonly Dictionary<PartitionId, string> _alarms = [];
     private FormationState? _state;
+
+    /// <summary>The state's views, which are slow to enumerate.</summary>
+    private KeyValuePair<PartitionId, View>[] _views = [];
     private bool _read;
     private Instant? _startedAt;
     private Instant? _monitorHeardAt;
@@ -40,7 +42,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
     );
 
     /// <summary>A promotion that was committed and does not serve yet.</summary>
-    private sealed record Recovery(Epoch Epoch, double Detected, double Decided, Instant CommittedAt);
+    private sealed record Recovery(NodeId Primary, Epoch Epoch, double Detected, double Decided, Instant CommittedAt);
 
     /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
     public Instant? NextDeadline => _deadline;
@@ -51,6 +53,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
     {
         _startedAt ??= now;
         _monitorHeardAt ??= now;
+        var before = _state;
         switch (input)
         {
             case PolicyInput.StateLearned learned:
@@ -64,13 +67,14 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
                 OnProposalEnded(ended, now);
                 OnSettlingEnded(ended, now);
                 OnAgreementEnded(ended);
-                RecordRecoveries(now, effects);
+                if (ended.Change.OnlyPartition is { } partition)
+                    RecordRecovery(partition, now, effects);
                 break;
             case PolicyInput.FailoverForced forced:
                 OnFailoverForced(forced, now, effects);
                 break;
             case PolicyInput.MoveEnded ended:
-                OnMoveEnded(ended, now, effects);
+                OnMoveEnded(ended, now);
                 break;
             case PolicyInput.DeadlineReached:
                 break;
@@ -78,17 +82,35 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
                 throw new UnreachableException($"Unhandled input: {input}");
         }
 
+        // Hundreds of these arrive together, and each concerns one partition. All other deadlines stand.
+        if (OnlyPartitionOf(input) is { } only && ReferenceEquals(before, _state) && _state?.ViewOf(only) is { } view)
+        {
+            Watch(_state, only, view, now, effects);
+            EmitAlarms(effects);
+            return;
+        }
+
         _deadline = null;
         RaiseFlapping(now, effects);
         if (_state is not null)
         {
-            Watch(_state, now, effects);
+            Watch(_state, !ReferenceEquals(before, _state), (input as PolicyInput.NodeObserved)?.Node, now, effects);
+            EmitAlarms(effects);
             SettleVoters(_state, now, effects);
             Agree(_state, effects);
         }
         else if (_read)
             Found(now, effects);
     }
+
+    private static PartitionId? OnlyPartitionOf(PolicyInput input) =>
+        input switch
+        {
+            PolicyInput.ProposalEnded ended => ended.Change.OnlyPartition,
+            PolicyInput.FailoverForced forced => forced.Partition,
+            PolicyInput.MoveEnded ended => ended.Partition,
+            _ => null,
+        };
 
     private void OnStateLearned(FormationState? state, WallTime? wallNow, Instant now)
     {
@@ -98,6 +120,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
         Follow(state, wallNow, inherited: _state is null, now);
         NoteMoves(state);
         _state = state;
+        _views = [.. state.Views];
     }
 
     private void OnNodeObserved(PolicyInput.NodeObserved observed, Instant now, ICollection<PolicyEffect> effects)
@@ -105,8 +128,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
         NoteMonitor(observed, now);
         var report = observed.Report ?? _nodes.GetValueOrDefault(observed.Node)?.Report;
         _nodes[observed.Node] = observed with { Report = report };
-        if (report is not null)
-            RecordRecoveries(report, now, effects);
+        RecordRecoveries(now, effects);
     }
 
     /// <summary>Nobody repeats that a node lives on: one on which a Monitor ran has been heard until what is said of it now.</summary>
@@ -134,9 +156,15 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
             _notBefore[promote.Partition] = now + options.Detection.Interval;
         if (ended.Outcome is not ProposalOutcome.Done)
             return;
+        // Of many promotions only some get a history entry, and the times are recorded there.
+        if (
+            _state is { Views.Count: > HistoryFolding.MostAlike }
+            && !_state.History.Any(e => e.Partition == promote.Partition && e.Epoch > promote.Epoch)
+        )
+            return;
         var detected = pending.LastSign is { } sign ? (pending.SuspectedAt - sign).TotalMilliseconds : 0;
         var decided = (now - pending.SuspectedAt).TotalMilliseconds;
-        _recoveries[promote.Partition] = new Recovery(promote.Epoch.Next, detected, decided, now);
+        _recoveries[promote.Partition] = new Recovery(promote.Target.Node, promote.Epoch.Next, detected, decided, now);
     }
 
     private static bool TryEnd(
@@ -153,29 +181,24 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
     /// <summary>A promoted replica may serve before its promotion is known to be committed here, and says so only once.</summary>
     private void RecordRecoveries(Instant now, ICollection<PolicyEffect> effects)
     {
-        foreach (var node in _nodes.Values)
-        {
-            if (node.Report is { } report)
-                RecordRecoveries(report, now, effects);
-        }
+        foreach (var partition in _recoveries.Keys.ToArray())
+            RecordRecovery(partition, now, effects);
     }
 
-    private void RecordRecoveries(NodeReport report, Instant now, ICollection<PolicyEffect> effects)
+    private void RecordRecovery(PartitionId partition, Instant now, ICollection<PolicyEffect> effects)
     {
-        foreach (var replica in report.Replicas)
-        {
-            if (replica.Role != ReplicaRole.Primary || !_recoveries.TryGetValue(replica.Partition, out var recovery))
-                continue;
-            if (replica.Epoch != recovery.Epoch)
-                continue;
-            _recoveries.Remove(replica.Partition);
-            var phases = new PhaseTimes(
-                recovery.Detected,
-                recovery.Decided,
-                (now - recovery.CommittedAt).TotalMilliseconds
-            );
-            effects.Add(new PolicyEffect.Propose(new Change.RecordPhases(replica.Partition, recovery.Epoch, phases)));
-        }
+        if (!_recoveries.TryGetValue(partition, out var recovery))
+            return;
+        var replica = _nodes.GetValueOrDefault(recovery.Primary)?.Report?.Of(partition);
+        if (replica?.Role != ReplicaRole.Primary || replica.Epoch != recovery.Epoch)
+            return;
+        _recoveries.Remove(partition);
+        var phases = new PhaseTimes(
+            recovery.Detected,
+            recovery.Decided,
+            (now - recovery.CommittedAt).TotalMilliseconds
+        );
+        effects.Add(new PolicyEffect.Propose(new Change.RecordPhases(partition, recovery.Epoch, phases)));
     }
 
     private void LookAgainAt(Instant at) => _deadline = Instant.Earliest(_deadline, at);

@@ -14,8 +14,8 @@ public sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string Spr
 /// <remarks>
 /// A partition moves to a replica that is in sync, up and not in maintenance; no primary stays on a node in maintenance
 /// if another can lead. The spread is even when no chain of moves takes a primary from one node to another that leads at
-/// least two fewer. Each step follows the cheapest such chain, where taking back an earlier move costs less than
-/// nothing: the negative-cycle method for flows of convex cost, so neither the spread nor the number of moves can be improved.
+/// least two fewer. Each step follows a cheapest such chain, where taking back an earlier move has a negative cost: successive
+/// shortest paths for a flow of convex cost, so neither the spread nor the number of moves can be improved.
 /// </remarks>
 public static class Rebalancing
 {
@@ -29,126 +29,154 @@ public static class Rebalancing
     {
         var moves = state
             .Views.GroupBy(view => hasLease?.Invoke(view.Key) ?? false)
-            .SelectMany(group => MovesWithin(state with { Views = group.ToImmutableSortedDictionary() }, isUp));
-        return new RebalancePlan([.. moves.OrderBy(m => m.Partition)], new Board(state, isUp).Spread);
+            .SelectMany(group => new Board(group, state.Maintenance, isUp).Balance());
+        var spread = new Board(state.Views, state.Maintenance, isUp).Spread;
+        return new RebalancePlan([.. moves.OrderBy(m => m.Partition)], spread);
     }
 
-    private static ImmutableArray<PrimaryMove> MovesWithin(FormationState state, Func<NodeId, bool> isUp)
-    {
-        var board = new Board(state, isUp);
-        while (board.FindChain() is { } chain)
-            board.Follow(chain);
-        return board.Moves;
-    }
-
-    /// <summary>The partitions that each node would lead.</summary>
+    /// <summary>The partitions that each node would lead. Nodes are indexes, and the search runs on nodes, not on partitions.</summary>
     private sealed class Board
     {
-        private readonly FormationState _state;
-        private readonly ImmutableSortedSet<NodeId> _nodes;
-        private readonly SortedDictionary<PartitionId, NodeId> _leads = [];
+        /// <summary>An even spread outweighs any number of moves, and leaving a node in maintenance outweighs both.</summary>
+        private const long LoadWeight = 1L << 20;
+        private const long MaintenanceWeight = 1L << 50;
 
-        public Board(FormationState state, Func<NodeId, bool> isUp)
+        private readonly NodeId[] _nodes;
+        private readonly bool[] _mayLead;
+        private readonly int[] _loads;
+        private readonly Lead[] _leads;
+
+        /// <summary>How many partitions could move from one node to another, by the cost of the move plus one.</summary>
+        private readonly int[,,] _options;
+
+        private sealed class Lead(PartitionId partition, View view, int origin, int[] candidates)
         {
-            _state = state;
-            _nodes =
-            [
-                .. state
-                    .Views.Values.SelectMany(v => v.InSync)
-                    .Select(r => r.Node)
-                    .Where(n => isUp(n) && !state.Maintenance.Contains(n)),
-            ];
-            foreach (var (partition, view) in state.Views.Where(v => isUp(v.Value.Primary.Node)))
-                _leads.Add(partition, view.Primary.Node);
+            private readonly int _origin = origin;
+
+            public int At { get; set; } = origin;
+
+            public int[] Candidates => candidates;
+
+            /// <summary>By how many switchovers a move lengthens the plan: -1, 0 or 1.</summary>
+            public int CostOf(int to) => (to == _origin ? 0 : 1) - (At == _origin ? 0 : 1);
+
+            public PrimaryMove MoveTo(NodeId to) => new(partition, view.Epoch, view.Primary.Node, to);
         }
 
-        public ImmutableArray<PrimaryMove> Moves =>
-            [
-                .. from lead in _leads
-                let view = _state.Views[lead.Key]
-                where lead.Value != view.Primary.Node
-                select new PrimaryMove(lead.Key, view.Epoch, view.Primary.Node, lead.Value),
-            ];
-
-        public string Spread =>
-            string.Join(", ", _nodes.Union(_leads.Values).Select(n => $"{n} leads {_leads.Values.Count(l => l == n)}"));
-
-        public void Follow(ImmutableArray<(PartitionId Partition, NodeId To)> chain)
-        {
-            foreach (var (partition, to) in chain)
-                _leads[partition] = to;
-        }
-
-        /// <summary>The cheapest chain of moves that makes the spread more even, or as even with fewer moves; null if there is none.</summary>
-        public ImmutableArray<(PartitionId Partition, NodeId To)>? FindChain()
-        {
-            var loads = _nodes.Union(_leads.Values).ToDictionary(n => n, n => _leads.Values.Count(l => l == n));
-            ImmutableArray<(PartitionId, NodeId)>? best = null;
-            var least = int.MaxValue;
-            foreach (var from in loads.Keys.Order().Where(n => loads[n] > 0))
-            {
-                var reached = Reach(from);
-                foreach (var to in _nodes.Where(n => n != from && reached.ContainsKey(n)))
-                {
-                    var gain = _nodes.Contains(from) ? loads[from] - loads[to] : int.MaxValue;
-                    var cost = reached[to].Cost;
-                    var helps = gain >= 2 || (gain == 1 && cost < 0);
-                    if (!helps || cost >= least)
-                        continue;
-                    (best, least) = (Chain(reached, from, to), cost);
-                }
-            }
-
-            return best;
-        }
-
-        /// <summary>The cheapest way for one primary's burden from a node to every other one (Bellman and Ford's).</summary>
-        private Dictionary<NodeId, Step> Reach(NodeId from)
-        {
-            Dictionary<NodeId, Step> reached = new() { [from] = new Step(0, default, from) };
-            var rounds = 0;
-            for (var changed = true; changed; rounds++)
-            {
-                // Only a circle of moves that gains by itself goes on for ever, and the cheapest chains leave none behind.
-                Invariant.Holds(rounds <= _nodes.Count + 1);
-                changed = false;
-                foreach (var (partition, at) in _leads)
-                {
-                    if (!reached.TryGetValue(at, out var here))
-                        continue;
-                    foreach (var to in Candidates(partition).Where(n => n != at && n != from))
-                    {
-                        var cost = here.Cost + MovesOf(partition, to) - MovesOf(partition, at);
-                        if (reached.TryGetValue(to, out var known) && known.Cost <= cost)
-                            continue;
-                        reached[to] = new Step(cost, partition, at);
-                        changed = true;
-                    }
-                }
-            }
-
-            return reached;
-        }
-
-        private IEnumerable<NodeId> Candidates(PartitionId partition) =>
-            _state.Views[partition].InSync.Select(r => r.Node).Where(_nodes.Contains);
-
-        private int MovesOf(PartitionId partition, NodeId leader) =>
-            leader == _state.Views[partition].Primary.Node ? 0 : 1;
-
-        private static ImmutableArray<(PartitionId, NodeId)> Chain(
-            Dictionary<NodeId, Step> reached,
-            NodeId from,
-            NodeId to
+        public Board(
+            IEnumerable<KeyValuePair<PartitionId, View>> all,
+            IReadOnlySet<NodeId> maintenance,
+            Func<NodeId, bool> isUp
         )
         {
-            var chain = ImmutableArray.CreateBuilder<(PartitionId, NodeId)>();
-            for (var at = to; at != from; at = reached[at].From)
-                chain.Add((reached[at].Partition, at));
-            return chain.ToImmutable();
+            var views = all.ToArray();
+            _nodes = [.. views.SelectMany(v => v.Value.InSync).Select(r => r.Node).Distinct().Where(isUp).Order()];
+            _mayLead = [.. _nodes.Select(node => !maintenance.Contains(node))];
+            _loads = new int[_nodes.Length];
+            _options = new int[_nodes.Length, _nodes.Length, 3];
+            var index = _nodes.Index().ToDictionary(n => n.Item, n => n.Index);
+            _leads =
+            [
+                .. from view in views
+                where index.ContainsKey(view.Value.Primary.Node)
+                let inSync = view.Value.InSync.Select(r => index.GetValueOrDefault(r.Node, -1))
+                select new Lead(
+                    view.Key,
+                    view.Value,
+                    index[view.Value.Primary.Node],
+                    [.. inSync.Where(n => n >= 0 && _mayLead[n])]
+                ),
+            ];
+            foreach (var lead in _leads)
+                Count(lead, 1);
         }
 
-        /// <param name="Cost">By how many switchovers the way here lengthens the plan.</param>
-        private readonly record struct Step(int Cost, PartitionId Partition, NodeId From);
+        public string Spread =>
+            string.Join(
+                ", ",
+                _nodes
+                    .Index()
+                    .Where(n => _mayLead[n.Index] || _loads[n.Index] > 0)
+                    .Select(n => $"{n.Item} leads {_loads[n.Index]}")
+            );
+
+        public IEnumerable<PrimaryMove> Balance()
+        {
+            while (FollowBestChain()) { }
+
+            return _leads.Select(lead => lead.MoveTo(_nodes[lead.At])).Where(move => move.From != move.To);
+        }
+
+        private void Count(Lead lead, int sign)
+        {
+            _loads[lead.At] += sign;
+            foreach (var to in lead.Candidates)
+            {
+                if (to != lead.At)
+                    _options[lead.At, to, lead.CostOf(to) + 1] += sign;
+            }
+        }
+
+        /// <returns>False if no chain makes the spread more even, or as even with fewer moves.</returns>
+        private bool FollowBestChain()
+        {
+            var (costs, previous) = CheapestChains();
+            var (end, least) = (-1, 0L);
+            for (var node = 0; node < _nodes.Length; node++)
+            {
+                var total = costs[node] + ((_loads[node] + 1) * LoadWeight);
+                if (_mayLead[node] && total < least)
+                    (end, least) = (node, total);
+            }
+
+            if (end < 0)
+                return false;
+            for (var to = end; previous[to] is { } from; to = from)
+            {
+                var cost = CheapestMove(from, to);
+                var lead = _leads.First(l => l.At == from && l.CostOf(to) == cost && l.Candidates.Contains(to));
+                Count(lead, -1);
+                lead.At = to;
+                Count(lead, 1);
+            }
+
+            return true;
+        }
+
+        /// <summary>Bellman-Ford from all nodes at once. A chain starts with the gain of relieving its first node.</summary>
+        private (long[] Costs, int?[] Previous) CheapestChains()
+        {
+            long[] costs = [.. _loads.Select((load, node) => _mayLead[node] ? -load * LoadWeight : -MaintenanceWeight)];
+            var previous = new int?[_nodes.Length];
+            var queue = new Queue<int>(Enumerable.Range(0, _nodes.Length).OrderBy(node => costs[node]));
+            var isQueued = Array.ConvertAll(_nodes, _ => true);
+            for (var visits = 0; queue.TryDequeue(out var from); visits++)
+            {
+                // Only a cycle of negative cost would go on for ever, and cheapest chains leave none behind.
+                Invariant.Holds(visits <= _nodes.Length * _nodes.Length);
+                isQueued[from] = false;
+                for (var to = 0; to < _nodes.Length; to++)
+                {
+                    if (
+                        costs[from] - 1 >= costs[to]
+                        || CheapestMove(from, to) is not { } cost
+                        || costs[from] + cost >= costs[to]
+                    )
+                        continue;
+                    (costs[to], previous[to]) = (costs[from] + cost, from);
+                    if (!isQueued[to])
+                        queue.Enqueue(to);
+                    isQueued[to] = true;
+                }
+            }
+
+            return (costs, previous);
+        }
+
+        private int? CheapestMove(int from, int to) =>
+            _options[from, to, 0] > 0 ? -1
+            : _options[from, to, 1] > 0 ? 0
+            : _options[from, to, 2] > 0 ? 1
+            : null;
     }
 }

@@ -19,6 +19,7 @@ internal sealed class ProbeConnection
     private readonly Passport _passport;
     private readonly Action<ProbeConnection> _ended;
     private readonly Lock _writing = new();
+    private readonly ProbeBase _received = new();
     private ReadOnlyMemory<byte> _unsent;
     private byte[] _buffer = new byte[512];
     private int _filled;
@@ -43,6 +44,9 @@ internal sealed class ProbeConnection
         socket.Blocking = false;
         loop.Watch(socket, OnReadable);
     }
+
+    /// <summary>What the peer has been sent. Only the voter uses it.</summary>
+    public ProbeBase Sent { get; } = new();
 
     /// <param name="frame">As <c>ProbeCodec.Encode</c> gives it.</param>
     /// <returns>False if the frame was not sent, as one that is longer than the peer would read.</returns>
@@ -151,7 +155,8 @@ internal sealed class ProbeConnection
             var body = _buffer.AsSpan((told + ProbeCodec.HeaderBytes)..end);
             if (!ProbeCodec.IsTrusted(body, _passport))
                 throw new InvalidDataException("a heartbeat that is not signed with failover.secret");
-            var frame = ProbeCodec.Decode(body);
+            var frame = ProbeCodec.Decode(body, _received);
+            _received.Advance(frame);
             if (frame is not RegisterEnvelope || ProbeCodec.IsHeard(body, _passport))
                 _receiver.Tell(ToInput(frame), ActorRefs.NoSender);
             told = end;

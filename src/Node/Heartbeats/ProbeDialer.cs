@@ -72,6 +72,8 @@ internal sealed class ProbeDialer : IDisposable
 
     public ProcessId Process { get; }
 
+    public ProbeConnection? Connection => _stopped.IsSet ? null : _connection;
+
     public void Start()
     {
         _connectedAt = Stopwatch.GetTimestamp();
@@ -80,7 +82,7 @@ internal sealed class ProbeDialer : IDisposable
 
     /// <param name="frame">As <c>ProbeCodec.Seal</c> gives it for <see cref="Process"/>.</param>
     /// <returns>False if the frame was not sent.</returns>
-    public bool TrySend(byte[] frame) => !_stopped.IsSet && _connection is { } connection && connection.TrySend(frame);
+    public bool TrySend(byte[] frame) => Connection?.TrySend(frame) ?? false;
 
     public void Dispose()
     {

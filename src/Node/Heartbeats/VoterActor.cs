@@ -28,6 +28,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly Passport _passport = Passport.Of(Context.System);
+    private (RegisterMessage? Message, byte[] Frame) _encoded = (null, []);
     private Thread? _saving;
     private ProbeGarbage? _garbage;
     private Instant _garbageSaidAt;
@@ -106,17 +107,13 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         switch (effect)
         {
             case VoterEffect.Beat beat:
-                var frame = ProbeCodec.Encode(beat.Heartbeat);
-                foreach (var dialer in _dialers.Values)
-                    dialer.TrySend(ProbeCodec.Seal(frame, _passport, dialer.Process));
+                Send(beat.Heartbeat);
                 break;
             case VoterEffect.Vote vote:
-                ((ProbeConnection)vote.Link).TrySend(
-                    ProbeCodec.Seal(ProbeCodec.Encode(vote.Votes), _passport, vote.To)
-                );
+                Send(vote.Votes, (ProbeConnection)vote.Link, vote.To);
                 break;
             case VoterEffect.Send send:
-                Send(send.To, new RegisterEnvelope(_setup.Options.Self, send.Message));
+                Send(send.To, send.Message);
                 break;
             case VoterEffect.SaveVotes save:
                 _saving = HeartbeatThread.Start("votes-save", () => _setup.Memory.Save(save.State), _self);
@@ -146,15 +143,45 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         }
     }
 
-    /// <summary>With the heartbeats and not behind the data, if the peer reads it there and it fits.</summary>
-    private void Send(NodeId to, RegisterEnvelope message)
+    private bool PeersReadDeltas => _passport.Level >= Level.Executed;
+
+    private void Send(Heartbeat heartbeat)
     {
-        if (
-            _passport.Level < Level.Named
-            || !_dialers.TryGetValue(to, out var dialer)
-            || !dialer.TrySend(ProbeCodec.Seal(ProbeCodec.Encode(message), _passport, dialer.Process))
-        )
-            _setup.Directory.Actor(to, ActorNames.Voter)?.Tell(message);
+        // Normally all peers have the same base, and share the frame.
+        (Heartbeat? Base, byte[]? Bytes) frame = default;
+        foreach (var dialer in _dialers.Values)
+        {
+            if (dialer.Connection is not { } connection)
+                continue;
+            var known = PeersReadDeltas ? connection.Sent.Heartbeat : null;
+            if (frame.Bytes is null || !ReferenceEquals(frame.Base, known))
+                frame = (known, ProbeCodec.Encode(heartbeat, known));
+            if (connection.TrySend(ProbeCodec.Seal(frame.Bytes, _passport, dialer.Process)))
+                connection.Sent.Advance(heartbeat);
+        }
+    }
+
+    private void Send(Votes votes, ProbeConnection connection, ProcessId to)
+    {
+        var frame = ProbeCodec.Encode(votes, PeersReadDeltas ? connection.Sent.Votes : null);
+        if (connection.TrySend(ProbeCodec.Seal(frame, _passport, to)))
+            connection.Sent.Advance(votes);
+    }
+
+    /// <summary>With the heartbeats and not behind the data, if the peer reads it there and it fits.</summary>
+    private void Send(NodeId to, RegisterMessage message)
+    {
+        var envelope = new RegisterEnvelope(_setup.Options.Self, message);
+        if (_passport.Level >= Level.Named && _dialers.GetValueOrDefault(to) is { } dialer)
+        {
+            // A large state goes to many peers in a row.
+            if (_encoded.Message != message)
+                _encoded = (message, ProbeCodec.Encode(envelope));
+            if (dialer.TrySend(ProbeCodec.Seal(_encoded.Frame, _passport, dialer.Process)))
+                return;
+        }
+
+        _setup.Directory.Actor(to, ActorNames.Voter)?.Tell(envelope);
     }
 
     /// <summary>Somebody who connects again and again with the same is mentioned now and then.</summary>

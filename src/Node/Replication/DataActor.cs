@@ -212,14 +212,15 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _store!.Install(install.Snapshot);
                 break;
             case ReplicaEffect.Became became:
-                Announce($"{Doing(became.Role)} partition {_setup.Options.Partition} in epoch {became.Epoch}");
+                Announce(Doing(became.Role), $"in epoch {became.Epoch}");
                 break;
             case ReplicaEffect.Propose or ReplicaEffect.ReleaseLease:
                 // These are the voter's.
                 break;
             case ReplicaEffect.Serving serving:
                 Announce(
-                    $"serves partition {_setup.Options.Partition} as primary of epoch {serving.Epoch}, {serving.SincePromotion.TotalMilliseconds:0.0} ms after it learned of its promotion"
+                    "serves",
+                    $"as primary of epoch {serving.Epoch}, {serving.SincePromotion.TotalMilliseconds:0.0} ms after it learned of its promotion"
                 );
                 break;
             case ReplicaEffect.Lost lost:
@@ -229,7 +230,14 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _log.Warning("{0}", _setup.Tails.Keep(kept.Tail));
                 break;
             case ReplicaEffect.Noted noted:
-                _log.Warning("{0}", noted.Message);
+                PartitionLog
+                    .Of(_context.System)
+                    .Write(
+                        _setup.Options.Partition,
+                        $"{noted.Message}, in",
+                        noted.Message,
+                        line => _log.Warning("{0}", line)
+                    );
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
@@ -250,11 +258,12 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled role: {role}"),
         };
 
-    private void Announce(string what)
+    private void Announce(string doing, string detail)
     {
-        var message = $"{_setup.Options.Self.Node} {what}";
-        _log.Info("{0}", message);
-        _context.System.EventStream.Publish(new Happening("role", message));
+        var (summary, partition) = ($"{_setup.Options.Self.Node} {doing}", _setup.Options.Partition);
+        PartitionLog
+            .Of(_context.System)
+            .Announce(_log, "role", partition, summary, $"{summary} partition {partition} {detail}");
     }
 
     private void Answer(RequestToken token, RequestOutcome outcome)

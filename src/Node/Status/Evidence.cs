@@ -130,7 +130,7 @@ internal sealed record Evidence(
             return new(
                 OutageCause.RecoveryWait,
                 $"recovery waits up to {RecoveryTimeout.TotalSeconds:0} s for {List(awaited)}, because {List(holders.Except(awaited))} restarted and may have lost writes",
-                $"start {List(awaited)}, or end the wait at that risk with `{FailoverCommand()}`"
+                $"start {List(awaited)}, or end the wait at that risk with `failover failover`"
             );
         return new(
             OutageCause.NoPrimary,

@@ -33,6 +33,8 @@ internal sealed class NodeObserver(NodeId self, TimeProvider time)
 /// <summary>Hears what happens on the node, and keeps its knowledge of the formation.</summary>
 internal sealed class ObserverActor : ReceiveActor
 {
+    private const int MostViewsListed = 4;
+
     private readonly NodeObserver _observer;
     private readonly Knowledge _knowledge;
     private readonly FailoverMetrics _metrics;
@@ -60,16 +62,18 @@ internal sealed class ObserverActor : ReceiveActor
         _knowledge.Learn(state);
         if (before is not null)
             Count(before, state);
-        foreach (var (partition, view) in state.Views)
+        var changed = state
+            .Views.Where(v => !v.Value.Equals(before?.ViewOf(v.Key)))
+            .GroupBy(v =>
+                $"primary {v.Value.Primary.Node}, in sync [{string.Join(", ", v.Value.InSync.Select(r => r.Node))}]"
+            );
+        foreach (var same in changed)
         {
-            if (!view.Equals(before?.ViewOf(partition)))
-            {
-                var inSync = string.Join(", ", view.InSync.Select(r => r.Node));
-                _observer.Notify(
-                    "view",
-                    $"partition {partition}: epoch {view.Epoch}, primary {view.Primary.Node}, in sync [{inSync}]"
-                );
-            }
+            if (same.Count() > MostViewsListed)
+                _observer.Notify("view", $"{Wording.Partitions(same.Select(v => v.Key))}: {same.Key}");
+            else
+                foreach (var (partition, view) in same)
+                    _observer.Notify("view", $"partition {partition}: epoch {view.Epoch}, {same.Key}");
         }
     }
 
@@ -88,7 +92,11 @@ internal sealed class ObserverActor : ReceiveActor
             if (kind is null)
                 continue;
             var known = before.History.FirstOrDefault(e => e.Version == entry.Version);
-            if (known is null && entry.Version > before.Version)
+            var promotions =
+                known is not null ? entry.Others - known.Others
+                : entry.Version > before.Version ? 1 + entry.Others
+                : 0;
+            for (var i = 0; i < promotions; i++)
                 _metrics.Failover(kind);
             if (known?.Phases is null && entry.Phases is { } phases)
                 _metrics.Recovered(TimeSpan.FromMilliseconds(phases.Total), isPlanned: kind == "switchover");

@@ -252,7 +252,7 @@ internal sealed class NodePicture
             entry.Epoch,
             entry.From,
             entry.To,
-            entry.Reason,
+            entry.Explanation,
             entry.Evidence,
             entry.Phases is { } phases
                 ? ImmutableDictionary.CreateRange<string, double>([

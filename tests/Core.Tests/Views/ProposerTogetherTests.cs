@@ -46,6 +46,44 @@ public sealed class ProposerTogetherTests : ProposerStories
     }
 
     [Fact]
+    public void Views_that_different_voters_guard_do_not_share_a_round()
+    {
+        var third = new PartitionId(2);
+        var all = Both with { Views = Both.Views.Add(third, ViewOf(1, ReplicaA, ReplicaB)) };
+        Propose(PromoteB, id: 1);
+        Propose(PromoteBIn1, id: 2);
+        Propose((Change.Promote)PromoteB with { Partition = third }, id: 3);
+        Promises(A, 1, all, 3, LeaseOfA(50), LeaseOfA(50) with { Partition = P1 });
+        Promises(B, 1, all, 3);
+
+        var asked = Promises(C, 1, all, 3, LeaseOfA(50) with { Partition = third });
+
+        Spelled.Equal(AskToAccept(1, After(PromoteBIn1, After(PromoteB, all))), asked);
+    }
+
+    [Fact]
+    public void Refusals_share_a_round_and_overtake_no_change_of_their_partition()
+    {
+        var third = new PartitionId(2);
+        var all = Both with { Views = Both.Views.Add(third, ViewOf(1, ReplicaA, ReplicaB)) };
+        Propose(new Change.AddInSync(P0, new(1), ReplicaB), id: 1);
+        Propose(new Change.AddInSync(P1, new(9), ReplicaC), id: 2);
+        Propose(new Change.AddInSync(third, new(1), ReplicaC), id: 3);
+        Propose(new Change.RemoveInSync(third, new(1), ReplicaC, "slow"), id: 4);
+        Promises(A, 1, all, 3);
+        Spelled.Equal(AskToAccept(1, all), Promises(C, 1, all, 3));
+        Accepts(A, 1);
+
+        Spelled.Equal(
+            [
+                Ends(new ProposalOutcome.Refused("partition 1 is in epoch 1, not 9"), id: 2),
+                Ends(new ProposalOutcome.Done(all), id: 1),
+            ],
+            Accepts(C, 1).OfType<ProposerEffect.Finished>().ToImmutableArray<ProposerEffect>()
+        );
+    }
+
+    [Fact]
     public void All_are_tried_again_when_another_proposer_came_first()
     {
         Propose(PromoteB, id: 1);

@@ -14,7 +14,7 @@ public abstract class VoterStories
 
     private double _sent;
 
-    private protected StatusBoard Board { get; } = new(1);
+    private protected StatusBoard Board { get; init; } = new(1);
 
     private protected Voter Voter { get; private set; } = null!;
 

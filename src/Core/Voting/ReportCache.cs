@@ -1,0 +1,54 @@
+namespace Failover.Core.Voting;
+
+/// <summary>
+/// Builds the replica reports of a node's heartbeats. An unchanged report is the same object as before, and so is an unchanged
+/// list, so that later stages skip idle partitions by comparing references.
+/// </summary>
+/// <param name="amend">Applied to each report of each heartbeat.</param>
+internal sealed class ReportCache(StatusBoard board, TimeSpan hungAfter, Func<ReplicaReport, ReplicaReport> amend)
+{
+    private readonly List<ReplicaReport> _next = [];
+    private (ReplicaStatus Status, ReplicaReport Report)[] _built = [];
+    private ImmutableArray<ReplicaReport> _last = [];
+    private string? _ailment;
+
+    public ImmutableArray<ReplicaReport> At(Instant now)
+    {
+        var (count, ailment) = (board.Count, board.Ailment);
+        if (_built.Length != count || _ailment != ailment)
+            (_built, _ailment) = (new (ReplicaStatus, ReplicaReport)[count], ailment);
+
+        _next.Clear();
+        var isSame = true;
+        for (var i = 0; i < count; i++)
+        {
+            if (board.Of(new PartitionId(i)) is not { } status)
+                continue;
+            var report = amend(Build(status, now, ref _built[i]));
+            if (_next.Count < _last.Length && _last[_next.Count] == report)
+                report = _last[_next.Count];
+            else
+                isSame = false;
+            _next.Add(report);
+        }
+
+        return isSame && _next.Count == _last.Length ? _last : _last = [.. _next];
+    }
+
+    private ReplicaReport Build(
+        ReplicaStatus status,
+        Instant now,
+        ref (ReplicaStatus Status, ReplicaReport Report) built
+    )
+    {
+        if (status.IdleAt(now) >= hungAfter)
+            return status.ToReport(now, _ailment);
+        if (!ReferenceEquals(built.Status, status) || now >= status.StallsAt)
+        {
+            var report = status.ToReport(now, _ailment) with { Idle = TimeSpan.Zero };
+            built = (status, report == built.Report ? built.Report : report);
+        }
+
+        return built.Report;
+    }
+}

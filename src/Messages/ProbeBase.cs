@@ -1,0 +1,84 @@
+using Failover.Core.Membership;
+using Failover.Core.Views;
+using Failover.Core.Voting;
+
+namespace Failover.Messages;
+
+/// <summary>
+/// The last heartbeat and the last lease answers in one direction of a probe connection. The next frame carries only what differs,
+/// so an idle partition adds nothing to it. Sender and receiver each keep one.
+/// </summary>
+/// <remarks>A frame names its base, so a dropped or replayed frame ends the connection instead of changing a later frame's meaning.</remarks>
+internal sealed class ProbeBase
+{
+    public Heartbeat? Heartbeat { get; private set; }
+
+    public Votes? Votes { get; private set; }
+
+    /// <summary>Call it for each frame that was sent or received.</summary>
+    public void Advance(object frame)
+    {
+        if (frame is Heartbeat heartbeat)
+            Heartbeat = heartbeat;
+        else if (frame is Votes { Answers.Count: > 0 } votes)
+            Votes = votes;
+    }
+
+    /// <returns>Null if the two lists are of different partitions.</returns>
+    public static ImmutableArray<ReplicaReport>? Changes(
+        ImmutableArray<ReplicaReport> before,
+        ImmutableArray<ReplicaReport> after
+    )
+    {
+        if (before == after)
+            return [];
+        if (before.Length != after.Length)
+            return null;
+        var changed = ImmutableArray.CreateBuilder<ReplicaReport>();
+        for (var i = 0; i < after.Length; i++)
+        {
+            if (before[i] == after[i])
+                continue;
+            if (before[i].Partition != after[i].Partition)
+                return null;
+            changed.Add(after[i]);
+        }
+
+        return changed.ToImmutable();
+    }
+
+    /// <param name="report">It lists only the replicas that have changed.</param>
+    /// <exception cref="InvalidDataException">It does not follow the last heartbeat.</exception>
+    public NodeReport Complete(NodeReport report, Instant baseSentAt)
+    {
+        if (
+            Heartbeat is not { Report: var known }
+            || (known.Node, known.Incarnation, Heartbeat.SentAt) != (report.Node, report.Incarnation, baseSentAt)
+        )
+            throw new InvalidDataException("a heartbeat that refers to one which did not arrive");
+        if (report.Replicas.IsEmpty)
+            return report with { Replicas = known.Replicas };
+
+        var all = known.Replicas.ToBuilder();
+        var at = 0;
+        foreach (var changed in report.Replicas)
+        {
+            while (at < all.Count && all[at].Partition != changed.Partition)
+                at++;
+            if (at == all.Count)
+                throw new InvalidDataException($"a heartbeat that changes the unknown partition {changed.Partition}");
+            all[at] = changed;
+        }
+
+        return report with
+        {
+            Replicas = all.DrainToImmutable(),
+        };
+    }
+
+    /// <exception cref="InvalidDataException">These were not the last answers.</exception>
+    public IReadOnlyList<LeaseAnswer> AnswersOf(ProcessId voter, Instant baseSentAt) =>
+        Votes is { } known && ProcessId.Of(known.Voter, known.Run) == voter && known.SentAt == baseSentAt
+            ? known.Answers
+            : throw new InvalidDataException("votes that refer to others which did not arrive");
+}

@@ -1,0 +1,98 @@
+using Failover.Core;
+using Failover.Core.Replication;
+using Failover.Core.Views;
+using Failover.Core.Voting;
+
+namespace Failover.Messages.Tests;
+
+/// <summary>A frame carries only what differs from the one before it on the connection.</summary>
+public sealed class ProbeDeltaTests
+{
+    private static readonly NodeId A = new("a");
+
+    private static readonly ImmutableArray<ReplicaReport> Idle =
+    [
+        .. Enumerable
+            .Range(0, 1024)
+            .Select(i => new ReplicaReport(
+                new(i * 2),
+                new(A, default),
+                ReplicaRole.Primary,
+                new(1),
+                default,
+                0,
+                false,
+                default,
+                null
+            )),
+    ];
+
+    private readonly ProbeBase _sent = new();
+    private readonly ProbeBase _received = new();
+    private long _ticks;
+
+    [Fact]
+    public void Idle_partitions_add_nothing_to_a_heartbeat()
+    {
+        Assert.InRange(Carry(Beat(Idle)), 20_000, 100_000);
+        Assert.InRange(Carry(Beat(Idle)), 1, 50);
+        Assert.InRange(Carry(Beat(Idle.SetItem(700, Idle[700] with { Commit = 5 }))), 1, 100);
+        Assert.InRange(Carry(Beat(Idle)), 1, 100);
+    }
+
+    [Fact]
+    public void Replicas_may_come_and_go()
+    {
+        Carry(Beat(Idle));
+        Carry(Beat(Idle.RemoveAt(3)));
+        Carry(Beat(Idle.RemoveAt(4)));
+        Carry(Beat([]));
+        Carry(Beat(Idle));
+    }
+
+    [Fact]
+    public void Equal_answers_are_not_repeated_and_a_refusal_is_sent()
+    {
+        Carry(Answer(refused: -1));
+        Carry(new Votes(A, Next(), []));
+
+        Assert.InRange(Carry(Answer(refused: -1)), 1, 50);
+        Assert.InRange(Carry(Answer(refused: 9)), 1_000, 100_000);
+    }
+
+    [Fact]
+    public void A_frame_whose_base_did_not_arrive_is_refused()
+    {
+        Carry(Answer(refused: -1));
+        Carry(Beat(Idle));
+        _sent.Advance(Answer(refused: 9));
+        _sent.Advance(Beat(Idle));
+
+        Assert.Throws<InvalidDataException>(() => Carry(Answer(refused: 9)));
+        Assert.Throws<InvalidDataException>(() => Carry(Beat(Idle)));
+    }
+
+    private Instant Next() => new(TimeSpan.FromTicks(++_ticks));
+
+    private Heartbeat Beat(ImmutableArray<ReplicaReport> replicas) =>
+        new(new(A, new(1), null, 0, false, replicas), Next());
+
+    private Votes Answer(int refused) =>
+        new(A, Next(), [.. Enumerable.Range(0, 512).Select(i => new LeaseAnswer(new(i), new(1), i != refused))]);
+
+    /// <returns>The frame's size.</returns>
+    private int Carry(object frame)
+    {
+        var bytes = frame is Heartbeat heartbeat
+            ? ProbeCodec.Encode(heartbeat, _sent.Heartbeat)
+            : ProbeCodec.Encode((Votes)frame, _sent.Votes);
+        _sent.Advance(frame);
+        var decoded = ProbeCodec.Decode(bytes.AsSpan(ProbeCodec.HeaderBytes), _received);
+        _received.Advance(decoded);
+        Assert.Equal(Items(frame), Items(decoded));
+        return bytes.Length;
+    }
+
+    private static IEnumerable<object> Items(object frame) =>
+        frame is Heartbeat heartbeat ? heartbeat.Report.Replicas : ((Votes)frame).Answers.Cast<object>();
+}
