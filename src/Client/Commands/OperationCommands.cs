@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Failover.Client.Api;
 
 namespace Failover.Client.Commands;
@@ -13,6 +14,12 @@ internal static class OperationCommands
         var acceptDataLoss = Symbols.Flag(
             "--accept-data-loss",
             "promote even a standby that may lack acknowledged writes"
+        );
+        var partition = Symbols.Number(
+            "--partition",
+            "which partition [default: all that wait for recovery, or else 0]",
+            0,
+            1023
         );
         var yes = Symbols.Flag("--yes", "even if only one voter is left");
         var node = remote.Node("the node");
@@ -30,10 +37,16 @@ internal static class OperationCommands
                 "Promote a standby without waiting for the primary's consent",
                 async (api, parsed, cancel) =>
                 {
-                    var json = parsed.GetValue(acceptDataLoss) ? """{"acceptDataLoss":true}""" : "{}";
+                    var request = new JsonObject();
+                    if (parsed.GetValue(acceptDataLoss))
+                        request["acceptDataLoss"] = true;
+                    if (parsed.GetValue(partition) is { } number)
+                        request["partition"] = number;
+                    var json = request.ToJsonString();
                     surroundings.Out.WriteLine(await api.OperateAsync(HttpMethod.Post, "/failover", json, cancel));
                 },
-                acceptDataLoss
+                acceptDataLoss,
+                partition
             ),
             Plain("rebalance", "Spread the partitions' primaries evenly, by as few switchovers as it takes"),
             Plain(

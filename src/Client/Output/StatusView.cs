@@ -60,10 +60,19 @@ internal static class StatusView
 
     private static string Headline(ClusterDocument cluster)
     {
-        var partitions = cluster.Partitions.Select(partition =>
-            (cluster.Partitions.Count > 1 ? $"partition {partition.Partition}: " : "")
-            + $"primary {(partition.Serving || cluster.Site?.Following is not null ? partition.Primary : "none")} (epoch {partition.Epoch})"
-        );
+        string PrimaryOf(PartitionDocument partition) =>
+            (partition.Serving || cluster.Site?.Following is not null ? partition.Primary : "none") ?? "";
+
+        var partitions =
+            cluster.Partitions.Count > MostListed
+                ? cluster
+                    .Partitions.CountBy(PrimaryOf)
+                    .OrderBy(led => led.Key, StringComparer.Ordinal)
+                    .Select(led => $"primary {led.Key} ({led.Value} of {cluster.Partitions.Count} partitions)")
+                : cluster.Partitions.Select(partition =>
+                    (cluster.Partitions.Count > 1 ? $"partition {partition.Partition}: " : "")
+                    + $"primary {PrimaryOf(partition)} (epoch {partition.Epoch})"
+                );
         // Not a column: scripts read the table's columns by position.
         string[] roundTrips =
         [
@@ -103,9 +112,9 @@ internal static class StatusView
                 .ThenBy(node => node.Node.Length)
                 .ThenBy(node => node.Node, StringComparer.Ordinal)
         )
-        foreach (var replica in node.Replicas.OrderBy(each => each.Partition).DefaultIfEmpty())
+        foreach (var (replica, count) in RowsOf(node, isCounted: cluster.Partitions.Count > MostListed))
         {
-            var cells = Cells(node, replica).Where(cell => !left.Contains(cell.Heading)).ToArray();
+            var cells = Cells(node, replica, count).Where(cell => !left.Contains(cell.Heading)).ToArray();
             table ??= PlainTable.Of(cells.Select(cell => cell.Heading));
             var style =
                 !node.IsReachable ? Bad
@@ -117,16 +126,33 @@ internal static class StatusView
         return table ?? PlainTable.Of("no node is known");
     }
 
-    private static IEnumerable<(string Heading, string? Value)> Cells(NodeDocument node, ReplicaDocument? replica) =>
+    /// <param name="isCounted">Replicas in the same roles share a row, which shows the one that lags most.</param>
+    private static IEnumerable<(ReplicaDocument? Replica, int Count)> RowsOf(NodeDocument node, bool isCounted) =>
+        node.Replicas.Count == 0 ? [(null, 1)]
+        : isCounted
+            ? node
+                .Replicas.GroupBy(each => (each.Assigned, each.Reported))
+                .OrderBy(same => same.Key)
+                .Select(same => (same.MaxBy(each => each.Lag ?? 0), same.Count()))
+        : node.Replicas.OrderBy(each => each.Partition).Select(each => ((ReplicaDocument?)each, 1));
+
+    private static IEnumerable<(string Heading, string? Value)> Cells(
+        NodeDocument node,
+        ReplicaDocument? replica,
+        int count
+    ) =>
         [
             ("Node", node.Node),
             ("Roles", string.Join(',', node.Roles)),
-            ("Partition", $"{replica?.Partition}"),
+            ("Partition", count > 1 ? $"({count})" : $"{replica?.Partition}"),
             // What was heard last says nothing about a node that nobody hears.
             ("Reported", node.IsReachable ? replica?.Reported : null),
             ("Assigned", replica?.Assigned + (node.Maintenance ? " (maintenance)" : "")),
-            ("Epoch", $"{replica?.Epoch}"),
-            ("Position", replica?.Position is { } position ? $"{position.Epoch}:{position.Sequence}" : null),
+            ("Epoch", count > 1 ? null : $"{replica?.Epoch}"),
+            (
+                "Position",
+                count == 1 && replica?.Position is { } position ? $"{position.Epoch}:{position.Sequence}" : null
+            ),
             ("Lag", $"{replica?.Lag}"),
             ("Heartbeat", node.HeartbeatAgeMs is { } age ? (age < 10_000 ? $"{age:0} ms" : $"{age / 1000:0} s") : null),
             ("Reachability", node.Reachability),

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Views;
+using Failover.Core.Voting;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -52,12 +53,11 @@ internal sealed partial class NodeService
     {
         if (parts.Knowledge.State is not { } state)
             return;
-        foreach (var (partition, view) in state.Views)
-        {
-            if (view.Primary.Node == Self && view.InSync.Any(r => r.Node != Self && IsAlive(r.Node)))
-                await SwitchOver(partition, null, $"{Self} is stopping", timeout, CancellationToken.None)
-                    .ConfigureAwait(false);
-        }
+        var switchovers =
+            from view in state.Views
+            where view.Value.Primary.Node == Self && view.Value.InSync.Any(r => r.Node != Self && IsAlive(r.Node))
+            select SwitchOver(view.Key, null, $"{Self} is stopping", timeout, CancellationToken.None);
+        await Task.WhenAll(switchovers).ConfigureAwait(false);
     }
 
     /// <summary>The successor when none is named. With null the primary chooses, and it does not know the others' troubles.</summary>
@@ -106,13 +106,43 @@ internal sealed partial class NodeService
         };
     }
 
+    /// <summary>Without a partition, it applies to all that wait for recovery, or else to partition 0.</summary>
     private async Task<ServiceAnswer<OperationDone>> ForceFailover(
         Operation.ForceFailover force,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        var partition = force.Partition ?? new PartitionId(0);
+        var partitions = force.Partition is { } named ? [named] : WaitingForRecovery();
+        if (partitions.Length <= 1)
+            return await ForceFailover(partitions.FirstOrDefault(), force, timeout, cancellation).ConfigureAwait(false);
+
+        var answers = await Task.WhenAll(partitions.Select(p => ForceFailover(p, force, timeout, cancellation)))
+            .ConfigureAwait(false);
+        List<OperationDone> done = [];
+        return Collect(answers, done, partitions.Length, "partitions were failed over") is { } refusal
+            ? refusal
+            : Summarize(done);
+    }
+
+    private PartitionId[] WaitingForRecovery() =>
+        [
+            .. from view in parts.Knowledge.State?.Views ?? ImmutableSortedDictionary<PartitionId, View>.Empty
+            let awaited = RecoveryWait.Awaited(
+                view.Value,
+                node => IsAlive(node) ? parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
+            )
+            where !awaited.IsEmpty
+            select view.Key,
+        ];
+
+    private async Task<ServiceAnswer<OperationDone>> ForceFailover(
+        PartitionId partition,
+        Operation.ForceFailover force,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
         FailoverForced ended;
         try
         {

@@ -6,6 +6,9 @@ namespace Failover.Node.Api;
 /// <summary>Spreads the primaries evenly.</summary>
 internal sealed partial class NodeService
 {
+    /// <summary>A rebalance takes at most so many steps, so only a part of the partitions waits at any time.</summary>
+    private const int RebalanceSteps = 8;
+
     private async Task<ServiceAnswer<OperationDone>> Rebalance(TimeSpan timeout, CancellationToken cancellation)
     {
         if (parts.Knowledge.State is not { } state)
@@ -19,28 +22,55 @@ internal sealed partial class NodeService
 
         var until = parts.Clock.Now + timeout;
         List<OperationDone> done = [];
-        foreach (var move in plan.Moves)
+        foreach (var step in plan.Moves.Chunk((plan.Moves.Length + RebalanceSteps - 1) / RebalanceSteps))
         {
             var left = until - parts.Clock.Now;
-            var answer =
+            ServiceAnswer<OperationDone>[] answers =
                 left <= TimeSpan.Zero
-                    ? new Refusal(RefusalReason.NoPrimary, $"{timeout.TotalSeconds:0.#} s are over")
-                    : await Carry(move, left, cancellation).ConfigureAwait(false);
-            if (answer.Refusal is { } refusal)
-                return refusal with
-                {
-                    Detail = $"{done.Count} of {plan.Moves.Length} primaries were moved: {refusal.Detail}",
-                };
-            done.Add(answer.Value!);
+                    ? [new Refusal(RefusalReason.NoPrimary, $"{timeout.TotalSeconds:0.#} s are over")]
+                    : await Task.WhenAll(step.Select(move => Carry(move, left, cancellation))).ConfigureAwait(false);
+            if (Collect(answers, done, plan.Moves.Length, "primaries were moved") is { } refusal)
+                return refusal;
         }
 
-        return done[^1] with
-        {
-            Message = string.Join("; ", done.Select(d => d.Message)),
-        };
+        return Summarize(done);
     }
 
-    /// <summary>One after the other, so that at most one partition's requests wait; and not on a view that has moved on meanwhile.</summary>
+    /// <summary>Adds the successful answers to <paramref name="done"/>.</summary>
+    /// <returns>The first refusal, with how far the whole operation has come.</returns>
+    private static Refusal? Collect(
+        ServiceAnswer<OperationDone>[] answers,
+        List<OperationDone> done,
+        int total,
+        string what
+    )
+    {
+        done.AddRange(answers.Select(answer => answer.Value).OfType<OperationDone>());
+        return answers.Select(answer => answer.Refusal).OfType<Refusal>().FirstOrDefault() is { } refusal
+            ? refusal with
+            {
+                Detail = $"{done.Count} of {total} {what}: {refusal.Detail}",
+            }
+            : null;
+    }
+
+    /// <summary>Lists a few changes of primary, and counts many.</summary>
+    private static OperationDone Summarize(List<OperationDone> done) =>
+        done[^1] with
+        {
+            Message = string.Join(
+                "; ",
+                done.Count <= RebalanceSteps
+                    ? done.Select(d => d.Message)
+                    : done.CountBy(d => d.Primary.ToString()!)
+                        .OrderBy(node => node.Key, StringComparer.Ordinal)
+                        .Select(node =>
+                            $"{node.Key} took over {node.Value} {(node.Value == 1 ? "partition" : "partitions")}"
+                        )
+            ),
+        };
+
+    /// <summary>Refuses if the view has moved on since the plan was made.</summary>
     private async Task<ServiceAnswer<OperationDone>> Carry(
         PrimaryMove move,
         TimeSpan timeout,

@@ -46,7 +46,7 @@ function actionsOn(node, cluster) {
   const votes = cluster.voters.includes(name);
   const inSync = cluster.partitions.filter(partition => partition.primary !== name && partition.inSync.includes(name));
   return [
-    ...(isUp(node) && !cluster.site?.following ? inSync : []).map(partition => ({
+    ...(isUp(node) && !cluster.site?.following && cluster.partitions.length <= mostListed ? inSync : []).map(partition => ({
       name: several ? `Make primary of ${partition.partition}` : 'Make primary',
       question: `${name} takes over from ${partition.primary}. Requests wait for some milliseconds; none fails.`,
       request: post('/switchover', { to: name, partition: partition.partition }),
@@ -77,7 +77,7 @@ function actionsOnAll(cluster) {
       ? { name: 'Resume failover', question: 'If the primary fails, a node with a full copy takes over by itself again.', request: post('/resume') }
       : { name: 'Pause failover', question: 'If the primary fails, nobody takes over until you resume it. Reads and writes go on.', request: post('/pause') },
     { name: 'Finish an upgrade', question: 'All nodes use what the newer release adds. The older release cannot start on this data any more.', request: post('/upgrade') },
-    { name: 'Force a failover', isDangerous: true, question: `A node with a full copy becomes primary${which}, whether the old one agrees or not. ${isRecovering(cluster) ? 'This ends the recovery wait: writes that its disk lost in the restart will be missing.' : 'Nothing that was acknowledged is lost.'}`, request: post('/failover', { partition }) },
+    { name: 'Force a failover', isDangerous: true, question: `A node with a full copy becomes primary${isRecovering(cluster) && which ? ' of every waiting partition' : which}, whether the old one agrees or not. ${isRecovering(cluster) ? 'This ends the recovery wait: writes that its disk lost in the restart will be missing.' : 'Nothing that was acknowledged is lost.'}`, request: post('/failover', isRecovering(cluster) && which ? {} : { partition }) },
     ...(!partitions.length || site?.following ? [] : [{ name: 'Force, and lose data', isDangerous: true, question: `The best copy that is left becomes primary${which}. Writes that only the missing nodes have disappear from the store; if these nodes return, they keep them in tail files. Do it only if their disks are lost.`, request: post('/failover', { partition, acceptDataLoss: true }) }]),
     ...(!site ? [] : site.following
       ? [{ name: 'Take over from the other site', isDangerous: true, question: `Site ${site.site} becomes the active one as soon as site ${site.following} is known to be silent. Without a witness it does so at once: make sure that site ${site.following} is down. What it had not sent yet stays there.`, request: post('/site/takeover') }]

@@ -15,7 +15,9 @@ const reach = (first, now, most) => Math.min(most, Math.max(300e3, now - new Dat
 // A row for each partition: a bar for each primary, and on it, in red, the times without one.
 function timeline({ cluster, history, gaps }, now, span) {
   const missing = outages(history, gaps, now).filter(gap => now - gap.to < span);
-  return cluster.partitions.map(partition => {
+  const shown = cluster.partitions.slice(0, mostListed);
+  const rest = cluster.partitions.length - shown.length;
+  return shown.map(partition => {
     const changes = history.filter(event => event.partition === partition.partition && ['failover', 'switchover', 'forced'].includes(event.kind));
     const began = history.find(event => event.kind === 'created')?.at ?? 0;
     const first = { to: changes[0] ? changes[0].from ?? changes[0].to : partition.primary, at: began };
@@ -27,7 +29,7 @@ function timeline({ cluster, history, gaps }, now, span) {
     return h('div', { class: 'bar', 'aria-label': `Primaries of partition ${partition.partition}` },
       ...terms.map(term => h('span', { class: `term t${names.indexOf(term.name) % 4}`, style: place(term.from, term.to), title: `${term.name} was primary until ${moment(new Date(term.to), now)}` }, term.name)),
       ...missing.map(gap => h('i', { style: place(gap.from, gap.to), title: `${moment(new Date(gap.from), now)}, ${lasted(gap.to - gap.from)} without a primary. ${gap.why}` })));
-  });
+  }).concat(rest ? [h('small', {}, `${count(rest)} more partitions are not shown.`)] : []);
 }
 
 function chart(title, unit, samples, value, now, least = 1) {

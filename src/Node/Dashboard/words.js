@@ -3,6 +3,8 @@
 
 // A heartbeat that is late by less than this is no news. Sites ask each other once a second.
 const patienceMs = 1000;
+// More partitions than this are counted, not listed.
+const mostListed = 16;
 const isSilent = site => site.lastHeard === null || site.lastHeard > 2;
 
 const two = value => String(value).padStart(2, '0');
@@ -56,7 +58,8 @@ function stateOf(node, cluster, history, now) {
   if (cluster.formation === null) return { word: 'running, role unknown', tone: 'warn' };
   if (isData(node) && isRecovering(cluster) && cluster.partitions.some(partition => !partition.serving && partition.inSync.includes(node.node)))
     return { word: 'restarted, may lack writes', tone: 'warn' };
-  const behind = node.replicas.filter(replica => !cluster.partitions.some(partition => partition.partition === replica.partition && partition.inSync.includes(node.node)));
+  const inSync = new Set(cluster.partitions.filter(partition => partition.inSync.includes(node.node)).map(partition => partition.partition));
+  const behind = node.replicas.filter(replica => !inSync.has(replica.partition));
   const missing = Math.max(0, ...behind.map(replica => replica.lag ?? 0));
   if (behind.length) return { word: `catches up${missing ? `, ${count(missing)} entries behind` : ''}`, tone: 'warn' };
   return isData(node) ? { word: 'has a full copy', tone: 'good' } : { word: 'votes', tone: 'good' };
