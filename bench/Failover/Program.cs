@@ -100,6 +100,13 @@ Scenario[] scenarios =
     new("cost", "what one write costs each node, with 1, 16 and 64 clients; * is the primary", 3, 1, Cost.Run),
     new("partitions", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
+    new(
+        "partitions",
+        "1,024 partitions: start, idle cost, SIGKILL of a data node, its return and a rebalance",
+        3,
+        1,
+        Partitions.Run
+    ),
     new("cold", "the first writes after a start, and a SIGKILL 3 s after it, each time anew", 5, 1, Cold.Run),
     new("recovery", "a start with 350,000 small entries since the last snapshot", 3, 1, Recovery.Run),
     new("many-keys", "DBSIZE, SCAN, KEYS and whole copies of a million keys, beside writes", 1, 1, ManyKeys.Run),
