@@ -239,7 +239,7 @@ internal sealed partial class World
             return;
         machine.Run++;
         if (Scenario.IsUpgrade && !machine.IsOutsider && machine.Run > 1)
-            machine.Speaks = MayGoBack(machine) && Random.Below(4) == 0 ? default : LevelRange.Own;
+            InstallRelease(machine);
         machine.ClockStartedAt = TimeSpan.FromMilliseconds(Random.Between(1, 1_000_000)) - Now;
         var settings = Settings.Draw(Scenario, machine.Index, Random);
         if (Scenario.MixesSettings && !settings.Durable)

@@ -68,6 +68,14 @@ internal sealed partial class World
         );
     }
 
+    private void InstallRelease(Machine machine)
+    {
+        var goesBack = MayGoBack(machine) && Random.Below(4) == 0;
+        if (goesBack && machine.Speaks == LevelRange.Own)
+            machine.WentBackAt = Now;
+        machine.Speaks = goesBack ? default : LevelRange.Own;
+    }
+
     /// <summary>
     /// Every restart is a chance to install the newer release. The older one can come back while another node runs it, too: after that
     /// the level may rise at any moment.
@@ -80,13 +88,14 @@ internal sealed partial class World
 
     /// <summary>
     /// A voter whose running program does not speak the state's level. One that was silent for long may have lost its name to another
-    /// process, and the others ask that one.
+    /// process, and the others ask that one. A downgrade loses the race against a delayed heartbeat of the newer release.
     /// </summary>
     public Machine? LeftBehind(FormationState state) =>
         Machines.FirstOrDefault(m =>
             m.Process is not null
             && state.Voters.Contains(m.Name)
             && !m.Speaks.Contains(state.Level)
+            && !(Now - m.WentBackAt < LongestDelay + TimeSpan.FromMilliseconds(100))
             && !Outsiders.Any(o => o.Name == m.Name && o.Process is not null)
         );
 

@@ -180,6 +180,8 @@ internal sealed partial class World
         foreach (var ledger in Ledgers)
         {
             var view = ledger.NewestView!;
+            if (view.Primary.Node == _dead?.Name)
+                return $"the dead node still leads {view}; {string.Join("; ", Machines.Select(m => $"{m.Name} promised {m.Acceptor.Promised}, accepted {m.Acceptor.AcceptedAt}{(m.Acceptor.Forgetful ? " and is empty" : "")}"))}";
             if (view.IsBelowFloor)
                 return $"{view} has not reached epoch {view.Floor}";
             foreach (var machine in Machines.Where(m => m.HasData && m != _dead))

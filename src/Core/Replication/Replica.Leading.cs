@@ -135,7 +135,15 @@ public sealed partial class Replica
 
     private void OnSnapshotAck(ReplicaMessage.SnapshotAck ack, Instant now, ICollection<ReplicaEffect> effects)
     {
-        if (!_followers.TryGetValue(ack.From, out var follower) || follower.Snapshot is not { } snapshot)
+        if (!_followers.TryGetValue(ack.From, out var follower))
+        {
+            // The parts are meant for an earlier replica on that node. While they arrive, this one does not attach.
+            foreach (var stale in _followers.Values.Where(f => f.Id.Node == ack.From.Node && !f.Counts).ToArray())
+                _followers.Remove(stale.Id);
+            return;
+        }
+
+        if (follower.Snapshot is not { } snapshot)
             return;
         if (snapshot.At != ack.At || snapshot.Current.Index != ack.Index)
             return;

@@ -126,7 +126,10 @@ public sealed class Acceptor(
     public void Step(AcceptorInput input, Instant now, ICollection<AcceptorEffect> effects)
     {
         if (input is AcceptorInput.Learned { State.Formation: var learnedOf })
+        {
             _founded ??= learnedOf;
+            DiscardFailedBootstrap(effects);
+        }
         switch (input)
         {
             case AcceptorInput.Asked { Message: RegisterMessage.Prepare prepare } asked:
@@ -228,6 +231,18 @@ public sealed class Acceptor(
         }
 
         effects.Add(new AcceptorEffect.Answer(from, new RegisterMessage.Accepted(accept.Ballot)));
+    }
+
+    /// <summary>
+    /// Proposers ignore a promise that names another formation. A voter that accepted the losing one of two bootstraps therefore
+    /// recovers its votes from the others, or it would not count until they decide something without it.
+    /// </summary>
+    private void DiscardFailedBootstrap(ICollection<AcceptorEffect> effects)
+    {
+        if (State.State is not { Version: 1 } accepted || accepted.Formation == _founded)
+            return;
+        State = AcceptorState.Initial with { Promised = State.Promised };
+        effects.Add(new AcceptorEffect.Persist(State));
     }
 
     private bool IsAnotherFounding(FormationState state) =>

@@ -17,6 +17,9 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>The levels that the installed program speaks.</summary>
     public LevelRange Speaks { get; set; } = LevelRange.Own;
 
+    /// <summary>When the older release was last put back.</summary>
+    public TimeSpan? WentBackAt { get; set; }
+
     /// <summary>The running process; null while it is down.</summary>
     public Process? Process { get; set; }
 
