@@ -18,6 +18,9 @@ internal sealed class Surroundings
     /// <summary>Whether a person types the input.</summary>
     public bool HasKeyboard { get; init; }
 
+    /// <summary>Reads the reply to a question.</summary>
+    public Func<string?> ReadLine { get; init; } = System.Console.ReadLine;
+
     public Interruption Interruption { get; } = new();
 
     /// <summary>In the interactive console: how its data commands reach the cluster. Null: over HTTP, as outside of it.</summary>

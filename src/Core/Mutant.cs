@@ -69,6 +69,15 @@ internal static class Mutant
         "bridge-latest-wall",
         "execute-early",
         "silent-snapshot",
+        "drop-early",
+        "place-unchecked",
+        "add-unplaced",
+        "retire-without-tail",
+        "remove-voter-early",
+        "remove-while-stopping",
+        "ignore-zones",
+        "recover-old-epochs",
+        "recover-same-formation",
     ];
 
     /// <summary>Those that only the simulation of two sites can notice.</summary>
@@ -152,5 +161,14 @@ internal static class Mutant
     public static bool StampEarliestWall => Is("stamp-earliest-wall");
     public static bool BridgeLatestWall => Is("bridge-latest-wall");
     public static bool ExecuteEarly => Is("execute-early");
+    public static bool DropEarly => Is("drop-early");
+    public static bool PlaceUnchecked => Is("place-unchecked");
+    public static bool AddUnplaced => Is("add-unplaced");
+    public static bool RetireWithoutTail => Is("retire-without-tail");
+    public static bool RemoveVoterEarly => Is("remove-voter-early");
+    public static bool RemoveWhileStopping => Is("remove-while-stopping");
+    public static bool IgnoreZones => Is("ignore-zones");
+    public static bool RecoverOldEpochs => Is("recover-old-epochs");
+    public static bool RecoverSameFormation => Is("recover-same-formation");
     public static bool SilentSnapshot => Is("silent-snapshot");
 }

@@ -27,6 +27,9 @@ public sealed record StateLearned(FormationState State);
 /// <summary>A node was met, or met anew. Published on the node's event stream.</summary>
 public sealed record NodeMet(NodeInfo Node);
 
+/// <summary>A removed node's process is gone. Published on the node's event stream.</summary>
+internal sealed record NodeForgotten(NodeInfo Node);
+
 /// <summary>The receiver tells the sender every <see cref="VoterEffect.Observed"/> from now on.</summary>
 public sealed record ObserveNodes
 {

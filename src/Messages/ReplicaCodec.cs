@@ -37,6 +37,7 @@ internal static class ReplicaCodec
                 {
                     From = CommandCodec.ToWire(m.From),
                     Through = m.Through,
+                    PlacedAt = m.PlacedAt,
                     Run = m.Run.Value,
                 };
                 break;
@@ -133,6 +134,7 @@ internal static class ReplicaCodec
             )
             {
                 Run = new(wire.Ack.Run),
+                PlacedAt = wire.Ack.PlacedAt,
             },
             ReplicaEnvelopePb.MessageOneofCase.Attach => new ReplicaMessage.Attach(
                 epoch,

@@ -75,6 +75,8 @@ public static class StateCodec
             LeasesNeed = state.LeasesNeed,
             Level = state.Level.Value,
             Signed = state.IsSigned,
+            Members = { state.Members.Select(m => MemberCodec.ToWire(m.Key, m.Value)) },
+            Copies = state.Copies,
             Limits = { state.Limits.Select(l => ToWire(l.Key, l.Value)) },
         };
         if (state.Site is { } site)
@@ -98,6 +100,8 @@ public static class StateCodec
             LeasesNeed = state.LeasesNeed,
             Level = new(state.Level),
             IsSigned = state.Signed,
+            Members = state.Members.ToImmutableSortedDictionary(m => new NodeId(m.Node), MemberCodec.FromWire),
+            Copies = state.Copies,
             Limits = state.Limits.ToImmutableSortedDictionary(
                 l => new NodeId(l.Node),
                 l => new NodeLimits(new(l.RelianceTicks), new(l.NoticesTicks), new(l.StopsTicks))
@@ -162,6 +166,8 @@ public static class StateCodec
             InSync = { view.InSync.Select(CommandCodec.ToWire) },
             Follows = view.Follows,
             Floor = view.Floor.Value,
+            Placement = { view.Placement.Select(n => n.Value) },
+            PlacedAt = view.PlacedAt,
             PrimaryRun = view.PrimaryRun.Value,
             Unclean = { view.Unclean.Select(e => e.Value) },
         };
@@ -171,6 +177,8 @@ public static class StateCodec
         {
             Follows = view.Follows,
             Floor = new(view.Floor),
+            Placement = [.. view.Placement.Select(n => new NodeId(n))],
+            PlacedAt = view.PlacedAt,
             PrimaryRun = new(view.PrimaryRun),
             Unclean = [.. view.Unclean.Select(e => new Epoch(e))],
         };

@@ -35,6 +35,7 @@ public sealed class DeadMemberRemover : ReceiveActor
     {
         (_self, _voter, _clock) = (self, voter, clock);
         Receive<NodeMet>(m => _nodes[m.Node.Node] = m.Node);
+        Receive<NodeForgotten>(m => IsMember(m.Node), m => _cluster.Down(Address.Parse(m.Node.Address)));
         Receive<StateLearned>(m => _state = m.State);
         Receive<VoterEffect.Observed>(OnObserved);
     }
@@ -46,6 +47,7 @@ public sealed class DeadMemberRemover : ReceiveActor
     {
         Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
+        Context.System.EventStream.Subscribe(Self, typeof(NodeForgotten));
         _voter.Tell(ObserveNodes.Instance);
     }
 

@@ -91,7 +91,8 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
     private void MoveAway(PolicyEffect.MoveAway move)
     {
         var why = string.Join("; ", move.Evidence);
-        Decided(move.Partition, move.Reason, $" ({why})", move.Target, "");
+        if (!move.IsPlanned)
+            Decided(move.Partition, move.Reason, $" ({why})", move.Target, "");
         var id = ++_questions;
         _moves[move.Partition] = (id, move);
         _setup
@@ -100,7 +101,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
                 new Request.Switchover(id, move.Partition, move.Target, move.Reason)
                 {
                     Evidence = move.Evidence,
-                    IsAutomatic = true,
+                    IsAutomatic = !move.IsPlanned,
                 }
             );
     }

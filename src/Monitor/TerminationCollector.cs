@@ -4,7 +4,7 @@ using Failover.Messages;
 
 namespace Failover.Monitor;
 
-/// <summary>Watches every data node's replica from afar; its end, or its node's, is evidence.</summary>
+/// <summary>Watches an actor that lives as long as each data node does. Its end is evidence.</summary>
 public sealed class TerminationCollector : ReceiveActor
 {
     private readonly Dictionary<ActorPath, NodeId> _watched = [];
@@ -27,9 +27,7 @@ public sealed class TerminationCollector : ReceiveActor
 
     private static void OnNodeMet(NodeInfo node) =>
         // A path alone names no incarnation; only a resolved reference ends when its actor does.
-        Context
-            .ActorSelection($"{node.Address}/user/{ActorNames.Data(new PartitionId(0))}")
-            .Tell(new Identify(node.Node.Value));
+        Context.ActorSelection($"{node.Address}/user/{ActorNames.Router}").Tell(new Identify(node.Node.Value));
 
     private void Watch(NodeId node, IActorRef replica)
     {

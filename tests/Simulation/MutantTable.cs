@@ -68,6 +68,15 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
         new("bridge-latest-wall", "an outage is measured with the upper bound of the wall time", "expiry, 5"),
         new("execute-early", "effects are logged before the protocol level allows them", "10"),
         new("silent-snapshot", "the change feed is not told of a snapshot", "watches"),
+        new("drop-early", "a move drops the old replica before the new one is in sync", "1"),
+        new("place-unchecked", "the register drops a replica although those that replace it have left", "1"),
+        new("add-unplaced", "a replica comes in sync on a node that was told to delete it", "1"),
+        new("retire-without-tail", "a moved replica is deleted although it may have the only copy of a write", "4"),
+        new("remove-voter-early", "a node counts as removed while it still votes", "progress"),
+        new("remove-while-stopping", "a node's time limits are deleted while its service may still run", "5"),
+        new("ignore-zones", "placement ignores the zones", "progress"),
+        new("recover-old-epochs", "a recovery continues from the epochs that the survivor knows", "2"),
+        new("recover-same-formation", "a recovered formation keeps its identity", "2, 9"),
     ];
 
     /// <returns>Whether each was caught.</returns>

@@ -63,7 +63,7 @@ internal sealed partial class World
                 Flap(TimeSpan.FromMilliseconds(Math.Pow(10, Random.Between(0, 2))), Now + until);
                 break;
             case FaultKind.DiskFails when machine is { HasData: true, Process: not null, Paused: false }:
-                foreach (var partition in machine.Process.Partitions)
+                foreach (var partition in machine.Process.Replicas.ToArray())
                     partition.FailDisk();
                 break;
             case FaultKind.SlowDisk:
@@ -136,7 +136,7 @@ internal sealed partial class World
                 After(fault.For, () => Ask(new Change.SetMaintenance(machine.Name, false)));
                 break;
             default:
-                AdministerVoters(fault, machine);
+                AdministerMembers(fault, machine);
                 break;
         }
     }
@@ -235,10 +235,10 @@ internal sealed partial class World
 
     private void StartProcess(Machine machine)
     {
-        if (machine.Process is not null)
+        if (machine.Process is not null || machine.IsSwitchedOff || _lost.Contains(machine))
             return;
         machine.Run++;
-        if (Scenario.IsUpgrade && !machine.IsOutsider && machine.Run > 1)
+        if (Scenario.IsUpgrade && !machine.IsOutsider && !machine.Joins && machine.Run > 1)
             InstallRelease(machine);
         machine.ClockStartedAt = TimeSpan.FromMilliseconds(Random.Between(1, 1_000_000)) - Now;
         var settings = Settings.Draw(Scenario, machine.Index, Random);
@@ -275,9 +275,8 @@ internal sealed partial class World
 
     private void Hang(Machine machine, Fault fault, TimeSpan duration)
     {
-        if (machine.Process is not { } process)
+        if (machine.Process?.ReplicaOf(new PartitionId(fault.Index % Scenario.Partitions)) is not { } partition)
             return;
-        var partition = process.Partitions[fault.Index % process.Partitions.Length];
         partition.Hang(true);
         _hangs += duration;
         For(machine, Now + duration, () => partition.Hang(false));
@@ -352,7 +351,9 @@ internal sealed partial class World
     {
         if (_monitorAbsent || _monitorHost is not null)
             return;
-        var host = Machines.LastOrDefault(m => m.Process is not null);
+        var host = Machines.LastOrDefault(m =>
+            m.Process is not null && !IsFormer(m) && (m.Formation is not null || !m.Joins)
+        );
         if (host is null)
             return;
         _monitorHost = host;

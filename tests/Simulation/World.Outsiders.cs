@@ -7,6 +7,9 @@ namespace Failover.Simulation;
 /// <summary>Processes that have nothing to do with the formation, and talk to it all the same.</summary>
 internal sealed partial class World
 {
+    /// <summary>When a Monitor first decided to use the newest level.</summary>
+    public TimeSpan? LevelProposedAt { get; set; }
+
     private void PlanOutsiders()
     {
         for (var i = 0; i < Outsiders.Count; i++)
@@ -95,7 +98,7 @@ internal sealed partial class World
             m.Process is not null
             && state.Voters.Contains(m.Name)
             && !m.Speaks.Contains(state.Level)
-            && !(Now - m.WentBackAt < LongestDelay + TimeSpan.FromMilliseconds(100))
+            && !(LevelProposedAt - m.WentBackAt < LongestDelay + TimeSpan.FromMilliseconds(100))
             && !Outsiders.Any(o => o.Name == m.Name && o.Process is not null)
         );
 

@@ -32,7 +32,7 @@ internal sealed partial class World
     {
         foreach (var machine in Machines)
         {
-            if (Scenario.IsUpgrade && Random.Below(3) != 0)
+            if (Scenario.IsUpgrade && !machine.Joins && Random.Below(3) != 0)
                 machine.Speaks = default;
             if (machine.HasData)
                 machine.Logs = [.. Enumerable.Range(0, Scenario.Partitions).Select(_ => NewLog())];
@@ -65,6 +65,7 @@ internal sealed partial class World
         Array.Clear(_cut);
         foreach (var outsider in Outsiders)
             TakeAway(outsider);
+        ResetFormerMembers();
         _dead = Scenario.OneStaysDead ? Expendable() : null;
         foreach (var machine in Machines)
             Heal(machine);
@@ -73,17 +74,26 @@ internal sealed partial class World
         StopMonitors();
         PlaceMonitor();
         OperatorTidiesUp();
+        DemandProgress();
+        if (LoseForGood())
+            DemandProgress();
+
+        foreach (var client in _clients)
+            client.Stop();
+        if (!RunUntil(Now + TimeSpan.FromSeconds(10) + (Scenario.Latency * 200), () => IsWell() && IsQuiet()))
+            throw new Violation("progress after healing", $"replicas do not settle: {WhatIsWrong()}");
+    }
+
+    private void DemandProgress()
+    {
+        var start = Now;
         var acknowledged = _clients.ConvertAll(c => c.Acknowledged);
         var end = Now + _recovery + (Scenario.Latency * 200);
         if (!RunUntil(end, () => IsWell() && _clients.Zip(acknowledged).All(c => c.First.Acknowledged > c.Second)))
             throw new Violation(
                 "progress after healing",
-                $"not well after {(end - Scenario.FaultsFor).TotalSeconds:0} s: {WhatIsWrong()}"
+                $"not well after {(end - start).TotalSeconds:0} s: {WhatIsWrong()}"
             );
-        foreach (var client in _clients)
-            client.Stop();
-        if (!RunUntil(Now + TimeSpan.FromSeconds(10) + (Scenario.Latency * 200), () => IsWell() && IsQuiet()))
-            throw new Violation("progress after healing", $"replicas do not settle: {WhatIsWrong()}");
     }
 
     /// <summary>A node that the others can do without: nobody's only in-sync replica lives on it, and enough others remember.</summary>
@@ -124,10 +134,10 @@ internal sealed partial class World
             return;
         if (machine.Paused)
             Resume(machine);
-        foreach (var partition in machine.Process?.Partitions ?? [])
+        foreach (var partition in machine.Process?.Replicas.ToArray() ?? [])
             partition.Hang(false);
         machine.Process?.Board.HealthAilment = null;
-        if (machine.Process is { } process && process.Partitions.Any(p => p.Replica.Role == ReplicaRole.Failed))
+        if (machine.Process is { } process && process.Replicas.Any(p => p.Replica.Role == ReplicaRole.Failed))
             Crash(machine);
         if (machine.Speaks != LevelRange.Own || machine.Process is { StaysOut: true })
             Crash(machine);
@@ -165,6 +175,8 @@ internal sealed partial class World
                 _monitorHost?.Process?.Force(ledger.Partition, acceptDataLoss: true);
         }
 
+        TidyMembers();
+
         // What was asked for before the healing may still get through.
         After(TimeSpan.FromSeconds(1), OperatorTidiesUp);
     }
@@ -180,15 +192,23 @@ internal sealed partial class World
         foreach (var ledger in Ledgers)
         {
             var view = ledger.NewestView!;
-            if (view.Primary.Node == _dead?.Name)
+            if (MachineOf(view.Primary.Node) is var leader && (leader == _dead || _lost.Contains(leader)))
                 return $"the dead node still leads {view}; {string.Join("; ", Machines.Select(m => $"{m.Name} promised {m.Acceptor.Promised}, accepted {m.Acceptor.AcceptedAt}{(m.Acceptor.Forgetful ? " and is empty" : "")}"))}";
             if (view.IsBelowFloor)
                 return $"{view} has not reached epoch {view.Floor}";
-            foreach (var machine in Machines.Where(m => m.HasData && m != _dead))
+            foreach (
+                var machine in Machines.Where(m => m.HasData && m != _dead && !_lost.Contains(m) && !m.IsSwitchedOff)
+            )
             {
                 if (machine.Process is not { } process)
                     return $"{machine.Name} is down";
-                var replica = process.Partitions[ledger.Partition.Value];
+                if (process.ReplicaOf(ledger.Partition) is not { } replica)
+                {
+                    if (view.On(machine.Name) is null)
+                        continue;
+                    return $"{machine.Name} has no replica, in {view}";
+                }
+
                 var wanted = replica.Self == view.Primary ? ReplicaRole.Primary : ReplicaRole.Standby;
                 if (replica.Replica.Role != wanted)
                     return $"{replica.Self} is {replica.Replica.Role} in partition {ledger.Partition}, {view}";
@@ -197,16 +217,18 @@ internal sealed partial class World
             }
         }
 
-        return null;
+        return WhatIsMisplaced(Register.Newest);
     }
+
+    private IEnumerable<ReplicaDriver> ReplicasOf(PartitionLedger ledger) =>
+        Machines.Select(m => m.Process?.ReplicaOf(ledger.Partition)).OfType<ReplicaDriver>();
 
     /// <summary>Everything committed is known everywhere, and what had a time to live is gone.</summary>
     private bool IsQuiet() =>
         Ledgers.All(l =>
-            Machines
-                .Where(m => m is { HasData: true, Process: not null })
-                .All(m =>
-                    m.Process!.Partitions[l.Partition.Value].Replica is var replica
+            ReplicasOf(l)
+                .All(driver =>
+                    driver.Replica is var replica
                     && replica.Commit == l.Count
                     && replica.Last.Sequence == l.Count
                     && replica.InspectedMap.Mortals == 0
@@ -218,8 +240,8 @@ internal sealed partial class World
         foreach (var ledger in Ledgers)
         {
             ledger.NothingLost();
-            foreach (var machine in Machines.Where(m => m is { HasData: true, Process: not null }))
-                ledger.SameMap(machine.Process!.Partitions[ledger.Partition.Value]);
+            foreach (var replica in ReplicasOf(ledger))
+                ledger.SameMap(replica);
         }
 
         foreach (var client in _clients)

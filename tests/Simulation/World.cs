@@ -47,13 +47,20 @@ internal sealed partial class World
                     hasData: i < scenario.DataNodes,
                     1 + random.Between(-scenario.ClockSkew / 2, scenario.ClockSkew / 2)
                 )),
+            .. Enumerable
+                .Range(0, scenario.Spares)
+                .Select(i => new Machine(this, new NodeId($"new{i + 1}"), scenario.Nodes + i, hasData: true, 1)
+                {
+                    Joins = true,
+                }),
         ];
-        Voters = [.. Machines.Select(m => m.Name).OrderBy(n => n)];
+        Copies = scenario.Copies;
+        Voters = [.. Machines.Where(m => !m.Joins).Take(scenario.MostVoters).Select(m => m.Name).OrderBy(n => n)];
         Outsiders =
         [
             .. scenario.Outsiders.Select(
                 (o, i) =>
-                    new Machine(this, Machines[o.Index % Machines.Count].Name, Machines.Count + i, hasData: true, 1)
+                    new Machine(this, Machines[o.Index % scenario.Nodes].Name, Machines.Count + i, hasData: true, 1)
                     {
                         IsOutsider = true,
                     }
@@ -152,7 +159,7 @@ internal sealed partial class World
                 "no spinning",
                 $"{SpinLimit} events at one instant, like {_queue.Peek().Action.Method.Name} of {_queue.Peek().Action.Target}"
             );
-        if (_queue.Count > FloodLimit)
+        if (_queue.Count > FloodLimit * (1 + (Scenario.Partitions / 50)))
             throw new Violation("no flood", $"{_queue.Count} events are under way at once");
         Now = TimeSpan.FromTicks(ticks);
     }

@@ -72,6 +72,35 @@ internal sealed record PartitionDocument(long Partition, long Epoch, string? Pri
 
 internal sealed record VotersDocument(IReadOnlyList<string> Voters, IReadOnlyList<string> Former);
 
+internal sealed record MembersDocument(
+    long Version,
+    int Partitions,
+    int? Copies,
+    int Moving,
+    IReadOnlyList<MemberDocument> Nodes,
+    IReadOnlyList<string> Obstacles
+);
+
+internal sealed record MemberDocument(
+    string Node,
+    string Stage,
+    string? Zone,
+    bool Reachable,
+    bool Voter,
+    int Replicas,
+    int Primaries
+);
+
+internal sealed record RecoveryDocument(
+    string Node,
+    string Formation,
+    int InSync,
+    int Behind,
+    int Missing,
+    IReadOnlyList<string> Former,
+    IReadOnlyDictionary<string, int> Reachable
+);
+
 internal sealed record HistoryDocument(IReadOnlyList<DecisionDocument> Events);
 
 internal sealed record DecisionDocument(
@@ -92,7 +121,7 @@ internal sealed record PhasesDocument(double? Drained, double? Detected, double?
 
 internal sealed record WrittenDocument(long Version, long Epoch, long? Updated = null);
 
-internal sealed record OperationDocument(string Message);
+internal sealed record OperationDocument(string Message, long Version = 0);
 
 internal sealed record EventDocument(DateTimeOffset At, string? Node, string? Message);
 
@@ -134,6 +163,8 @@ internal sealed record LogPartitionDocument(string Partition, long Offset, long 
 [JsonSerializable(typeof(PrimaryDocument))]
 [JsonSerializable(typeof(SiteDocument[]))]
 [JsonSerializable(typeof(VotersDocument))]
+[JsonSerializable(typeof(MembersDocument))]
+[JsonSerializable(typeof(RecoveryDocument))]
 [JsonSerializable(typeof(HistoryDocument))]
 [JsonSerializable(typeof(WrittenDocument))]
 [JsonSerializable(typeof(OperationDocument))]

@@ -19,15 +19,17 @@ internal static class Endpoints
     /// <param name="given">The values of <c>--endpoint</c>.</param>
     /// <param name="directory">The value of <c>--dir</c>, if it was given.</param>
     /// <param name="authorities">The value of <c>--ca</c>, if it was given.</param>
+    /// <param name="partOf">The local formation that the given endpoints belong to.</param>
     public static FormationClient Connect(
         IReadOnlyList<string> given,
         string? directory,
         TimeSpan timeout,
         Surroundings surroundings,
-        string? authorities = null
+        string? authorities = null,
+        FormationDocument? partOf = null
     )
     {
-        var token = surroundings.Variable("FAILOVER_TOKEN");
+        var token = surroundings.Variable("FAILOVER_TOKEN") ?? (partOf is null ? null : TokenOf(partOf));
         if (given.Count == 0 && directory is null)
             given =
                 surroundings.Variable(VariableName)?.Split([',', ' ', ';'], StringSplitOptions.RemoveEmptyEntries)

@@ -109,7 +109,7 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
     private Task<ApiAnswer> WriteAsync(ApiRequest request, CancellationToken cancel) =>
         client.SendAsync(request with { Session = _session }, cancel);
 
-    private static ApiAnswer Accepted(ApiAnswer answer) =>
+    public static ApiAnswer Accepted(ApiAnswer answer) =>
         answer.IsSuccess
             ? answer
             : throw new CommandException(

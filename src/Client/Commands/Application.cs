@@ -81,6 +81,8 @@ internal static class Application
                 .. MapCommands.All(surroundings, remote),
                 .. BackupCommands.All(surroundings, remote),
                 .. OperationCommands.All(surroundings, remote),
+                NodeCommands.Create(surroundings, remote),
+                RecoverCommand.Create(surroundings, remote),
                 SiteCommands.Create(surroundings, remote),
                 ClusterCommands.Create(surroundings, remote),
                 ClusterCommands.Pbm(surroundings),

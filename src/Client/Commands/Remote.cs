@@ -137,6 +137,31 @@ internal sealed class Remote
 
     public LocalFormation Local(ParseResult parsed) => LocalFormation.In(parsed.GetValue(Directory), _surroundings);
 
+    /// <summary>The formation that <c>up</c> started, if the command is addressed to that one.</summary>
+    public LocalFormation? LocalIfAddressed(ParseResult parsed) =>
+        parsed.GetValue(Endpoint) is not { Length: > 0 }
+        && (
+            parsed.GetValue(Directory) is not null
+            || string.IsNullOrEmpty(_surroundings.Variable(Endpoints.VariableName))
+        )
+        && Local(parsed) is var local
+        && local.TryRead() is not null
+            ? local
+            : null;
+
+    /// <summary>Talks to these nodes alone, with the command's token and certificates.</summary>
+    public FormationApi Connect(ParseResult parsed, IEnumerable<string> endpoints) =>
+        new(
+            Endpoints.Connect(
+                [.. endpoints],
+                parsed.GetValue(Directory),
+                TimeSpan.FromSeconds(parsed.GetValue(Timeout)),
+                _surroundings,
+                parsed.GetValue(Authorities),
+                LocalIfAddressed(parsed)?.Read()
+            )
+        );
+
     public void Print(JsonElement json) => _surroundings.Out.WriteLine(ValueText.Indent(json));
 
     public Argument<string> Node(string description)

@@ -16,6 +16,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         var nodes = Symbols.Number("--nodes", "how many data nodes [default: 2]", 1, 99);
         var monitors = Symbols.Number("--monitors", "how many monitors [default: 1]", 1, 9);
         var partitions = Symbols.Number("--partitions", "how many partitions [default: 1]", 1, 1024);
+        var zones = Symbols.Number("--zones", "spread the nodes over this many zones", 1, 99);
         var sites = Symbols.Number("--sites", "2: a second formation follows the first one [default: 1]", 1, 2);
         var httpPort = Symbols.Number(
             "--http-port",
@@ -52,6 +53,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             monitors,
             partitions,
             sites,
+            zones,
             httpPort,
             remote.Directory,
             logs,
@@ -75,7 +77,10 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
                             ? await Garnet.FindAsync(NodeProgram.BesideThisOne.Dotnet, surroundings, cancel)
                             : null,
                         parsed.GetValue(settings)!
-                    ),
+                    )
+                    {
+                        Zones = (int?)parsed.GetValue(zones),
+                    },
                     parsed.GetValue(fresh),
                     parsed.GetValue(detach),
                     parsed.GetValue(verbose),

@@ -36,6 +36,7 @@ internal sealed record FormationDocument(
 /// <param name="Redis">Where clients of Redis connect, as they write it; null in a formation that was planned without them.</param>
 /// <param name="Site">To which of two sites it belongs; null if there is only one.</param>
 /// <param name="Garnet">Where the Garnet beside it listens; null if there is none.</param>
+/// <param name="Joined">The member through which it was added; null if <c>up</c> created it.</param>
 internal sealed record LocalNode(
     string Name,
     IReadOnlyList<string> Roles,
@@ -44,7 +45,9 @@ internal sealed record LocalNode(
     int RemotePort,
     string? Redis = null,
     string? Site = null,
-    string? Garnet = null
+    string? Garnet = null,
+    string? Zone = null,
+    string? Joined = null
 )
 {
     [JsonIgnore]

@@ -17,7 +17,11 @@ internal sealed record UpRequest(
     int? Sites = null,
     string? Garnet = null,
     params IReadOnlyList<string> Settings
-);
+)
+{
+    /// <summary>The nodes are dealt out to this many zones.</summary>
+    public int? Zones { get; init; }
+}
 
 /// <summary>Decides the nodes of a formation and their ports.</summary>
 internal static class FormationPlan
@@ -36,16 +40,18 @@ internal static class FormationPlan
         if (sites == 2 && request.Garnet is not null)
             throw new CommandException("--garnet is for one site", ExitCode.BadUsage);
         string?[] siteNames = sites == 1 ? [null] : ["a", "b"];
-        (string Name, string? Site)[] nodes =
-        [
-            .. siteNames.SelectMany(site =>
-                Enumerable
-                    .Range(1, monitors)
-                    .Select(number => $"monitor{number}")
-                    .Concat(Enumerable.Range(1, apps).Select(number => $"app{number}"))
-                    .Select(name => (site is null ? name : $"{site}-{name}", site))
-            ),
-        ];
+        (string Name, string? Site)[] nodes = former is not null
+            ? [.. former.Nodes.Select(node => (node.Name, node.Site))]
+            :
+            [
+                .. siteNames.SelectMany(site =>
+                    Enumerable
+                        .Range(1, monitors)
+                        .Select(number => $"monitor{number}")
+                        .Concat(Enumerable.Range(1, apps).Select(number => $"app{number}"))
+                        .Select(name => (site is null ? name : $"{site}-{name}", site))
+                ),
+            ];
         int[] http = request.HttpPort is { } first
             ? first == 0
                 ? []
@@ -63,7 +69,7 @@ internal static class FormationPlan
         {
             var (name, site) = node;
             var kept = former?.Nodes.FirstOrDefault(each => each.Name == name);
-            var isMonitor = index % (monitors + apps) < monitors;
+            var isMonitor = kept?.IsMonitor ?? index % (monitors + apps) < monitors;
             if (http.Length > 0 && !IsFree(http[index]))
                 throw InUse(http[index], "HTTP");
             var port = http.Length > 0 ? http[index] : Keep(kept?.Endpoint.Port) ?? FreePort(taken);
@@ -78,7 +84,9 @@ internal static class FormationPlan
                 site,
                 request.Garnet is null || isMonitor
                     ? null
-                    : AddressFor("Garnet", kept?.Garnet, FirstGarnetPort + index - monitors)
+                    : AddressFor("Garnet", kept?.Garnet, FirstGarnetPort + index - monitors),
+                kept?.Zone ?? (request.Zones is { } zones ? $"zone{(index % zones) + 1}" : null),
+                kept?.Joined
             );
 
             // Its clients know it. If another formation has taken the port meanwhile, they would write there.
@@ -96,6 +104,33 @@ internal static class FormationPlan
         }
 
         int? Keep(int? port) => port is { } known && !http.Contains(known) && IsFree(known) ? known : null;
+    }
+
+    /// <summary>A node to add to a running formation. Its ports follow those of the last node where they are free.</summary>
+    /// <param name="member">A running node of the site that it joins.</param>
+    public static LocalNode Add(
+        FormationDocument formation,
+        string name,
+        bool isMonitor,
+        string? zone,
+        LocalNode member
+    )
+    {
+        HashSet<int> taken = [.. formation.Nodes.SelectMany(PortsOf)];
+        var last = formation.Nodes[^1];
+        return new LocalNode(
+            name,
+            [isMonitor ? "monitor" : "data"],
+            $"{last.Endpoint.Scheme}://127.0.0.1:{After(last.Endpoint.Port)}",
+            Pid: null,
+            FreePort(taken),
+            last.Redis is null ? null : $"127.0.0.1:{After(PortOf(last.Redis))}",
+            member.Site,
+            Zone: zone,
+            Joined: $"127.0.0.1:{member.RemotePort}"
+        );
+
+        int After(int port) => IsFree(port + 1) && taken.Add(port + 1) ? port + 1 : FreePort(taken);
     }
 
     public static bool IsFree(int port)

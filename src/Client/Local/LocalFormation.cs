@@ -94,6 +94,72 @@ internal sealed class LocalFormation(string directory)
         return node;
     }
 
+    /// <summary>Makes sure that a node of this name runs, and plans it first if it is new.</summary>
+    /// <param name="like">The node whose role, zone and site a new one takes, unless the zone is given.</param>
+    public async Task<LocalNode> AddAsync(
+        string name,
+        bool isMonitor,
+        string? zone,
+        string? like,
+        NodeProgram program,
+        CancellationToken cancel
+    )
+    {
+        using var held = await LockAsync(cancel);
+        var formation = Read();
+        if (formation.Nodes.FirstOrDefault(each => each.Name == name) is not { } node)
+        {
+            if (formation.Garnet is not null)
+                throw new CommandException("a formation that was started with --garnet cannot grow");
+            var model = like is null ? null : Find(formation, like);
+            // Of two sites, the name says which: a-app3.
+            var site =
+                model?.Site
+                ?? formation
+                    .Nodes.FirstOrDefault(each => name.StartsWith($"{each.Site}-", StringComparison.Ordinal))
+                    ?.Site;
+            var member =
+                formation.Running.FirstOrDefault(each => each.Site == site)
+                ?? throw new CommandException(
+                    formation.Nodes[0].Site is { } first && site is null
+                        ? $"with two sites the name must begin with the site, as in {first}-{name}"
+                        : "no node of this formation runs; start it with: failover up"
+                );
+            node = FormationPlan.Add(
+                formation,
+                name,
+                isMonitor || model?.IsMonitor == true,
+                zone ?? model?.Zone,
+                member
+            );
+            SetAside(node);
+            formation = formation with { Nodes = [.. formation.Nodes, node] };
+        }
+
+        if (node.Pid is null)
+            node = Start(formation, node, program);
+        Write(formation.With(node));
+        return node;
+    }
+
+    /// <summary>Stops the nodes that are no members any more, and drops them from the formation. Their directories stay.</summary>
+    public async Task ForgetAsync(IReadOnlyCollection<string> names, CancellationToken cancel)
+    {
+        using var held = await LockAsync(cancel);
+        var formation = Read();
+        await Task.WhenAll(
+            formation.Running.Where(node => names.Contains(node.Name)).Select(node => EndAsync(node, cancel))
+        );
+        Write(formation with { Nodes = [.. formation.Nodes.Where(node => !names.Contains(node.Name))] });
+    }
+
+    /// <summary>A former node of the same name may have left the only copy of some writes.</summary>
+    private void SetAside(LocalNode node)
+    {
+        if (System.IO.Directory.Exists(DataOf(node)))
+            System.IO.Directory.Move(DataOf(node), $"{DataOf(node)}.former-{DateTime.UtcNow:yyyyMMdd-HHmmss-fff}");
+    }
+
     /// <summary>Ends one node's process: gracefully, or at once.</summary>
     /// <returns>The node as it ran.</returns>
     public async Task<LocalNode> EndAsync(string name, bool atOnce, CancellationToken cancel)

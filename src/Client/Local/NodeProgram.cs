@@ -43,6 +43,8 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
             $"akka.remote.dot-netty.tcp.port={node.RemotePort}",
             $"failover.voters=[{string.Join(',', voters)}]",
             $"akka.cluster.seed-nodes=[{string.Join(',', seeds)}]",
+            .. node.Joined is null ? [] : new[] { $"failover.join={node.Joined}" },
+            .. node.Zone is null ? [] : new[] { $"failover.zone={node.Zone}" },
             $"failover.partitions={formation.Partitions}",
             .. node.Site is null ? [] : OfSite(formation, node, dataDirectory),
             .. node.Garnet is null ? [] : Garnet.Settings(Path.GetDirectoryName(dataDirectory)!),

@@ -33,6 +33,9 @@ public abstract record DoorEffect
     /// <summary>From now on this process is listened to and spoken to under its name.</summary>
     public sealed record Met(Caller Guest) : DoorEffect;
 
+    /// <summary>The guest was removed from the formation and is gone, so it is no longer greeted.</summary>
+    internal sealed record Forgot(Caller Guest) : DoorEffect;
+
     /// <summary>Nobody objects: this node takes part.</summary>
     public sealed record Entered : DoorEffect
     {

@@ -45,11 +45,11 @@ public sealed partial class Doorkeeper
         return ObjectionToName(caller);
     }
 
-    /// <summary>Formations are told apart by their identity. A node without one belongs where one of its voters votes.</summary>
+    /// <summary>Formations are told apart by their identity. A node without one belongs where one of its voters votes, or, if it names none, where it was told to join.</summary>
     private bool IsOfOurFormation(Caller caller) =>
         caller.Formation is { } theirs && (_self.Formation ?? _joined) is { } ours
             ? theirs == ours
-            : caller.Voters.Any(v => _self.Voters.Contains(v));
+            : caller.Voters.IsEmpty || _self.Voters.IsEmpty || caller.Voters.Any(v => _self.Voters.Contains(v));
 
     private static string Describe(Caller caller)
     {

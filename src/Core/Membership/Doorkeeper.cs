@@ -48,6 +48,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
         .ToDictionary(seed => seed, _ => new Contact());
     private readonly Dictionary<NodeId, Instant> _metAt = [];
     private Caller _self = options.Self;
+    private FormationState? _state;
     private Instant? _asksUntil;
     private Instant? _nameInUseUntil;
 
@@ -117,6 +118,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
             case DoorInput.Learned learned:
                 _self = _self with { Formation = learned.State.Formation, Voters = learned.State.Voters };
                 Guests = Guests.In(learned.State);
+                _state = learned.State;
                 break;
             case DoorInput.Found or DoorInput.DeadlineReached:
                 break;
@@ -125,6 +127,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
         }
 
         ForgetOldRefusals();
+        ForgetRemoved();
         TryEnter();
         GreetWhoIsDue();
     }
@@ -226,6 +229,19 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
 
         _joined = formations is [var only] ? only : null;
         return true;
+    }
+
+    private void ForgetRemoved()
+    {
+        foreach (var guest in Guests.Guests.Values)
+        {
+            if (_state?.StageOf(guest.Node) != MemberStage.Removed || IsThere(guest))
+                continue;
+            foreach (var (address, _) in _contacts.Where(c => c.Value.Met == guest.Node).ToArray())
+                _contacts.Remove(address);
+            Guests = Guests.Without(guest.Node);
+            _effects.Add(new DoorEffect.Forgot(guest));
+        }
     }
 
     private void GreetWhoIsDue()

@@ -36,11 +36,16 @@ public sealed record GuestList
             && (sender.Formation is not { } theirs || Formation is not { } ours || theirs == ours)
         );
 
-    public GuestList With(Caller guest)
-    {
-        var guests = Guests.SetItem(guest.Node, guest);
-        return this with { Guests = guests, Processes = [.. guests.Values.Select(g => g.Process)] };
-    }
+    public GuestList With(Caller guest) => With(Guests.SetItem(guest.Node, guest));
+
+    internal GuestList Without(NodeId node) => With(Guests.Remove(node));
+
+    private GuestList With(ImmutableDictionary<NodeId, Caller> guests) =>
+        this with
+        {
+            Guests = guests,
+            Processes = [.. guests.Values.Select(g => g.Process)],
+        };
 
     public GuestList In(FormationState state) =>
         this with

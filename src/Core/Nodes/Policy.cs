@@ -80,9 +80,12 @@ public abstract record PolicyEffect
         ImmutableArray<string> Evidence
     ) : PolicyEffect
     {
+        /// <summary>The primary is healthy, so the move counts as a switchover.</summary>
+        internal bool IsPlanned { get; init; }
+
         /// <summary>The request to the primary.</summary>
         public ReplicaInput.Switchover Request(RequestToken token) =>
-            new(token, Target, Reason) { Evidence = Evidence, IsAutomatic = true };
+            new(token, Target, Reason) { Evidence = Evidence, IsAutomatic = !IsPlanned };
     }
 
     /// <summary>The primary is healthy: a planned switchover serves the operator better than force.</summary>

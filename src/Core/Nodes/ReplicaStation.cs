@@ -19,6 +19,9 @@ public sealed class ReplicaStation(
     /// <summary>Whether something has happened since the last rest that others must know of.</summary>
     private bool _isNews;
 
+    /// <summary>The partition has moved away. The board may already show a later replica of it.</summary>
+    private bool _isDeleted;
+
     public Replica Replica => replica;
 
     /// <summary>Shows how the replica stands before it has done anything.</summary>
@@ -32,6 +35,8 @@ public sealed class ReplicaStation(
     /// <summary>The lease of a replica that has ended, for whichever reason, must not be renewed any more.</summary>
     public void End()
     {
+        if (_isDeleted)
+            return;
         var trouble = replica.Trouble ?? "it has ended";
         board.Post(Status() with { Role = ReplicaRole.Failed, Released = true, Trouble = trouble });
         host.Tell(VoterInput.ReplicaChanged.Instance);
@@ -39,9 +44,17 @@ public sealed class ReplicaStation(
 
     protected override void Step(ReplicaInput input, List<ReplicaEffect> effects)
     {
+        if (_isDeleted && input is ReplicaInput.Retire)
+            return;
         replica.Allowance = board.Allowance;
         replica.Wall = board.Wall;
         replica.Step(input, host.Now, effects);
+        if (input is ReplicaInput.Retire)
+        {
+            _isDeleted = true;
+            board.Remove(partition);
+        }
+
         // A write that only waits for the others of its batch shows when that is flushed.
         if (
             input is not ReplicaInput.Write
@@ -66,7 +79,11 @@ public sealed class ReplicaStation(
         host.WakeReplica(replica.NextDeadline < signOfLife ? replica.NextDeadline.Value : signOfLife);
     }
 
-    private void Post() => board.Post(Status());
+    private void Post()
+    {
+        if (!_isDeleted)
+            board.Post(Status());
+    }
 
     /// <summary>A replica whose disk hangs does nothing that counts, however busy it is.</summary>
     private ReplicaStatus Status()

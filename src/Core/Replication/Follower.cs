@@ -48,6 +48,9 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>The process that <see cref="Match"/> holds for; default until it has replied.</summary>
     public Incarnation Run { get; private set; }
 
+    /// <summary>The newest placement under which it has acknowledged.</summary>
+    public long PlacedAt { get; set; }
+
     /// <summary>The register counts it as in sync.</summary>
     public bool InSync { get; set; }
 

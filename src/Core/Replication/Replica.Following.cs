@@ -166,7 +166,7 @@ public sealed partial class Replica
         effects.Add(
             new ReplicaEffect.Send(
                 _view!.Primary.Node,
-                new ReplicaMessage.Ack(Epoch, _options.Self, held) { Run = _options.Run }
+                new ReplicaMessage.Ack(Epoch, _options.Self, held) { Run = _options.Run, PlacedAt = _view.PlacedAt }
             )
         );
     }

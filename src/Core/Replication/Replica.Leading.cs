@@ -51,13 +51,11 @@ public sealed partial class Replica
             follower.InSync = _view!.Contains(follower.Id);
             if (!follower.InSync)
                 follower.Removing = false;
+            if (follower.Admission == Admission.Awaited && !IsPlaced(follower))
+                follower.Admission = Admission.None;
         }
 
-        foreach (
-            var gone in _followers
-                .Values.Where(f => f is { Progress: Progress.Superseded, Registered: false })
-                .ToArray()
-        )
+        foreach (var gone in _followers.Values.Where(IsObsolete).ToArray())
             _followers.Remove(gone.Id);
         TryCommit(now, effects);
         AnswerWithheld(now, effects);
@@ -229,6 +227,7 @@ public sealed partial class Replica
         follower.Asked = false;
         follower.SilentSince = now;
         follower.RunsAs(ack.Run, now);
+        follower.PlacedAt = Math.Max(follower.PlacedAt, ack.PlacedAt);
         follower.Holds(ack.Through, now);
         follower.Next = Math.Max(follower.Next, ack.Through + 1);
         TryCommit(now, effects);
@@ -287,7 +286,7 @@ public sealed partial class Replica
     /// </summary>
     private void TryAdd(Follower follower, ICollection<ReplicaEffect> effects)
     {
-        if (follower.Registered || follower.Progress == Progress.Superseded || follower.GivenUp)
+        if (follower.Registered || follower.Progress == Progress.Superseded || follower.GivenUp || !IsPlaced(follower))
             return;
         if (Role is not (ReplicaRole.Primary or ReplicaRole.Draining))
             return;
@@ -305,7 +304,11 @@ public sealed partial class Replica
         }
 
         follower.Admission = Admission.Proposed;
-        effects.Add(new ReplicaEffect.Propose(new Change.AddInSync(_options.Partition, Epoch, follower.Id)));
+        effects.Add(
+            new ReplicaEffect.Propose(
+                new Change.AddInSync(_options.Partition, Epoch, follower.Id) { PlacedAt = _view!.PlacedAt }
+            )
+        );
     }
 
     private void Remove(Follower follower, string reason, ICollection<ReplicaEffect> effects)

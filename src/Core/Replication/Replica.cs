@@ -139,6 +139,9 @@ public sealed partial class Replica
             case ReplicaInput.Write or ReplicaInput.Read or ReplicaInput.ReadAll:
                 OnRead(input, now, effects);
                 break;
+            case ReplicaInput.Retire retire:
+                OnRetire(retire.View, effects);
+                break;
             case ReplicaInput.Flush:
                 OnFlush(now, effects);
                 break;

@@ -32,6 +32,12 @@ public abstract record ReplicaEffect
     /// <summary>Call <see cref="DetachedRequest.Run"/> on a worker thread.</summary>
     internal sealed record RunDetached(DetachedRequest Request) : ReplicaEffect;
 
+    /// <summary>Stop the replica, delete its data and remove it from the board; then tell the voter <see cref="Voting.VoterInput.ReplicaDeleted"/>.</summary>
+    internal sealed record Delete : ReplicaEffect
+    {
+        public static readonly Delete Instance = new();
+    }
+
     public sealed record Send(NodeId To, ReplicaMessage Message) : ReplicaEffect;
 
     public sealed record Answer(RequestToken Token, RequestOutcome Outcome) : ReplicaEffect;

@@ -24,6 +24,9 @@ public abstract record ReplicaInput
         internal bool Executes { get; init; }
     }
 
+    /// <summary>The view places the partition elsewhere, and this replica is not in sync.</summary>
+    internal sealed record Retire(View View) : ReplicaInput;
+
     internal sealed record DetachedEnded(DetachedRequest Request) : ReplicaInput;
 
     /// <param name="Term">The epoch whose primary's service writes: no later primary takes it. Null: anybody writes.</param>

@@ -39,6 +39,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
     {
         /// <summary>The sender's process.</summary>
         internal Incarnation Run { get; init; }
+
+        /// <summary>The <see cref="Views.View.PlacedAt"/> that the sender knows.</summary>
+        internal long PlacedAt { get; init; }
     }
 
     /// <summary>A replica asks the primary to bring it up to date, and says what it has.</summary>

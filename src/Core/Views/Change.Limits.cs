@@ -6,7 +6,7 @@ public abstract partial record Change
     internal sealed record RecordLimits(NodeId Node, NodeLimits Limits) : Change
     {
         public ChangeResult Apply(FormationState state) =>
-            state.Limits.GetValueOrDefault(Node) == Limits
+            state.Limits.GetValueOrDefault(Node) == Limits || state.StageOf(Node) == MemberStage.Removed
                 ? new ChangeResult.Unchanged(state)
                 : new ChangeResult.Next(
                     state with

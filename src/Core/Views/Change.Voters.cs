@@ -13,6 +13,8 @@ public abstract partial record Change
                 return new ChangeResult.Unchanged(state);
             if (!state.Former.IsEmpty)
                 return new ChangeResult.Refused("another change of the voters is not over yet");
+            if (voters.Contains(Node) && state.StageOf(Node) == MemberStage.Removed)
+                return new ChangeResult.Refused($"{Node} was removed from the formation");
             if (voters.IsEmpty)
                 return new ChangeResult.Refused($"{Node} is the only voter");
             return new ChangeResult.Next(

@@ -34,6 +34,7 @@ public abstract partial record Change
             (RequireSignatures, { } state) => RequireSignatures.Apply(state, signature),
             (RecordLimits change, { } state) => change.Apply(state),
             (RaiseEpochs change, { } state) => change.Apply(state, signature),
+            (OfMembers change, { } state) => change.Apply(state, signature),
             (SetPaused change, { } state) => change.Apply(state, signature),
             (SetMaintenance change, { } state) => change.Apply(state, signature),
             (OfVoters change, { } state) => change.Apply(state, signature),
@@ -62,12 +63,19 @@ public abstract partial record Change
         /// <summary>All its first members know the secret.</summary>
         public bool IsSigned { get; init; }
 
+        internal ImmutableSortedDictionary<NodeId, MemberRecord> Members { get; init; } =
+            ImmutableSortedDictionary<NodeId, MemberRecord>.Empty;
+
+        internal int Copies { get; init; }
+
         internal ChangeResult Initial(Signature signature)
         {
             var empty = new FormationState(Formation, 0, Voters, Views, false, [], [])
             {
                 Level = Level,
                 IsSigned = IsSigned,
+                Members = Members,
+                Copies = Copies,
             };
             var first = Views.Count == 1 ? Views.Values.First().Primary.Node : (NodeId?)null;
             return new ChangeResult.Next(
@@ -149,6 +157,8 @@ public abstract partial record Change
             var inSync = view.Contains(Target);
             if (!inSync && Kind != DecisionKind.Forced)
                 return new ChangeResult.Refused($"{Target} is not in sync");
+            if (!inSync && !state.Places(Target.Node, view))
+                return new ChangeResult.Refused($"{Target.Node} no longer keeps partition {Partition}");
             if (
                 state.Maintenance.Contains(Target.Node)
                 && Kind is not (DecisionKind.Forced or DecisionKind.ForcedInSync)
@@ -184,19 +194,23 @@ public abstract partial record Change
     /// <summary>The primary has a replica that holds all it acknowledged.</summary>
     public sealed record AddInSync(PartitionId Partition, Epoch Epoch, ReplicaId Replica) : OfView(Partition, Epoch)
     {
+        /// <summary>The placement that the replica was known to have survived.</summary>
+        internal long PlacedAt { get; init; }
+
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature) =>
-            view.Contains(Replica)
-                ? new ChangeResult.Unchanged(state)
-                : Committed(
-                    state,
-                    view.With(Replica),
-                    signature,
-                    DecisionKind.InSyncAdded,
-                    null,
-                    Replica.Node,
-                    $"{Replica.Node} has caught up",
-                    []
-                );
+            view.Contains(Replica) ? new ChangeResult.Unchanged(state)
+            : (view.PlacedAt != PlacedAt || !state.Places(Replica.Node, view)) && !Mutant.AddUnplaced
+                ? new ChangeResult.Refused("the placement has changed meanwhile")
+            : Committed(
+                state,
+                view.With(Replica),
+                signature,
+                DecisionKind.InSyncAdded,
+                null,
+                Replica.Node,
+                $"{Replica.Node} has caught up",
+                []
+            );
     }
 
     /// <summary>The primary stops waiting for a replica.</summary>

@@ -52,6 +52,39 @@ public sealed record FormationState(
     /// <summary>The bounds that hold for every node.</summary>
     internal NodeLimits LongestLimits => Limits.Values.Aggregate(default(NodeLimits), (all, one) => all.AtLeast(one));
 
+    /// <summary>Empty below <see cref="Level.Executed"/>.</summary>
+    internal ImmutableSortedDictionary<NodeId, MemberRecord> Members { get; init; } =
+        ImmutableSortedDictionary<NodeId, MemberRecord>.Empty;
+
+    /// <summary>On how many data nodes each partition is kept; 0 for all.</summary>
+    internal int Copies { get; init; }
+
+    internal MemberStage? StageOf(NodeId node) => Members.GetValueOrDefault(node)?.Stage;
+
+    /// <summary>Whether a data node is to keep a replica. A joining one waits until it is placed, so that it is filled gradually.</summary>
+    internal bool Places(NodeId node, View view) =>
+        view.Placement.IsEmpty
+            ? StageOf(node) is not (MemberStage.Joining or MemberStage.Removed)
+            : view.Placement.Contains(node);
+
+    /// <summary>The placement, with "every data node" spelled out.</summary>
+    internal ImmutableArray<NodeId> NodesOf(View view) =>
+        view.Placement.IsEmpty
+            ?
+            [
+                .. Members
+                    .Where(m => m.Value.HasData && Places(m.Key, view))
+                    .Select(m => m.Key)
+                    .Union(view.InSync.Select(r => r.Node))
+                    .Order(),
+            ]
+            : view.Placement;
+
+    /// <summary>Whether a member votes or is to keep a replica.</summary>
+    internal bool DependsOn(NodeId node) =>
+        (Electorate.All.Contains(node) && !Mutant.RemoveVoterEarly)
+        || Views.Values.Any(v => v.On(node) is not null || (Members[node].HasData && Places(node, v)));
+
     /// <summary>Whose majority decides.</summary>
     public Electorate Electorate => new(Voters, Former);
 
@@ -76,6 +109,8 @@ public sealed record FormationState(
             Follows = Site is { IsActive: false },
             Unclean = former.Unclean,
             Floor = former.Floor,
+            Placement = former.Placement,
+            PlacedAt = former.PlacedAt,
         };
     }
 
@@ -181,4 +216,16 @@ public enum DecisionKind
 
     /// <summary>An import raised all epochs and versions above those of earlier formations.</summary>
     EpochsRaised,
+
+    /// <summary>An operator has asked to add a node (<c>To</c>), to remove one (<c>From</c>), or both.</summary>
+    MembersChanging,
+    MemberAdded,
+    MemberRemoved,
+    CopiesChanged,
+
+    /// <summary>Replicas were added to nodes or dropped from them.</summary>
+    ReplicasPlaced,
+
+    /// <summary>An operator rebuilt the formation from one node.</summary>
+    Recovered,
 }

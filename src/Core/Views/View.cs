@@ -29,6 +29,14 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
 
     internal bool IsBelowFloor => Epoch < Floor;
 
+    /// <summary>The nodes that keep a replica, in order. Empty: every data node.</summary>
+    internal ImmutableArray<NodeId> Placement { get; init; } = [];
+
+    /// <summary>The version of the state that last changed <see cref="Placement"/>.</summary>
+    internal long PlacedAt { get; init; }
+
+    internal bool Allows(NodeId node) => Placement.IsEmpty || Placement.Contains(node);
+
     public bool Contains(ReplicaId replica) => InSync.Contains(replica);
 
     /// <summary>The in-sync replica that lives on <paramref name="node"/>, if any.</summary>
@@ -57,6 +65,7 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
         && Epoch == other.Epoch
         && Follows == other.Follows
         && Floor == other.Floor
+        && PlacedAt == other.PlacedAt
         && Primary == other.Primary
         && InSync.AsSpan().SequenceEqual(other.InSync.AsSpan());
 

@@ -35,6 +35,12 @@ public sealed record NodeReport(
     /// <summary>The settings by which its peers judge it; null from a release that does not send them.</summary>
     internal NodeTiming? Timing { get; init; }
 
+    /// <summary>Null from a release that does not send it.</summary>
+    internal Views.NodeProfile? Profile { get; init; }
+
+    /// <summary>It has joined an Akka.NET cluster, so a peer that has not must not start another one.</summary>
+    internal bool IsInCluster { get; init; }
+
     /// <summary>It started with an empty data directory, and may not vote until it has recovered its votes from the others.</summary>
     internal bool HasNoVotes { get; init; }
 

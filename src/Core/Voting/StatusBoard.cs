@@ -54,6 +54,7 @@ public sealed class StatusBoard(int partitions)
     private volatile bool _limitsArePending;
     private volatile string[] _alarms = [];
     private volatile bool _signs;
+    private volatile bool _isInCluster;
     private volatile bool _isStopping;
     private volatile NodeFigures? _figures;
     private volatile string? _health;
@@ -70,6 +71,15 @@ public sealed class StatusBoard(int partitions)
     }
 
     public void Post(ReplicaStatus status) => Volatile.Write(ref _replicas[status.Partition.Value], status);
+
+    internal void Remove(PartitionId partition) => Volatile.Write(ref _replicas[partition.Value], null);
+
+    /// <inheritdoc cref="NodeReport.IsInCluster"/>
+    internal bool IsInCluster
+    {
+        get => _isInCluster;
+        set => _isInCluster = value;
+    }
 
     /// <returns>Null if this node has no replica of the partition.</returns>
     public ReplicaStatus? Of(PartitionId partition) =>

@@ -235,6 +235,7 @@ public sealed partial class Voter
         IsRead = true;
         TellReplicas(WhatWasRead);
         _effects.Add(new VoterEffect.FormationRead(_state));
+        FollowPlacement();
     }
 
     private bool IsNews(FormationState state) =>
@@ -265,6 +266,7 @@ public sealed partial class Voter
         // The replicas first: anything else that hears of a new primary sends it requests at once.
         TellOfViews(before, state);
         _effects.Add(new VoterEffect.StateLearned(state));
+        FollowPlacement();
     }
 
     /// <summary>Epochs and ballots of two formations cannot be compared: data of one must not pass for the other's.</summary>

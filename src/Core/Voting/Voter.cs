@@ -26,6 +26,8 @@ public sealed record VoterOptions
     /// <summary>How long this node's services and application take to stop; default if it has none.</summary>
     internal NodeLimits Application { get; init; }
 
+    internal NodeProfile? Profile { get; init; }
+
     /// <inheritdoc cref="NodeReport.Settings"/>
     internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty;
@@ -144,6 +146,13 @@ public sealed partial class Voter
                 break;
             case VoterInput.ReplicaStarted started:
                 OnReplicaStarted(started.Partition);
+                OnReplicaSettled(started.Partition);
+                break;
+            case VoterInput.ReplicaDeleted deleted:
+                OnReplicaSettled(deleted.Partition);
+                break;
+            case VoterInput.NodeForgotten forgotten:
+                _peers.Remove(forgotten.Node);
                 break;
             case VoterInput.ReplicaChanged:
                 OnReplicaChanged();
@@ -192,7 +201,8 @@ public sealed partial class Voter
             JudgeAll();
         }
 
-        if ((_mustRead || HasAbandonedState) && !_reading)
+        // A node that joins learns the voters from its peers.
+        if ((_mustRead || HasAbandonedState) && !_reading && !_voters.Voters.IsEmpty)
             ReadFromMajority();
     }
 
@@ -246,6 +256,8 @@ public sealed partial class Voter
             Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
             HasNoVotes = _acceptor.State.Forgetful,
             Settings = _options.Settings,
+            Profile = _options.Profile,
+            IsInCluster = _board.IsInCluster,
             Alarms = _board.Alarms,
             Warnings = _warnings,
         };

@@ -59,6 +59,11 @@ public abstract record VoterInput
     /// <summary>A replica of this node has started, and waits to hear of the formation.</summary>
     public sealed record ReplicaStarted(PartitionId Partition) : VoterInput;
 
+    internal sealed record ReplicaDeleted(PartitionId Partition) : VoterInput;
+
+    /// <summary>The node was removed from the formation, and its process is gone.</summary>
+    internal sealed record NodeForgotten(NodeId Node) : VoterInput;
+
     /// <summary>A replica of this node plays another role, or gave its lease back: the others hear of it at once.</summary>
     public sealed record ReplicaChanged : VoterInput
     {
@@ -112,6 +117,9 @@ public abstract record VoterEffect
     /// <summary>Answer a heartbeat on the connection that it came on.</summary>
     /// <param name="To">The process that asked.</param>
     public sealed record Vote(object Link, ProcessId To, Votes Votes) : VoterEffect;
+
+    /// <summary>Create a replica; answer with <see cref="VoterInput.ReplicaStarted"/>.</summary>
+    internal sealed record StartReplica(PartitionId Partition, int Partitions) : VoterEffect;
 
     /// <summary>One of this node's replicas must know something.</summary>
     public sealed record TellReplica(PartitionId Partition, ReplicaInput Input) : VoterEffect;

@@ -10,7 +10,7 @@ public sealed partial class MonitorPolicy
 {
     private void Found(Instant now, ICollection<PolicyEffect> effects)
     {
-        if (options.Mandate != Mandate.Monitor || _founding)
+        if (options.Mandate != Mandate.Monitor || _founding || options.Voters.IsEmpty)
             return;
         // A node that remembers a formation proves that there is one: the register is out of reach, not empty.
         if (_nodes.Values.Any(n => n.Report?.Formation is not null))
@@ -50,11 +50,13 @@ public sealed partial class MonitorPolicy
         var all = Abilities.Of(options.Voters, ReportOf);
         effects.Add(
             new PolicyEffect.Propose(
-                new Change.Create(options.NewFormation, options.Voters, views.ToImmutable())
-                {
-                    Level = all.Level,
-                    IsSigned = all.Sign,
-                }
+                WithMembers(
+                    new Change.Create(options.NewFormation, options.Voters, views.ToImmutable())
+                    {
+                        Level = all.Level,
+                        IsSigned = all.Sign,
+                    }
+                )
             )
         );
     }

@@ -98,6 +98,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
             EmitAlarms(effects);
             SettleVoters(_state, now, effects);
             Agree(_state, effects);
+            Arrange(_state, now, effects);
         }
         else if (_read)
             Found(now, effects);
@@ -119,6 +120,7 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
             return;
         Follow(state, wallNow, inherited: _state is null, now);
         NoteMoves(state);
+        NoteLeaders(state, now);
         _state = state;
         _views = [.. state.Views];
     }
@@ -126,6 +128,8 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
     private void OnNodeObserved(PolicyInput.NodeObserved observed, Instant now, ICollection<PolicyEffect> effects)
     {
         NoteMonitor(observed, now);
+        if (IsUp(observed.Node))
+            _lastUp[observed.Node] = now;
         var report = observed.Report ?? _nodes.GetValueOrDefault(observed.Node)?.Report;
         _nodes[observed.Node] = observed with { Report = report };
         RecordRecoveries(now, effects);
@@ -145,6 +149,8 @@ public sealed partial class MonitorPolicy(PolicyOptions options) : IDecider
     {
         if (ended.Outcome is ProposalOutcome.Done done)
             OnStateLearned(done.State, null, now);
+        if (ReferenceEquals(ended.Change, _arranging))
+            _arranging = null;
         if (ended.Change is Change.Create)
             _founding = false;
         if (ended.Change is not Change.Promote promote)

@@ -35,6 +35,12 @@ public sealed record PolicyOptions
     /// <value>Default 30 s.</value>
     public TimeSpan RecoveryWait { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a node may be down before its copies are rebuilt elsewhere (<c>failover.replication.rebuild-after</c>).</summary>
+    internal TimeSpan RebuildAfter { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>How many replicas one node may be receiving at a time (<c>failover.replication.concurrent-moves</c>).</summary>
+    internal int ConcurrentMoves { get; init; } = 4;
+
     /// <summary>How long a change of the voters may stand half done before it is brought to its end here.</summary>
     /// <value>Default 1 s. The node that began it needs some milliseconds.</value>
     public TimeSpan SettleVotersAfter { get; init; } = TimeSpan.FromSeconds(1);

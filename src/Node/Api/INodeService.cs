@@ -76,6 +76,10 @@ internal interface INodeService
     /// <summary>Prepares a watch of the local replicas. A node without data refuses with <see cref="RefusalReason.Unreachable"/>.</summary>
     Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
+    ServiceAnswer<MembersDocument> Members { get; }
+
+    ServiceAnswer<RecoveryPlan> Recovery { get; }
+
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;
 

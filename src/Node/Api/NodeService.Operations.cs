@@ -35,6 +35,8 @@ internal sealed partial class NodeService
             ),
             Operation.Rebalance => Rebalance(timeout, cancellation),
             Operation.Restore m => Restore(m.HighestVersion, timeout, cancellation),
+            Operation.ChangeMembers m => ChangeMembers(m, timeout),
+            Operation.Recover m => Recover(m, timeout),
             Operation.Upgrade => Upgrade(timeout),
             Operation.SetVoter m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
                 new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")

@@ -23,6 +23,12 @@ internal abstract record Operation
     /// <param name="HighestVersion">In the backup. It exposes a clock that is behind.</param>
     public sealed record Restore(long HighestVersion) : Operation;
 
+    /// <summary>Adds a node, removes one, or both.</summary>
+    public sealed record ChangeMembers(NodeId? Add, NodeId? Remove, bool AllowFewVoters) : Operation;
+
+    /// <summary>Rebuilds the formation from this node, which must be the one named.</summary>
+    public sealed record Recover(NodeId Node) : Operation;
+
     /// <summary>Gives a node a vote, or takes it away.</summary>
     public sealed record SetVoter(NodeId Node, bool Votes) : Operation;
 }

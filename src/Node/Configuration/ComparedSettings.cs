@@ -22,10 +22,14 @@ internal static class ComparedSettings
             ["limits.body"] = settings.Http.BodyBytes,
             ["limits.update-entries"] = settings.Http.UpdateEntries,
         };
+        if (settings.Profile.AwaitsAdd)
+            values.Remove("partitions");
         if (settings.HasData)
         {
             values["heartbeat.hung-after"] = settings.Detection.HungAfter;
             values["replication.durability"] = settings.Replication.Durable ? "disk" : "memory";
+            if (settings.Profile.Copies is { } copies)
+                values["replication.copies"] = copies == 0 ? "all" : copies;
             values["replication.min-in-sync"] = settings.Replication.MinInSync;
             values["replication.replica-timeout"] = settings.Replication.ReplicaTimeout;
             values["service.stop-timeout"] = settings.ServiceStopTimeout;

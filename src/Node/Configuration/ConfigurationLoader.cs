@@ -14,7 +14,7 @@ internal static partial class ConfigurationLoader
     /// <exception cref="SettingsException">The file or a setting cannot be read.</exception>
     public static Config Load(string? file, IEnumerable<string> overrides)
     {
-        var config = file is null ? Reference : Parse(ReadFile(file), file).WithFallback(Reference);
+        var config = file is null ? Config.Empty : Parse(ReadFile(file), file);
         foreach (var setting in overrides)
         {
             var equals = setting.IndexOf('=', StringComparison.Ordinal);
@@ -23,6 +23,8 @@ internal static partial class ConfigurationLoader
             config = Parse($"{setting[..equals].Trim()} = {Quote(setting[(equals + 1)..].Trim())}", $"--set {setting}")
                 .WithFallback(config);
         }
+
+        config = config.WithFallback(JoinSettings.Defaults(config)).WithFallback(Reference);
 
         // Akka.NET wants an IPv6 address as it stands in a URL.
         foreach (var key in (string[])["hostname", "public-hostname"])

@@ -17,6 +17,12 @@ internal sealed record NodeSettings
     public required ImmutableArray<NodeId> Voters { get; init; }
     public required ImmutableArray<string> Roles { get; init; }
     public required int Partitions { get; init; }
+
+    /// <summary>Akka.NET addresses: the seed nodes, and the member to join.</summary>
+    public required ImmutableArray<string> Seeds { get; init; }
+    public required Core.Views.NodeProfile Profile { get; init; }
+    public required TimeSpan RebuildAfter { get; init; }
+    public required int ConcurrentMoves { get; init; }
     public required string DataDirectory { get; init; }
     public required LeaseOptions Lease { get; init; }
     public required DetectionOptions Detection { get; init; }
@@ -72,11 +78,28 @@ internal sealed record NodeSettings
         var failover = new SettingsReader(config, "failover");
         var lease = ReadLease(failover);
         var isOpen = failover.Bool("http.enabled");
+        var join = JoinSettings.Address(config);
+        var roles = config.GetStringList("akka.cluster.roles");
+        var seeds = config.GetStringList("akka.cluster.seed-nodes");
         var settings = new NodeSettings
         {
             Node = new NodeId(failover.Name("node")),
-            Voters = [.. failover.Names("voters").Select(v => new NodeId(v))],
-            Roles = [.. config.GetStringList("akka.cluster.roles")],
+            Voters = join is null ? [.. failover.Names("voters").Select(v => new NodeId(v))] : [],
+            // The first seed may start a cluster of its own, so the member comes first.
+            Seeds = join is null ? [.. seeds] : [.. seeds.Prepend(join).Distinct()],
+            Profile = new(
+                failover.Text("zone") is "" ? "" : failover.Name("zone"),
+                roles.Contains(Messages.NodeInfo.DataRole),
+                roles.Contains(Messages.NodeInfo.MonitorRole)
+            )
+            {
+                Copies = ReadCopies(failover),
+                MinInSync = failover.Int("replication.min-in-sync", 1, 9),
+                AwaitsAdd = join is not null,
+            },
+            RebuildAfter = failover.Duration("replication.rebuild-after", "1 s", "365 d"),
+            ConcurrentMoves = failover.Int("replication.concurrent-moves", 1, MostPartitions),
+            Roles = [.. roles],
             Partitions = failover.Int("partitions", 1, MostPartitions),
             DataDirectory = failover.Required("data-dir"),
             Lease = lease,
@@ -155,6 +178,17 @@ internal sealed record NodeSettings
             );
     }
 
+    private static int? ReadCopies(SettingsReader failover) =>
+        failover.Text("replication.copies") switch
+        {
+            "auto" => null,
+            "all" => 0,
+            var text when int.TryParse(text, out var copies) && copies is >= 1 and <= 9 => copies,
+            var text => throw new SettingsException(
+                $"failover.replication.copies is \"{text}\"; it must be all, auto, or between 1 and 9"
+            ),
+        };
+
     private static LeaseOptions ReadLease(SettingsReader failover)
     {
         var lease = new LeaseOptions
@@ -208,7 +242,11 @@ internal sealed record NodeSettings
     {
         var voters = $"failover.voters [{string.Join(", ", Voters)}]";
         Require(HasData || MayMonitor, "akka.cluster.roles must name \"data\", \"monitor\" or both");
-        Require(Voters.Contains(Node), $"{voters} must contain failover.node ({Node})");
+        Require(
+            Profile.Copies is null or 0 || Profile.Copies >= Profile.MinInSync,
+            $"failover.replication.copies ({Profile.Copies}) must not be less than failover.replication.min-in-sync ({Profile.MinInSync})"
+        );
+        Require(Profile.AwaitsAdd || Voters.Contains(Node), $"{voters} must contain failover.node ({Node})");
         Require(Voters.Distinct().Count() == Voters.Length, $"{voters} names a node twice");
         foreach (var (key, value) in (ReadOnlySpan<(string, TimeSpan)>)[("min", BackOffMin), ("health", HealthBackOff)])
             Require(

@@ -47,6 +47,9 @@ function stateOf(node, cluster, history, now) {
     const at = lastHeard(node, history, now);
     return node.stopped ? { word: `stopped ${since(at, now)}`, tone: 'warn' } : { word: `does not answer ${since(at, now)}`, tone: 'bad' };
   }
+  const held = cluster.partitions.filter(partition => partition.inSync.includes(node.node)).length;
+  const share = `${count(held)} of ${count(cluster.partitions.length)} partitions`;
+  if (node.stage) return { word: { joining: `joining, has ${share}`, leaving: `leaving, still has ${share}` }[node.stage] ?? 'not a member', tone: 'warn' };
   const leads = cluster.partitions.filter(partition => partition.primary === node.node);
   if (leads.length && cluster.site && cluster.site.following) return { word: 'copies the other site', tone: 'good' };
   if (leads.length) {
@@ -62,7 +65,7 @@ function stateOf(node, cluster, history, now) {
   const behind = node.replicas.filter(replica => !inSync.has(replica.partition));
   const missing = Math.max(0, ...behind.map(replica => replica.lag ?? 0));
   if (behind.length) return { word: `catches up${missing ? `, ${count(missing)} entries behind` : ''}`, tone: 'warn' };
-  return isData(node) ? { word: 'has a full copy', tone: 'good' } : { word: 'votes', tone: 'good' };
+  return isData(node) ? { word: cluster.copies ? `standby of ${share}` : 'has a full copy', tone: 'good' } : { word: 'votes', tone: 'good' };
 }
 
 // What one more failure would do, as the end of a sentence; null: nothing.
@@ -106,11 +109,13 @@ function findings({ cluster, history, samples }, now) {
   silent.forEach((node, index) => {
     const at = lastHeard(node, history, now);
     const what = node.stopped ? `${node.node} was stopped${at ? ` at ${moment(at, now)} (${lasted(now - at)} ago)` : ''}` : `${node.node} does not answer ${since(at, now)}`;
-    found.push({ tone: node.stopped ? 'warn' : 'bad', text: `${index === 0 && danger ? `${what}: ${danger}` : what}.`, hint: index === silent.length - 1 && !stopsServing ? 'Start it again: it catches up and joins by itself.' : undefined });
+    found.push({ tone: node.stopped ? 'warn' : 'bad', text: `${index === 0 && danger ? `${what}: ${danger}` : what}.`, hint: index === silent.length - 1 && !stopsServing ? 'Start it again, and it catches up by itself. If it is gone for good, run `failover node remove` or `failover node replace`.' : undefined });
   });
   const late = cluster.nodes.filter(node => node.reachability === 'reachable' && stateOf(node, cluster, history, now).word.startsWith('catches up'));
   for (const node of late)
     found.push({ tone: 'warn', text: `${node.node} ${stateOf(node, cluster, history, now).word}.`, hint: 'It takes part again when it has everything.' });
+  for (const node of cluster.nodes.filter(node => isUp(node) && ['joining', 'leaving'].includes(node.stage)))
+    found.push({ tone: 'warn', text: `${node.node} is ${stateOf(node, cluster, history, now).word}.`, hint: 'Replicas are moving; requests are served meanwhile.' });
   const memory = samples.length ? samples[samples.length - 1].memory : null;
   if (memory >= 0.85 && !outages.some(outage => outage.cause === 'full'))
     found.push({ tone: 'warn', text: `The memory for data is ${Math.min(99, Math.round(memory * 100))} % full. At 100 % new data is refused.`, hint: 'Delete something, or give every node more memory.' });
@@ -135,7 +140,7 @@ function allIsWell(cluster, history, now) {
   const primaries = [...new Set(cluster.partitions.map(partition => partition.primary))];
   const change = history.findLast(event => ['created', 'failover', 'switchover', 'forced'].includes(event.kind));
   const copies = cluster.nodes.filter(node => isData(node) && !primaries.includes(node.node)).map(node => node.node);
-  const covered = copies.length ? `, and ${listed(copies)} ${copies.length > 1 ? 'have' : 'has'} a full copy` : '. There is no second copy';
+  const covered = cluster.copies > 1 ? `. Each partition has ${cluster.copies} copies` : copies.length && !cluster.copies ? `, and ${listed(copies)} ${copies.length > 1 ? 'have' : 'has'} a full copy` : '. There is no second copy';
   return `All is well. ${listed(primaries)} ${primaries.length > 1 ? 'lead' : 'is primary'}${change ? ` since ${moment(new Date(change.at), now)}` : ''}${covered}.`;
 }
 
@@ -160,6 +165,10 @@ function told(event) {
     case 'maintenance-disabled': return { tone: 'good', text: `${to ?? from} is back from maintenance.` };
     case 'voter-added': return { tone: '', text: `${to ?? from} got a vote.` };
     case 'voter-removed': return { tone: '', text: `${to ?? from} lost its vote.` };
+    case 'members-changing': return { tone: 'plan', text: `Planned: ${from && to ? `replace ${from} with ${to}` : from ? `remove ${from}` : `add ${to}`}.` };
+    case 'node-added': return { tone: 'good', text: `${to} was added.` };
+    case 'node-removed': return { tone: '', text: `${from} was removed.` };
+    case 'recovered': return { tone: 'bad', text: `An operator rebuilt the formation from ${to}.` };
     case 'epochs-raised': return { tone: '', text: 'An import raised all epochs and versions.' };
     case 'level-raised': return { tone: '', text: 'All nodes use what the newer release adds.' };
     case 'secret-required': return { tone: '', text: 'Only nodes that know the secret are heard from now on.' };

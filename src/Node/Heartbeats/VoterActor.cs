@@ -48,6 +48,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         Receive<ReadFormation>(_ => OnReadFormation());
         Receive<ObserveNodes>(_ => OnObserve());
         Receive<NodeMet>(m => OnNodeMet(m.Node));
+        Receive<NodeForgotten>(m => OnNodeForgotten(m.Node.Node));
         Receive<ProbeGarbage>(OnGarbage);
         Receive<ProbeBlocked>(m =>
             _log.Warning(
@@ -67,6 +68,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        Context.System.EventStream.Subscribe(Self, typeof(NodeForgotten));
         _voter.Tell(VoterInput.DeadlineReached.Instance);
     }
 
@@ -117,6 +119,9 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 break;
             case VoterEffect.SaveVotes save:
                 _saving = HeartbeatThread.Start("votes-save", () => _setup.Memory.Save(save.State), _self);
+                break;
+            case VoterEffect.StartReplica start:
+                _setup.PartitionHost.Tell(start);
                 break;
             case VoterEffect.SaveFormation save:
                 _setup.Memory.Save(save.Formation);
@@ -266,6 +271,13 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
             Sender.Tell(observed);
     }
 
+    private void OnNodeForgotten(NodeId node)
+    {
+        if (_dialers.Remove(node, out var dialer))
+            dialer.Dispose();
+        _voter.Tell(new VoterInput.NodeForgotten(node));
+    }
+
     private void OnNodeMet(NodeInfo node)
     {
         if (node.Node == _setup.Options.Self)
@@ -290,7 +302,10 @@ internal sealed record VoterSetup(
     ActorLoop Loop,
     Func<PartitionId, IActorRef?> Replica,
     FailoverMetrics Metrics
-);
+)
+{
+    public IActorRef PartitionHost { get; init; } = ActorRefs.Nobody;
+}
 
 /// <summary>The voter's picture of the other nodes, for anybody who shows it. Replaced as a whole; any thread reads.</summary>
 internal sealed class PeerSights

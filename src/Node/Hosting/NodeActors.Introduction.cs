@@ -30,7 +30,7 @@ internal sealed partial class NodeActors
             Redis = _settings.Redis.Url,
             HasSite = _settings.Site is not null,
         };
-        var seeds = _settings.Config.GetStringList("akka.cluster.seed-nodes").Select(Address.Parse).ToArray();
+        var seeds = _settings.Seeds.Select(Address.Parse).ToArray();
         var setup = new DirectorySetup(
             self,
             _settings.Voters,
@@ -41,7 +41,9 @@ internal sealed partial class NodeActors
             _clock,
             _secrets,
             node => _sights.Peers.GetValueOrDefault(node),
-            StartAbove
+            StartAbove,
+            new RememberedPeers(_disk.File("peers")),
+            _board
         );
         var directory = StartVital(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         _secrets.Changed = () => directory.Tell(SecretsRead.Instance);

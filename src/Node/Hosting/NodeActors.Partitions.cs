@@ -1,37 +1,95 @@
 using Akka.Actor;
 using Failover.Core.Voting;
+using Failover.Messages;
 using Failover.Node.Replication;
-using Failover.Node.Routing;
 using Failover.Node.Sites;
 
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// A node that does not know its formation yet starts as many replicas as it is configured for, because a bootstrap needs
-/// them. It switches to the formation's count as soon as it learns it.
+/// Starts and deletes replicas as the voter asks. A node that does not know its formation yet starts as many as it is configured
+/// for, because a bootstrap needs them. It switches to the formation's count as soon as it learns it.
 /// </summary>
 internal sealed partial class NodeActors
 {
-    private void AdoptPartitions(int count)
+    /// <summary>Guards the set of replicas, which start-up and then <see cref="PartitionHost"/> change.</summary>
+    private readonly Lock _hosting = new();
+    private readonly HashSet<PartitionId> _deleting = [];
+
+    /// <summary>The replicas to open before a majority has confirmed the placement.</summary>
+    private IEnumerable<PartitionId> FirstReplicas(int count)
     {
-        if (count != _settings.Partitions)
-            LogOtherPartitions(_settings.Partitions, count);
-        if (count != _board.Count)
-            HostPartitions(count);
+        var all = Enumerable.Range(0, count).Select(i => new PartitionId(i));
+        if (!_settings.HasData)
+            return [];
+        if (_memory.Formation is null && !_settings.Profile.AwaitsAdd)
+            return all;
+
+        var (stored, state) = (_replicaDisk.Stored.ToHashSet(), _memory.Votes.State);
+        return all.Where(p => stored.Contains(p) || state?.ViewOf(p)?.On(_settings.Node) is not null);
     }
 
-    private void HostPartitions(int count)
+    private void HostFirstReplicas()
+    {
+        SetPartitions(_knowledge.Partitions ?? _settings.Partitions);
+        PartitionId[] first = [.. FirstReplicas(_board.Count)];
+        _share = MemoryShare.Among(Math.Max(1, first.Length));
+        foreach (var partition in first)
+            Host(partition);
+    }
+
+    private void AdoptPartitions(int count)
+    {
+        if (count != _settings.Partitions && !_settings.Profile.AwaitsAdd)
+            LogOtherPartitions(_settings.Partitions, count);
+        SetPartitions(count);
+    }
+
+    private void SetPartitions(int count)
     {
         var before = _board.Count;
         _board.Count = count;
         if (!_settings.HasData)
             return;
         for (var i = count; i < before; i++)
-            _system.Stop(Interlocked.Exchange(ref _replicas[i], null));
-        foreach (var replica in _replicas.OfType<IActorRef>())
-            replica.Tell(MemoryShare.Among(count));
+            Interlocked.Exchange(ref _replicas[i], null)?.Tell(PoisonPill.Instance);
         for (var i = before; i < count; i++)
-            StartPartition(new PartitionId(i));
+            StartFollowers(new PartitionId(i));
+    }
+
+    private void Host(PartitionId partition)
+    {
+        if (_deleting.Contains(partition))
+            return;
+        if (Replica(partition) is null)
+            Volatile.Write(ref _replicas[partition.Value], StartReplica(partition));
+        _voter.Tell(new VoterInput.ReplicaStarted(partition));
+    }
+
+    private async Task<PartitionHost.Deleted> Delete(PartitionId partition)
+    {
+        _deleting.Add(partition);
+        if (Interlocked.Exchange(ref _replicas[partition.Value], null) is { } actor)
+            await actor.GracefulStop(TimeSpan.FromHours(1)).ConfigureAwait(false);
+        try
+        {
+            await _replicaDisk.Delete(partition).ConfigureAwait(false);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            LogNotDeleted(partition, failed.Message);
+        }
+
+        return new(partition);
+    }
+
+    /// <summary>Memory is divided among the replicas that are here, so each node that is added raises the formation's capacity.</summary>
+    private void ShareMemory()
+    {
+        IActorRef[] replicas = [.. _replicas.OfType<IActorRef>()];
+        _share = MemoryShare.Among(Math.Max(1, replicas.Length));
+        foreach (var replica in replicas)
+            replica.Tell(_share);
     }
 
     private void Deliver(ReplicaEnvelope message)
@@ -44,10 +102,9 @@ internal sealed partial class NodeActors
             actor.Tell(message, ActorRefs.NoSender);
     }
 
-    private void StartPartition(PartitionId partition)
+    /// <summary>These run on every data node, and act only while it leads the partition.</summary>
+    private void StartFollowers(PartitionId partition)
     {
-        Volatile.Write(ref _replicas[partition.Value], StartReplica(partition));
-        _voter.Tell(new VoterInput.ReplicaStarted(partition));
         _applications.Enqueue(StartApplication(_services, partition));
         if (_otherSite is null)
             return;
@@ -71,13 +128,53 @@ internal sealed partial class NodeActors
     )]
     private partial void LogOtherPartitions(int configured, int actual);
 
+    [LoggerMessage(
+        EventId = 31,
+        Level = LogLevel.Warning,
+        Message = "partition {Partition} has moved to other nodes, but its files could not be deleted: {Reason}"
+    )]
+    private partial void LogNotDeleted(PartitionId partition, string reason);
+
     /// <summary>An actor, so that a replica that cannot be opened ends the node, as it does at start-up.</summary>
-    private sealed class PartitionWatch : ReceiveActor
+    private sealed class PartitionHost : ReceiveActor, IWithTimers
     {
-        public PartitionWatch(Knowledge knowledge, Action<int> adopt)
+        private readonly NodeActors _node;
+
+        public PartitionHost(NodeActors node)
         {
-            Receive(adopt);
-            knowledge.PartitionsKnown.PipeTo(Self);
+            _node = node;
+            Change<int>(node.AdoptPartitions);
+            Change<VoterEffect.StartReplica>(m =>
+            {
+                node.SetPartitions(m.Partitions);
+                node.Host(m.Partition);
+            });
+            Change<Retired>(m => node.Delete(m.Partition).PipeTo(Self));
+            Change<Deleted>(m =>
+            {
+                node._deleting.Remove(m.Partition);
+                node._voter.Tell(new VoterInput.ReplicaDeleted(m.Partition));
+            });
+            Receive<Share>(_ => node.ShareMemory());
+            node._knowledge.PartitionsKnown.PipeTo(Self);
         }
+
+        public sealed record Retired(PartitionId Partition);
+
+        public sealed record Deleted(PartitionId Partition);
+
+        private sealed record Share;
+
+        /// <summary>Set by the base class.</summary>
+        public ITimerScheduler Timers { get; set; } = null!;
+
+        private void Change<T>(Action<T> change) =>
+            Receive<T>(message =>
+            {
+                lock (_node._hosting)
+                    change(message);
+                if (!Timers.IsTimerActive(nameof(Share)))
+                    Timers.StartSingleTimer(nameof(Share), new Share(), TimeSpan.FromMilliseconds(50));
+            });
     }
 }

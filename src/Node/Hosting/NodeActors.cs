@@ -53,6 +53,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly IActorRef _standIn;
     private readonly IActorRef _router;
     private readonly IActorRef _vital;
+    private readonly IActorRef _partitionHost;
     private readonly ConcurrentQueue<IActorRef> _listeners = [];
     private readonly SiteSight _siteSight = new();
     private readonly TailFiles _tails;
@@ -61,6 +62,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly CancellationTokenSource _stopCopying = new();
     private readonly OtherSite? _otherSite;
     private readonly ConcurrentQueue<IActorRef> _applications = [];
+    private MemoryShare _share = MemoryShare.Among(1);
 
     /// <exception cref="StorageException">The node's files cannot be read.</exception>
     /// <exception cref="SettingsException">The probe's address or port cannot be had, or a program of the operator's.</exception>
@@ -84,8 +86,9 @@ internal sealed partial class NodeActors : IDisposable
         _directory = new PeerDirectory(system);
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
-        _memory = new VoterMemory(disk);
         _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, _log);
+        FinishRecovery();
+        _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
             _knowledge.LearnPartitions(stored);
         _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
@@ -102,9 +105,15 @@ internal sealed partial class NodeActors : IDisposable
         _vital = system.ActorOf(Props.Create(() => new VitalActors()), "vital");
         StartVital(Props.Create(() => new ObserverActor(Observer, _knowledge, metrics)), "observer");
         _loop = LoopDispatcher.LoopOf(system);
-        _voter = StartVoter();
-        _probe = ListenForProbes();
-        HostPartitions(_knowledge.Partitions ?? settings.Partitions);
+        StartVital(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
+        lock (_hosting)
+        {
+            _partitionHost = StartVital(Props.Create(() => new PartitionHost(this)), "partition-host");
+            _voter = StartVoter();
+            _probe = ListenForProbes();
+            HostFirstReplicas();
+        }
+
         ReplicaChannel.Of(system).Received = Deliver;
         if (settings.Health is { } health)
             StartHealthChecks(health);
@@ -121,8 +130,6 @@ internal sealed partial class NodeActors : IDisposable
             Sites = StartSite(site);
         else if (settings.HasData)
             StartVital(Props.Create(() => new MissingSiteWatch(_board, _directory, _voter)), "missing-site-watch");
-        Action<int> adopt = AdoptPartitions;
-        StartVital(Props.Create(() => new PartitionWatch(_knowledge, adopt)), "partition-watch");
     }
 
     /// <summary>Null if there is no second site.</summary>
@@ -153,6 +160,9 @@ internal sealed partial class NodeActors : IDisposable
         )
         {
             HasLease = _services.HasLease,
+            Remembered = _memory.Votes.State?.Formation == _memory.Formation ? _memory.Votes.State : null,
+            IsDurable = _settings.Replication.Durable,
+            BeginRecovery = BeginRecovery,
             Local = _local,
         };
 
@@ -205,6 +215,7 @@ internal sealed partial class NodeActors : IDisposable
                 Lease = _settings.Lease,
                 Application = ApplicationLimits,
                 Settings = ComparedSettings.Of(_settings),
+                Profile = _settings.Profile,
                 Detection = _settings.Detection,
             },
             _memory,
@@ -215,7 +226,10 @@ internal sealed partial class NodeActors : IDisposable
             _loop,
             Replica,
             _metrics
-        );
+        )
+        {
+            PartitionHost = _partitionHost,
+        };
         return StartVital(
             Props.Create(() => new VoterActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
             ActorNames.Voter
@@ -246,7 +260,6 @@ internal sealed partial class NodeActors : IDisposable
         if (recovered.TailCut is { } cut)
             LogTailCut(partition, cut);
 
-        var memory = MemoryShare.Among(_board.Count);
         var replication = _settings.Replication;
         var options = new ReplicaOptions
         {
@@ -257,8 +270,8 @@ internal sealed partial class NodeActors : IDisposable
             MinInSync = replication.MinInSync,
             ReplicaTimeout = replication.ReplicaTimeout,
             SwitchoverTimeout = replication.SwitchoverTimeout,
-            MaxMapBytes = memory.MapBytes,
-            RetainedBytes = memory.LogBytes,
+            MaxMapBytes = _share.MapBytes,
+            RetainedBytes = _share.LogBytes,
         };
         var setup = new DataSetup(
             options,
@@ -277,6 +290,7 @@ internal sealed partial class NodeActors : IDisposable
             PubSub = PubSub,
             SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
+            Retired = () => _partitionHost.Tell(new PartitionHost.Retired(partition)),
         };
         // The first heartbeat names every replica of this node, or a formation would be founded without it.
         _board.Post(
@@ -313,6 +327,8 @@ internal sealed partial class NodeActors : IDisposable
                 Detection = _settings.Detection,
                 AbsenceTimeout = _settings.AbsenceTimeout,
                 RecoveryWait = _settings.RecoveryWait,
+                RebuildAfter = _settings.RebuildAfter,
+                ConcurrentMoves = _settings.ConcurrentMoves,
                 BackOffMin = _settings.BackOffMin,
                 HealthBackOff = _settings.HealthBackOff,
                 BackOffMax = _settings.BackOffMax,

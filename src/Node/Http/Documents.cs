@@ -44,7 +44,8 @@ internal sealed record ClusterDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Sites.SiteDocument? Site = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, string?>? Leases = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<OutageDocument>? Outages = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Copies = 0);
 
 /// <summary>Partitions whose requests fail for one reason. <c>problems</c> has the same as one line: message, then advice.</summary>
 internal sealed record OutageDocument(
@@ -54,7 +55,9 @@ internal sealed record NodeDocument(
     string Node, IReadOnlyList<string> Roles, string? Address, string? Http, string Status, string Reachability,
     double? HeartbeatAgeMs, double Phi, string Probe, bool Maintenance, string? Version, IReadOnlyList<ReplicaDocument> Replicas,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Stopped = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? RoundTripMs = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? RoundTripMs = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Zone = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Stage = null);
 
 internal sealed record PartitionDocument(int Partition, long Epoch, string? Primary, IReadOnlyList<string> InSync, bool Serving);
 
@@ -148,6 +151,8 @@ internal sealed class RawJson : JsonConverter<ReadOnlyMemory<byte>>
 [JsonSerializable(typeof(FailoverRequest))]
 [JsonSerializable(typeof(ClusterDocument))]
 [JsonSerializable(typeof(VotersDocument))]
+[JsonSerializable(typeof(MembersDocument))]
+[JsonSerializable(typeof(RecoveryDocument))]
 [JsonSerializable(typeof(HistoryDocument))]
 [JsonSerializable(typeof(SamplesDocument))]
 [JsonSerializable(typeof(NodeHealth))]

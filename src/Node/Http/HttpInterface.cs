@@ -61,6 +61,7 @@ internal static class HttpInterface
         api.MapGroup("").WithTags("Views").MapViews();
         api.MapGroup("").WithTags("Operations").MapOperations();
         api.MapGroup("").WithTags("Members").MapMembers();
+        api.MapGroup("").WithTags("Members").MapNodes();
         api.MapGroup("").WithTags("Sites").MapSites();
         api.MapGet("/events", (HttpContext context, EventStream events) => events.Follow(context)).WithTags("Events");
         api.MapDashboard();

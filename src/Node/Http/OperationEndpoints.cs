@@ -48,7 +48,7 @@ internal static class OperationEndpoints
         return await Ask(request, new Operation.ForceFailover(Partition(partition), acceptLoss));
     }
 
-    private static async Task<OperationAnswer> Ask(HttpRequest request, Operation operation)
+    public static async Task<OperationAnswer> Ask(this HttpRequest request, Operation operation)
     {
         var (services, aborted) = (request.HttpContext.RequestServices, request.HttpContext.RequestAborted);
         var settings = services.GetRequiredService<NodeSettings>();

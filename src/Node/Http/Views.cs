@@ -14,7 +14,7 @@ internal static class Views
         new(self.Value, now.Formation?.ToString(), now.Version, now.Paused, now.Monitor?.Value, now.Leader,
             [.. now.Nodes.Select(Node)], [.. now.Partitions.Select(Partition)], Names(now.Voters),
             Problems(now), now.Alarms, now.Level, Names(now.LevelHeldBy),
-            Outages: NullIfEmpty(now.Outages.Select(Outage)), Notices: NullIfEmpty(now.Notices));
+            Outages: NullIfEmpty(now.Outages.Select(Outage)), Notices: NullIfEmpty(now.Notices), Copies: now.Copies);
 
     public static VotersDocument Voters(NodeSnapshot now) =>
         new(now.Version, Names(now.Voters), Names(now.FormerVoters), FormationState.MajorityOf(now.Voters.Length));
@@ -82,7 +82,7 @@ internal static class Views
         new(node.Node.Value, node.Roles, node.Address, node.Http, node.Status, node.Reachability,
             Milliseconds(node.HeartbeatAge), double.IsFinite(node.Phi) ? Math.Round(node.Phi, 2) : double.MaxValue,
             node.Probe, node.Maintenance, node.Version, node.Replicas,
-            node.IsStopped, Milliseconds(node.RoundTrip, 2));
+            node.IsStopped, Milliseconds(node.RoundTrip, 2), node.Zone, node.Stage is "active" ? null : node.Stage);
 
     private static PartitionDocument Partition(PartitionView partition) =>
         new(partition.Partition.Value, partition.Epoch.Value, partition.Primary?.Value, Names(partition.InSync), partition.Answers);

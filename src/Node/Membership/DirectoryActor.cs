@@ -12,7 +12,7 @@ namespace Failover.Node.Membership;
 /// The host of this node's <see cref="Doorkeeper"/>: meets the members of the cluster and the processes that answer at a seed's address. Seeds are
 /// asked directly, so that nodes find each other even while membership cannot converge.
 /// </summary>
-internal sealed class DirectoryActor : ReceiveActor, IDoorHost
+internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly DirectorySetup _setup;
@@ -21,6 +21,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
     private readonly WakeUp _wakeUp;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private GuestList? _shown;
+    private FormationState? _state;
 
     /// <summary>The news of the process at each address that the doorkeeper does not need.</summary>
     private readonly Dictionary<NodeId, NodeInfo> _introduced = [];
@@ -35,7 +36,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
             Voters = setup.Voters,
             Speaks = LevelRange.Own,
         };
-        var options = new DoorOptions(self, [.. setup.Seeds.Select(s => s.ToString())])
+        var options = new DoorOptions(self, setup.Peers.Seeds(setup.Seeds.Select(s => s.ToString())))
         {
             Remembered = setup.Remembered,
         };
@@ -43,12 +44,17 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, Self, DoorInput.DeadlineReached.Instance);
 
         Receive<Introduction>(OnIntroduction);
+        Receive<ClusterEntry>(entry => entry.Step(_state, Now));
+        Receive<DoorInput.Learned>(OnLearned);
         Receive<ClusterEvent.MemberRemoved>(_ => { });
         Receive<ClusterEvent.IMemberEvent>(OnMember);
         Receive<ClusterEvent.ReachableMember>(e => _door.Tell(new DoorInput.Found(e.Member.Address.ToString())));
         Receive<SecretsRead>(_ => ShowPassport());
         Receive<DoorInput>(_door.Tell);
     }
+
+    /// <summary>Set by the base class.</summary>
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public Instant Now => _setup.Clock.Now;
 
@@ -83,12 +89,39 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
         var member = change.Member;
         var status = member.Status.ToString().ToLowerInvariant();
         Context.System.EventStream.Publish(new Happening("membership", $"{member.Address} is {status}"));
+        if (member.UniqueAddress == _cluster.SelfUniqueAddress)
+        {
+            Timers.Cancel(nameof(ClusterEntry));
+            _setup.Board.IsInCluster =
+                member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
+        }
+
         // A member that joins is a new process, even at a known address.
         if (
             member.UniqueAddress != _cluster.SelfUniqueAddress
             && change is ClusterEvent.MemberJoined or ClusterEvent.MemberUp or ClusterEvent.MemberWeaklyUp
         )
             _door.Tell(new DoorInput.Found(member.Address.ToString()));
+    }
+
+    private void OnLearned(DoorInput.Learned learned)
+    {
+        _state = learned.State;
+        _door.Tell(learned);
+        RememberPeers();
+    }
+
+    private void RememberPeers()
+    {
+        try
+        {
+            if (_state?.Level >= Level.Executed)
+                _setup.Peers.Update(_setup.Directory.Nodes.Values, _state);
+        }
+        catch (StorageException failed)
+        {
+            _log.Warning("after a restart this node may find its peers only through its seeds: {0}", failed.Message);
+        }
     }
 
     private void OnIntroduction(Introduction introduction)
@@ -126,6 +159,11 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
                 var node = _introduced[met.Guest.Node];
                 if (_setup.Directory.Add(node))
                     Context.System.EventStream.Publish(new NodeMet(node));
+                RememberPeers();
+                break;
+            case DoorEffect.Forgot forgot:
+                if (_setup.Directory.Remove(forgot.Guest.Node) is { } removed)
+                    Context.System.EventStream.Publish(new NodeForgotten(removed));
                 break;
             case DoorEffect.Entered:
                 JoinCluster();
@@ -145,9 +183,13 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost
     /// <summary>Only the seeds that have not turned out to be strangers: a stranger's cluster would take this node in.</summary>
     private void JoinCluster()
     {
-        var own = _setup.Seeds.Where(s => !_door.Door.IsStranger(s.ToString())).ToImmutableList();
+        var own = _setup
+            .Seeds.Where(s => !_setup.Peers.Exist && !_door.Door.IsStranger(s.ToString()))
+            .ToImmutableList();
         if (!own.IsEmpty)
             _cluster.JoinSeedNodes(own);
+        var entry = new ClusterEntry(_cluster, _setup, startsCluster: _setup.Peers.Exist, own);
+        Timers.StartPeriodicTimer(nameof(ClusterEntry), entry, ClusterEntry.StepEvery);
     }
 }
 
@@ -168,5 +210,7 @@ internal sealed record DirectorySetup(
     MonotonicClock Clock,
     SecretSource Secrets,
     Func<NodeId, PeerSight?> SightOf,
-    Action<Incarnation> StartAbove
+    Action<Incarnation> StartAbove,
+    RememberedPeers Peers,
+    StatusBoard Board
 );

@@ -51,6 +51,14 @@ internal sealed class PeerDirectory(ActorSystem system)
             Actor(to, ActorNames.Data(message.Partition))!.Tell(message, ActorRefs.NoSender);
     }
 
+    /// <returns>Null if the node was not known.</returns>
+    public NodeInfo? Remove(NodeId node)
+    {
+        var known = Find(node);
+        _nodes = _nodes.Remove(node);
+        return known;
+    }
+
     /// <returns>False if this very process was known already, or a newer one is.</returns>
     public bool Add(NodeInfo node)
     {

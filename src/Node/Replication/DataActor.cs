@@ -111,6 +111,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _wakeUp.At(null);
         _sweep.At(null);
         _station.End();
+        _size.Set(0, 0);
         _store?.Dispose();
     }
 
@@ -222,6 +223,9 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                     "serves",
                     $"as primary of epoch {serving.Epoch}, {serving.SincePromotion.TotalMilliseconds:0.0} ms after it learned of its promotion"
                 );
+                break;
+            case ReplicaEffect.Delete:
+                _setup.Retired();
                 break;
             case ReplicaEffect.Lost lost:
                 _setup.Metrics.Lost(lost.Entries);
@@ -369,6 +373,9 @@ internal sealed record DataSetup(
 {
     /// <summary>How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</summary>
     public TimeSpan SignOfLifeEvery { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Called when the partition has moved away, to have the actor stopped and its data deleted.</summary>
+    public Action Retired { get; init; } = () => { };
 
     public LocalRoutes Local { get; init; } = new();
 

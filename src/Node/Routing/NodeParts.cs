@@ -30,6 +30,18 @@ internal sealed record NodeParts(
 {
     public LocalRoutes Local { get; init; } = new();
 
+    /// <summary>The state on disk when this process started. It may not have been committed.</summary>
+    public FormationState? Remembered { get; init; }
+
+    public bool IsDurable { get; init; }
+
+    /// <summary>Restarts this node as the only member of a formation that continues the given state.</summary>
+    public required Action<FormationState> BeginRecovery { get; init; }
+
+    /// <summary>Null unless the node was heard just now.</summary>
+    public NodeReport? LiveReport(NodeId node) =>
+        Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight ? sight.Report : null;
+
     /// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
     public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;
 }

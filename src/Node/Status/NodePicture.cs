@@ -65,9 +65,18 @@ internal sealed class NodePicture
                 .. nodes.SelectMany(node => node.Alarms),
                 .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, _parts.Clock.WallNow),
                 .. state is null ? [] : OutOfSync.Of(state, node => Lives(node), _parts.Clock.WallNow),
+                .. nodes
+                    .Where(node => node is { Stage: "not-added" or "removed", IsStopped: false })
+                    .Select(node =>
+                        $"{node.Node} is running but is not a member; add it with `failover node add {node.Node}`, or stop it"
+                    ),
+                .. state?.Copies > state?.Members.Values.Count(m => m is { Stays: true, HasData: true })
+                    ? [$"there are fewer data nodes than failover.replication.copies ({state!.Copies}); add a node"]
+                    : (string[])[],
                 .. Troubles(),
                 .. IsKeptOut() ? [] : _parts.Directory.Standing.Refusals,
             ],
+            Copies = state?.Copies ?? 0,
             FormerVoters = state?.Former ?? [],
             Level = state?.Level.Value ?? 0,
             LevelHeldBy = state is null || state.Level >= Level.Newest ? [] : AbilitiesOf(_parts, state).Holding,
@@ -77,7 +86,13 @@ internal sealed class NodePicture
     }
 
     private IEnumerable<NodeId> Names(FormationState? state) =>
-        _parts.Directory.Nodes.Keys.Concat(state?.Electorate.All ?? []).Append(_parts.Self).Distinct().Order();
+        _parts
+            .Directory.Nodes.Keys.Concat(state?.Electorate.All ?? [])
+            .Concat(state?.Members.Keys ?? [])
+            .Where(node => state?.StageOf(node) != MemberStage.Removed || Lives(node))
+            .Append(_parts.Self)
+            .Distinct()
+            .Order();
 
     private NodeId? MonitorNode()
     {
@@ -116,6 +131,8 @@ internal sealed class NodePicture
         {
             Redis = string.IsNullOrEmpty(info?.Redis) ? null : new Uri(info.Redis),
             IsStopped = sight?.Report is { IsStopping: true },
+            Zone = state?.Members.GetValueOrDefault(node)?.Zone is { Length: > 0 } zone ? zone : null,
+            Stage = MembersPicture.StageOf(state, node, _parts),
             Figures = sight?.Report?.Figures,
             RoundTrip = sight is { Verdict: Verdict.Alive } ? sight.RoundTrip : null,
             Alarms = NodeAlarms.Of(sight?.Report),
@@ -274,6 +291,11 @@ internal sealed class NodePicture
             DecisionKind.VoterAdded => "voter-added",
             DecisionKind.VoterRemoved => "voter-removed",
             DecisionKind.EpochsRaised => "epochs-raised",
+            DecisionKind.MembersChanging => "members-changing",
+            DecisionKind.MemberAdded => "node-added",
+            DecisionKind.MemberRemoved => "node-removed",
+            DecisionKind.CopiesChanged => "copies-changed",
+            DecisionKind.ReplicasPlaced => "replicas-placed",
             DecisionKind.LevelRaised => "level-raised",
             DecisionKind.SecretRequired => "secret-required",
             _ => kind.ToString().ToLowerInvariant(),

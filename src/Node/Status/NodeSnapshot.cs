@@ -23,6 +23,9 @@ internal sealed record NodeSnapshot(
     /// <summary>The voters before the change of voters that is under way; empty when there is none.</summary>
     public ImmutableArray<NodeId> FormerVoters { get; init; } = [];
 
+    /// <summary>0: one on every data node.</summary>
+    public int Copies { get; init; }
+
     /// <summary>The protocol level that all members speak.</summary>
     public int Level { get; init; }
 
@@ -70,6 +73,11 @@ internal sealed record NodeView(
 
     /// <summary>It ended, or is about to, because it was asked to.</summary>
     public bool IsStopped { get; init; }
+
+    public string? Zone { get; init; }
+
+    /// <inheritdoc cref="MemberDocument.Stage"/>
+    public string Stage { get; init; } = "active";
 
     public NodeFigures? Figures { get; init; }
 

@@ -15,10 +15,13 @@ internal static class OutOfSync
         where left is { Kind: DecisionKind.InSyncRemoved, Partition: not null, From: not null }
         where now.UnixMilliseconds - left.At.UnixMilliseconds >= Tolerated.TotalMilliseconds
         group left by (Partition: left.Partition!.Value, Node: left.From!.Value) into removals
-        where state.ViewOf(removals.Key.Partition)?.On(removals.Key.Node) is null && lives(removals.Key.Node)
+        where Lacks(state, state.Views[removals.Key.Partition], removals.Key.Node) && lives(removals.Key.Node)
         group removals.Last() by removals.Key.Node into ofNode
         // The history may be too short to name every partition.
-        select Sentence(ofNode.Last(), state.Views.Where(v => v.Value.On(ofNode.Key) is null).Select(v => v.Key));
+        select Sentence(ofNode.Last(), state.Views.Where(v => Lacks(state, v.Value, ofNode.Key)).Select(v => v.Key));
+
+    private static bool Lacks(FormationState state, View view, NodeId node) =>
+        view.On(node) is null && state.Places(node, view);
 
     private static string Sentence(HistoryEvent left, IEnumerable<PartitionId> partitions)
     {

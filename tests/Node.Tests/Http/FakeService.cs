@@ -26,6 +26,10 @@ internal sealed class FakeService : INodeService
         set;
     } = Formations.Serving();
 
+    public ServiceAnswer<MembersDocument> Members { get; set; } = new Refusal(RefusalReason.NoPrimary, "not known");
+
+    public ServiceAnswer<RecoveryPlan> Recovery { get; set; } = RecoveryPlan.NotNeeded;
+
     /// <summary>What <see cref="Current"/> is after each look at it.</summary>
     public ConcurrentQueue<NodeSnapshot> Next { get; } = [];
 

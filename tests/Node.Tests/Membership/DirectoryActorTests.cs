@@ -176,7 +176,11 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit2.TestKit
                 _ => { }
             ),
             _ => null,
-            known => _outgrown.Ref.Tell(known)
+            known => _outgrown.Ref.Tell(known),
+            new RememberedPeers(
+                new Failover.Storage.Disk.DurableFile(Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid()}"))
+            ),
+            new Core.Voting.StatusBoard(1)
         );
         var actor = Sys.ActorOf(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         Assert.Equal(App1, _met.ExpectMsg<NodeMet>().Node.Node);

@@ -38,7 +38,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
 
     public View? NewestView => _newest;
 
-    public void ViewChosen(View view, View? previous, ImmutableArray<HistoryEvent> history)
+    public void ViewChosen(View view, View? previous, ImmutableArray<HistoryEvent> history, bool isRecovered = false)
     {
         if (previous == view)
             return;
@@ -48,10 +48,12 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             throw new Violation("one primary per epoch", $"{view} after {previous}");
         if (!view.Contains(view.Primary))
             throw new Violation("a primary is in sync", $"{view}");
+        NoneIsDeleted(view);
         _newest = view;
         _views[view.Epoch] = (view, previous?.Epoch == view.Epoch ? _views[view.Epoch].ChosenAt : world.Now);
         if (
-            history.Any(h =>
+            isRecovered
+            || history.Any(h =>
                 h.Partition == partition && h.Epoch > previous?.Epoch && h.Epoch <= view.Epoch && MayLose(h, previous!)
             )
         )
@@ -201,7 +203,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             var log = machine.Logs[partition.Value];
             if (log.Data != id.Data)
                 continue; // Its data is gone; the register will hear of it.
-            var shell = machine.Process?.Partitions[partition.Value];
+            var shell = machine.Process?.ReplicaOf(partition);
             var holds = shell is { Settings.Durable: false }
                 ? shell.Replica.InspectedLog.Agrees(last)
                 : log.Holds(last);

@@ -18,6 +18,8 @@ internal sealed class RegisterLedger(World world)
     {
         if (state.AcceptedAt == Ballot.None || state.AcceptedAt != state.Promised || state.State is not { } accepted)
             return;
+        if (accepted.Formation == world.FormerFormation)
+            return;
         if (!_acceptedBy.TryGetValue(state.AcceptedAt, out var voters))
             _acceptedBy.Add(state.AcceptedAt, voters = []);
         var isChosen = accepted.Electorate.IsMajority(voters.Contains);
@@ -31,6 +33,20 @@ internal sealed class RegisterLedger(World world)
 
         _newestBallot = state.AcceptedAt;
         Chosen(accepted);
+    }
+
+    /// <summary>A new line of states begins, in which nothing of the former one needs to survive but the order of the epochs.</summary>
+    public void Recovered(FormationState state)
+    {
+        _acceptedBy.Clear();
+        _chosen.Clear();
+        _chosen.Add(state.Version, state);
+        _newestBallot = Ballot.None;
+        SoleVoters.Add(state.Voters[0]);
+        var former = Newest!;
+        Newest = state;
+        foreach (var (partition, view) in state.Views)
+            world.Ledgers[partition.Value].ViewChosen(view, former.ViewOf(partition), [], isRecovered: true);
     }
 
     /// <summary>A straggler completes an older ballot's majority: a newer one must have built on it already.</summary>
@@ -69,15 +85,29 @@ internal sealed class RegisterLedger(World world)
             SoleVoters.Add(sole);
         if (world.Logs)
             world.Log(
-                $"chosen: {state.Version} by [{string.Join(", ", state.Voters)}] and [{string.Join(", ", state.Former)}] {string.Join("; ", state.Views.Select(v => $"p{v.Key} {v.Value}"))}"
+                $"chosen: {state.Version} by [{string.Join(", ", state.Voters)}] and [{string.Join(", ", state.Former)}] {string.Join("; ", state.Views.Select(v => $"p{v.Key} {v.Value} on [{string.Join(", ", v.Value.Placement)}]"))} {string.Join(", ", state.Members.Where(m => m.Value.Stage != MemberStage.Active).Select(m => $"{m.Key} {m.Value.Stage}"))}"
             );
         foreach (var (partition, view) in state.Views)
+        {
             world.Ledgers[partition.Value].ViewChosen(view, newest?.ViewOf(partition), state.History);
+            if (newest?.Version == state.Version - 1)
+                world.Ledgers[partition.Value].Placed(view, state, newest);
+        }
+
+        foreach (var node in state.Members.Keys.Where(n => state.StageOf(n) == MemberStage.Removed))
+        {
+            if (state.Electorate.All.Contains(node) || state.Views.Values.Any(v => v.On(node) is not null))
+                throw new Violation("nothing depends on a removed node", $"{node} in version {state.Version}");
+            if (newest?.StageOf(node) != MemberStage.Removed)
+                world.Removed(node);
+        }
     }
 
     /// <summary>A proposer calls a state committed: it must have been chosen.</summary>
     public void Committed(FormationState state)
     {
+        if (state.Formation == world.FormerFormation)
+            return;
         if (!_chosen.TryGetValue(state.Version, out var chosen) || !Same(chosen, state))
             throw new Violation("register is linear", $"version {state.Version} called committed but never chosen");
     }
@@ -91,6 +121,7 @@ internal sealed class RegisterLedger(World world)
             && one.Maintenance.SequenceEqual(other.Maintenance)
             && one.Voters.SequenceEqual(other.Voters)
             && one.Former.SequenceEqual(other.Former)
+            && one.Members.SequenceEqual(other.Members)
             && one.LeasesNeed == other.LeasesNeed
         );
 }

@@ -77,10 +77,11 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
 
     /// <summary>Whatever some node knows: its replica may be far behind, or hold what nobody else ever will.</summary>
     private Position LastHeardOf(PartitionId partition) =>
-        world.Machines[(int)((number + _lastRequest) % world.Machines.Count)].Process is { } process
-        && partition.Value < process.Partitions.Length
-            ? process.Partitions[partition.Value].Replica.Last
-            : Position.Zero;
+        world
+            .Machines[(int)((number + _lastRequest) % world.Machines.Count)]
+            .Process?.ReplicaOf(partition)
+            ?.Replica.Last
+        ?? Position.Zero;
 
     private static string KeyOf(PartitionId partition, int index) => $"p{partition}k{index}";
 
@@ -160,25 +161,23 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
             return;
         }
 
-        if (request.Partition.Value >= process.Partitions.Length)
+        if (process.ReplicaOf(request.Partition) is not { } replica)
         {
             Reply(RequestOutcome.NotPrimary.Instance);
             return;
         }
 
-        process
-            .Partitions[request.Partition.Value]
-            .Ask(
-                token =>
-                    request.Command is { } command
-                        ? new ReplicaInput.Write(
-                            token,
-                            command,
-                            command.IsRead ? null : new(_name, request.Number, request.Number, request.Since)
-                        )
-                        : new ReplicaInput.Read(token, request.Key),
-                Reply
-            );
+        replica.Ask(
+            token =>
+                request.Command is { } command
+                    ? new ReplicaInput.Write(
+                        token,
+                        command,
+                        command.IsRead ? null : new(_name, request.Number, request.Number, request.Since)
+                    )
+                    : new ReplicaInput.Read(token, request.Key),
+            Reply
+        );
     }
 
     private void OnAnswer(Request request, long attempt, Machine from, RequestOutcome outcome)

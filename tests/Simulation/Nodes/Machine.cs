@@ -29,6 +29,12 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>An empty twin was admitted under its name. To the formation, that is the loss of this machine's disk.</summary>
     public bool WasReplaced { get; set; }
 
+    /// <summary>It is configured with a member to join instead of voters.</summary>
+    public bool Joins { get; set; }
+
+    /// <summary>It was removed, and nobody starts it.</summary>
+    public bool IsSwitchedOff { get; set; }
+
     public bool Paused { get; set; }
 
     /// <summary>How far its wall clock is ahead of true time.</summary>

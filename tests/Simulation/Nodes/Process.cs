@@ -10,7 +10,7 @@ using Failover.Simulation.Scenarios;
 namespace Failover.Simulation.Nodes;
 
 /// <summary>One run of a node: the host of its machines, in a simulated world.</summary>
-internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
+internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
 {
     private static readonly TimeSpan _longestHandOver = TimeSpan.FromMicroseconds(100);
 
@@ -50,12 +50,19 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
         _machine = machine;
         StartedAt = world.Now;
         Board = new StatusBoard(world.Scenario.Partitions);
+        Profile = new(world.ZoneOf(machine), machine.HasData, MayMonitor: true)
+        {
+            Copies = world.Copies,
+            MinInSync = settings.MinInSync,
+            AwaitsAdd = machine.Joins,
+        };
         var options = new VoterOptions
         {
             Self = machine.Name,
             Incarnation = new Incarnation(machine.Run),
             Voters = Voters,
             Speaks = machine.Speaks,
+            Profile = machine.Speaks == LevelRange.Own ? Profile : null,
             Lease = settings.Lease,
             Detection = settings.Detection,
             Application = Service is null ? default : ServiceDriver.LimitsOf(settings),
@@ -77,9 +84,8 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
         _doorAlarm = new Alarm(world, machine, () => Tell(DoorInput.DeadlineReached.Instance));
         _router = new RouterStation(new Router(machine.Name, options.Incarnation, HasMet, LastHeardOf), this);
         _routerAlarm = new Alarm(world, machine, () => Tell(RouterInput.DeadlineReached.Instance));
-        Partitions = machine.HasData
-            ? [.. machine.Logs.Select((log, p) => new ReplicaDriver(world, this, new PartitionId(p), log))]
-            : [];
+        _replicas = new ReplicaDriver?[world.Scenario.Partitions];
+        OpenFirstReplicas();
     }
 
     public Settings Settings { get; }
@@ -96,13 +102,13 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
 
     public StatusBoard Board { get; }
 
-    public ImmutableArray<ReplicaDriver> Partitions { get; }
-
     public Instant Now => _machine.Clock;
 
     /// <summary>As configured. A stranger's formation is its own.</summary>
     private ImmutableArray<NodeId> Voters =>
-        _machine is { IsOutsider: true, Acceptor.State: { } state } ? state.Voters : _world.Voters;
+        _machine is { IsOutsider: true, Acceptor.State: { } state } ? state.Voters
+        : _machine.Joins ? []
+        : _world.Voters;
 
     public TimeSpan Patience { get; } = TimeSpan.FromSeconds(2);
 
@@ -128,7 +134,7 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
     public void Tell(RouterInput input) => _router.Tell(input);
 
     public void Tell(PartitionId partition, ReplicaInput input) =>
-        Across(ref _dataHearsAt, () => Partitions[partition.Value].Tell(input));
+        Across(ref _dataHearsAt, () => ReplicaOf(partition)?.Tell(input));
 
     /// <summary>A replica tells the voter.</summary>
     public void TellAcross(VoterInput input) => Across(ref _voterHearsAt, () => Tell(input));
@@ -191,6 +197,9 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
                 if (!_machine.IsOutsider)
                     _world.Register.Committed(learned.State);
                 break;
+            case VoterEffect.StartReplica start:
+                Across(ref _dataHearsAt, () => StartReplica(start.Partition));
+                break;
             case VoterEffect.ProposalEnded { Asker: Action<ProposalOutcome> whenEnded } ended:
                 whenEnded(ended.Outcome);
                 break;
@@ -212,6 +221,8 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
     {
         if (_world.Logs)
             _world.Log($"{_machine.Name} decides: {effect}");
+        if (effect is PolicyEffect.Propose { Change: Change.RaiseLevel or Change.Create { Level.Value: > 0 } })
+            _world.LevelProposedAt ??= _world.Now;
         switch (effect)
         {
             case PolicyEffect.SwitchOver healthy:
@@ -267,6 +278,11 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
                 break;
             case DoorEffect.Met met:
                 OnMet(met.Guest);
+                break;
+            case DoorEffect.Forgot forgot:
+                _links.Remove(_guests[forgot.Guest.Node]);
+                _guests.Remove(forgot.Guest.Node);
+                Tell(new VoterInput.NodeForgotten(forgot.Guest.Node));
                 break;
             case DoorEffect.StartAbove above:
                 _world.StartAbove(_machine, above.Known);
@@ -383,11 +399,8 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
         Connect();
     }
 
-    public void OnReplicaMessage(PartitionId partition, ReplicaInput.Received received)
-    {
-        if (partition.Value < Partitions.Length)
-            Partitions[partition.Value].Tell(received);
-    }
+    public void OnReplicaMessage(PartitionId partition, ReplicaInput.Received received) =>
+        ReplicaOf(partition)?.Tell(received);
 
     public void Propose(Change change, TimeSpan patience, Action<ProposalOutcome> ended) =>
         Tell(new VoterInput.Propose(ended, change, WallNow, patience));
@@ -416,20 +429,14 @@ internal sealed class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
     public void SwitchOver(PartitionId partition, NodeId? to) =>
         Ask(partition, token => new ReplicaInput.Switchover(token, to, "an operator asked for it"), _ => { });
 
-    private void Ask(PartitionId partition, Func<RequestToken, ReplicaInput> request, Action<RequestOutcome> answered)
-    {
-        if (partition.Value < Partitions.Length)
-            Partitions[partition.Value].Ask(request, answered);
-        else
-            answered(RequestOutcome.NotPrimary.Instance);
-    }
-
     private DeciderStation NewDecider(Mandate mandate)
     {
         var options = new PolicyOptions
         {
             Self = _machine.Name,
-            Voters = _world.Voters,
+            Voters = _machine.Joins ? [] : _world.Voters,
+            RebuildAfter = _world.Scenario.RebuildAfter,
+            ConcurrentMoves = _world.Scenario.ConcurrentMoves,
             Partitions = _world.Scenario.Partitions,
             NewFormation = new FormationId(_world.Random.Guid()),
             Mandate = mandate,

@@ -100,6 +100,12 @@ internal sealed class ReplicaDriver : IReplicaHost
     {
         var token = new RequestToken(++_lastToken);
         var input = request(token);
+        if (_world.IsFormer(_machine))
+        {
+            answered(RequestOutcome.NotPrimary.Instance);
+            return;
+        }
+
         _requests.Add(token, Ledger.Submitted(input, answered));
 
         // Half of the reads try the shortcut of a client that is connected to the primary.
@@ -123,6 +129,8 @@ internal sealed class ReplicaDriver : IReplicaHost
 
     public void Tell(ReplicaInput input)
     {
+        if (_process.ReplicaOf(Id) != this)
+            return;
         if (_world.Logs)
             _world.Log($"{Self.Node} p{Id} {input}");
         if (_hangs)
@@ -138,10 +146,10 @@ internal sealed class ReplicaDriver : IReplicaHost
     public void Stepped(List<ReplicaEffect> effects)
     {
         _world.Trace(Replica.Last.Sequence, Replica.Commit);
-        while (_logged < Replica.Last.Sequence && Replica.View?.Primary == Self)
+        while (_logged < Replica.Last.Sequence && !_world.IsFormer(_machine) && Replica.View?.Primary == Self)
             Ledger.Executed(new Position(Replica.Epoch, ++_logged), _world.Now);
         _logged = Replica.Last.Sequence;
-        if (!_machine.IsOutsider)
+        if (!_machine.IsOutsider && !_world.IsFormer(_machine))
             Ledger.Observe(this, effects);
         Changes.EndStep();
         CommitBefore = Replica.Commit - Replica.InspectedApplied.Count;
@@ -166,6 +174,9 @@ internal sealed class ReplicaDriver : IReplicaHost
                     throw new Violation("one answer per request", $"{answer} at {Self.Node}");
                 Ledger.Answered(this, request, answer.Outcome);
                 request.Answered(answer.Outcome);
+                break;
+            case ReplicaEffect.Delete:
+                _process.Delete(this);
                 break;
             case ReplicaEffect.RunDetached detached:
                 RunDetached(detached.Request);

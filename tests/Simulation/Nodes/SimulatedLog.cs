@@ -13,6 +13,9 @@ internal sealed class SimulatedLog(DataId data)
     /// <summary>The identity of what is stored; another one after a wipe.</summary>
     public DataId Data => data;
 
+    /// <summary>A replica has been created in it.</summary>
+    public bool Exists { get; set; }
+
     public Snapshot Snapshot { get; private set; } = Snapshot.Empty;
 
     /// <summary>Entries up to here are committed, as far as the disk knows.</summary>
@@ -49,6 +52,7 @@ internal sealed class SimulatedLog(DataId data)
             Snapshot = Snapshot,
             _committed = _committed,
             IsDamaged = true,
+            Exists = Exists,
         };
         copy._entries.AddRange(_entries);
         return copy;

@@ -88,6 +88,19 @@ internal enum FaultKind
 
     /// <summary>The unreliable wall clock is set.</summary>
     WallClockJumps,
+    AddNode,
+    RemoveNode,
+    ReplaceNode,
+
+    /// <summary>An operator removes a node, and adds it again a little later.</summary>
+    RemoveAndAdd,
+
+    /// <summary>All data nodes are restarted with another number of copies.</summary>
+    ChangeCopies,
+    ZoneOutage,
+
+    /// <summary>All nodes but one die, and an operator rebuilds the formation from that one.</summary>
+    Recover,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

@@ -75,8 +75,10 @@ internal sealed partial record Scenario
         };
         if (scenario.OneStaysDead)
             scenario = scenario with { MinInSync = 1 };
-        return WithExecution(
-            WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })))
+        return WithMembers(
+            WithExecution(
+                WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })))
+            )
         );
     }
 

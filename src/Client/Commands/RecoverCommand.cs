@@ -1,0 +1,111 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Failover.Client.Api;
+
+namespace Failover.Client.Commands;
+
+/// <summary>Rebuilds a formation from one survivor, after showing what that may lose.</summary>
+internal static class RecoverCommand
+{
+    private static readonly TimeSpan RestartPatience = TimeSpan.FromMinutes(2);
+
+    public static Command Create(Surroundings surroundings, Remote remote)
+    {
+        var yes = Symbols.Flag("--yes", "do not ask");
+        var survivor = remote.Node("the data node to keep [default: the one that answers]");
+        survivor.Arity = ArgumentArity.ZeroOrOne;
+        return remote.Command(
+            "recover",
+            "Rebuild the formation from one data node, after the majority of the voters is lost for good",
+            async (any, parsed, cancel) =>
+            {
+                var local = remote.LocalIfAddressed(parsed);
+                var name = parsed.GetValue(survivor);
+                var endpoint =
+                    local
+                        ?.Read()
+                        .Running.FirstOrDefault(node => name is null ? !node.IsMonitor : node.Name == name)
+                        ?.Http
+                    ?? (await any.GetAsync("/cluster", cancel)).Endpoint.ToString();
+                using var api = remote.Connect(parsed, [endpoint]);
+                var plan = FormationApi.Parse(
+                    await api.GetAsync("/recovery", cancel),
+                    DocumentsContext.Default.RecoveryDocument
+                );
+                if (name is not null && name != plan.Node)
+                    throw new CommandException(
+                        $"{plan.Node} answers, not {name}; give the address of {name} with --endpoint"
+                    );
+
+                foreach (var line in Describe(plan))
+                    surroundings.Out.WriteLine(line);
+                if (!parsed.GetValue(yes))
+                    Confirm(surroundings, plan.Node);
+
+                surroundings.Out.WriteLine(
+                    await api.OperateAsync(HttpMethod.Post, $"/recovery/{plan.Node}", null, cancel)
+                );
+                if (local is not null)
+                    await local.ForgetAsync(plan.Former, cancel);
+                await AwaitRestartAsync(api, new Uri(endpoint), plan, cancel);
+                surroundings.Out.WriteLine(
+                    $"recovered: {plan.Node} serves alone. Add nodes with empty data directories now: failover node add NAME"
+                );
+            },
+            survivor,
+            yes
+        );
+    }
+
+    private static IEnumerable<string> Describe(RecoveryDocument plan)
+    {
+        yield return $"{plan.Node} will become the only member. Of {plan.InSync + plan.Behind + plan.Missing} partitions:";
+        if (plan.InSync > 0)
+            yield return $"  {plan.InSync} were in sync when {plan.Node} last saw a majority. Writes that were acknowledged after that are LOST.";
+        if (plan.Behind > 0)
+            yield return $"  {plan.Behind} were not in sync here. An unknown number of their acknowledged writes is LOST.";
+        if (plan.Missing > 0)
+            yield return $"  {plan.Missing} have no copy here. They start EMPTY.";
+        foreach (var (node, inSync) in plan.Reachable.Where(other => other.Value > 0))
+            yield return $"{node} still runs and was in sync in {inSync} partitions. Export its data first, or recover from it instead.";
+        yield return $"Shut out for good: {string.Join(", ", plan.Former)}. Their data directories are not changed.";
+        yield return "Make sure that they are down: if a majority of them runs anywhere, it keeps accepting writes.";
+        yield return "Epochs and versions will jump above all earlier ones, so fencing tokens keep growing.";
+    }
+
+    private static void Confirm(Surroundings surroundings, string node)
+    {
+        if (!surroundings.HasKeyboard)
+            throw new CommandException("nothing was changed; confirm with --yes");
+        surroundings.Out.Write($"Type {node} to continue: ");
+        if (surroundings.ReadLine()?.Trim() != node)
+            throw new CommandException("nothing was changed");
+    }
+
+    private static async Task AwaitRestartAsync(
+        FormationApi api,
+        Uri endpoint,
+        RecoveryDocument plan,
+        CancellationToken cancel
+    )
+    {
+        for (
+            var start = Stopwatch.GetTimestamp();
+            Stopwatch.GetElapsedTime(start) < RestartPatience;
+            await Task.Delay(100, cancel)
+        )
+        {
+            if (
+                await api.Client.AskAsync(endpoint, "/cluster", TimeSpan.FromSeconds(2), cancel)
+                    is { IsSuccess: true } answer
+                && FormationApi.Parse(answer, DocumentsContext.Default.ClusterDocument)
+                    is { Formation: not null } cluster
+                && cluster.Formation != plan.Formation
+                && cluster.Partitions.All(partition => partition.Serving)
+            )
+                return;
+        }
+
+        throw new CommandException($"{plan.Node} has not come back; start it, and it completes the recovery");
+    }
+}

@@ -1,0 +1,157 @@
+using System.Collections.Immutable;
+using Failover.Core.Membership;
+
+namespace Failover.Core.Views;
+
+/// <summary>The register records what operators ask for, and the Monitor executes it. So a command survives the loss of any node.</summary>
+public abstract partial record Change
+{
+    internal abstract record OfMembers : Change
+    {
+        public ChangeResult Apply(FormationState state, Signature signature) =>
+            state.Level < Level.Executed
+                ? new ChangeResult.Refused("not all nodes are upgraded")
+                : Applied(state, signature) switch
+                {
+                    (_, { } refusal) => new ChangeResult.Refused(refusal),
+                    var (next, _) when next.Version == state.Version => new ChangeResult.Unchanged(state),
+                    var (next, _) => new ChangeResult.Next(next),
+                };
+
+        protected abstract (FormationState Next, string? Refusal) Applied(FormationState state, Signature signature);
+
+        protected static FormationState With(FormationState state, NodeId node, MemberRecord member) =>
+            state with
+            {
+                Members = state.Members.SetItem(node, member),
+            };
+    }
+
+    /// <summary>Admits a running node, or updates its zone and roles. This is routine, so the history omits it.</summary>
+    internal sealed record RecordMember(NodeId Node, NodeProfile Profile) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature) =>
+            Profile.As(state.StageOf(Node) ?? MemberStage.Active) is var member
+            && member == state.Members.GetValueOrDefault(Node)
+                ? (state, null)
+                : (With(state, Node, member) with { Version = state.Version + 1 }, null);
+    }
+
+    /// <summary>An operator adds a node, removes one, or does both to replace one.</summary>
+    internal sealed record ChangeMembers((NodeId Node, NodeProfile Profile)? Add, NodeId? Remove) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature)
+        {
+            var next = state;
+            if (Add is var (added, profile) && state.Members.GetValueOrDefault(added) is not { Stays: true })
+                next = With(next, added, profile.As(MemberStage.Joining));
+            if (Remove is { } removed && state.Members.GetValueOrDefault(removed) is not { Stays: false })
+            {
+                // A node that has been down since before the upgrade has no record.
+                var member = state.Members.GetValueOrDefault(removed) ?? new(default, "", true, false);
+                next = With(next, removed, member with { Stage = MemberStage.Leaving });
+            }
+
+            if (ReferenceEquals(next, state))
+                return (state, null);
+            return next.Members.Values.Any(m => m is { Stays: true, HasData: true })
+                ? (next.Next(signature, DecisionKind.MembersChanging, from: Remove, to: Add?.Node), null)
+                : (state, "no data node would be left");
+        }
+    }
+
+    /// <summary>The node has received its replicas.</summary>
+    internal sealed record FinishJoin(NodeId Node) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature) =>
+            state.Members.GetValueOrDefault(Node) is { Stage: MemberStage.Joining } member
+                ? (
+                    With(state, Node, member with { Stage = MemberStage.Active })
+                        .Next(signature, DecisionKind.MemberAdded, to: Node),
+                    null
+                )
+                : (state, null);
+    }
+
+    /// <summary>Nothing depends on the node any more, so it may be shut down.</summary>
+    internal sealed record FinishRemoval(NodeId Node) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature)
+        {
+            if (state.Members.GetValueOrDefault(Node) is not { Stage: MemberStage.Leaving } member)
+                return (state, null);
+            if (state.DependsOn(Node))
+                return (state, $"{Node} still votes or holds replicas");
+
+            var next = With(state, Node, member with { Stage = MemberStage.Removed }) with
+            {
+                Maintenance = state.Maintenance.Remove(Node),
+                Limits = state.Limits.Remove(Node),
+            };
+            return (next.Next(signature, DecisionKind.MemberRemoved, from: Node), null);
+        }
+    }
+
+    /// <param name="Copies">0: one on every data node.</param>
+    internal sealed record SetCopies(int Copies) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature) =>
+            state.Copies == Copies
+                ? (state, null)
+                : (
+                    (state with { Copies = Copies }).Next(
+                        signature,
+                        DecisionKind.CopiesChanged,
+                        $"the data nodes ask for {(Copies == 0 ? "a copy on each" : $"{Copies} copies")}"
+                    ),
+                    null
+                );
+    }
+
+    /// <summary>Executes the steps whose conditions still hold. The planner proposes the others again if they are still needed.</summary>
+    internal sealed record Place(ImmutableArray<PlacementStep> Steps, string Reason) : OfMembers
+    {
+        protected override (FormationState, string?) Applied(FormationState state, Signature signature)
+        {
+            var views = state.Views;
+            foreach (var step in Steps)
+            {
+                if (step.Apply(views[step.Partition], state) is { } view)
+                    views = views.SetItem(step.Partition, view);
+            }
+
+            return ReferenceEquals(views, state.Views)
+                ? (state, null)
+                : ((state with { Views = views }).Next(signature, DecisionKind.ReplicasPlaced, Reason), null);
+        }
+    }
+}
+
+/// <summary>Replaces one partition's placement. Replicas outside the new one leave the in-sync set, and their nodes delete them.</summary>
+/// <param name="PlacedAt">The <see cref="View.PlacedAt"/> that the plan was made for.</param>
+/// <param name="Nodes">Empty: every data node.</param>
+/// <param name="Keeps">The replicas that justify dropping another one. All must still be in sync.</param>
+internal sealed record PlacementStep(
+    PartitionId Partition,
+    long PlacedAt,
+    ImmutableArray<NodeId> Nodes,
+    ImmutableArray<ReplicaId> Keeps
+)
+{
+    /// <returns>Null if the step is void.</returns>
+    public View? Apply(View view, FormationState state)
+    {
+        var next = view with { Placement = Nodes, PlacedAt = state.Version + 1 };
+        next = next with { InSync = view.InSync.RemoveAll(r => !next.Allows(r.Node)) };
+        var isSafe =
+            next.Contains(view.Primary)
+            && (next.InSync.Length == view.InSync.Length || !Keeps.IsEmpty)
+            && Keeps.All(next.Contains);
+        return
+            view.PlacedAt == PlacedAt
+            && (isSafe || Mutant.PlaceUnchecked)
+            && Nodes.All(node => state.StageOf(node) != MemberStage.Removed)
+            ? next
+            : null;
+    }
+}

@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+using Failover.Core.Membership;
+
+namespace Failover.Core.Views;
+
+/// <summary>Rebuilds a formation from one node after a permanent loss of the majority. No register round can do that.</summary>
+internal static class Recovery
+{
+    /// <summary>
+    /// The result is a new formation, so the former members are foreign nodes to it and their votes and leases mean nothing. The
+    /// survivor cannot know how far their epochs got, so the epochs continue from the wall clock, as after a restore.
+    /// </summary>
+    /// <param name="former">The newest state that the survivor knows.</param>
+    /// <param name="replicaOf">The survivor's replica of each partition, which is empty where it had none.</param>
+    /// <returns>The votes with which the survivor starts, as the only voter.</returns>
+    public static AcceptorState Rebuild(
+        FormationState former,
+        FormationId formation,
+        NodeProfile profile,
+        Signature signature,
+        Func<PartitionId, (DataId Data, Epoch Last)> replicaOf
+    )
+    {
+        var self = signature.By;
+        var floor = Mutant.RecoverOldEpochs ? Epoch.None : RestoredEpochs.At(signature.At);
+        var views = former.Views.ToImmutableSortedDictionary(v => v.Key, v => Rebuild(v.Key, v.Value));
+        var members = former
+            .Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value with { Stage = MemberStage.Removed })
+            .SetItem(self, profile.As(MemberStage.Active));
+        var state = new FormationState(
+            Mutant.RecoverSameFormation ? former.Formation : formation,
+            former.Version,
+            [self],
+            views,
+            Paused: false,
+            Maintenance: [],
+            former.History
+        )
+        {
+            Level = Level.Newest,
+            IsSigned = former.IsSigned,
+            Members = members,
+            Copies = former.Copies,
+        }.Next(
+            signature,
+            DecisionKind.Recovered,
+            $"an operator rebuilt formation {former.Formation} from {self}",
+            epoch: floor,
+            to: self
+        );
+        var ballot = new Ballot(1, self, default);
+        return new AcceptorState(ballot, ballot, state);
+
+        View Rebuild(PartitionId partition, View view)
+        {
+            var (data, last) = replicaOf(partition);
+            var replica = new ReplicaId(self, data);
+            var epoch = new[] { floor, view.Floor, view.Epoch.Next, last.Next }.Max();
+            return new View(epoch, replica, [replica])
+            {
+                Floor = floor,
+                Placement = former.Copies == 0 ? [] : [self],
+            }.AsUnclean();
+        }
+    }
+}

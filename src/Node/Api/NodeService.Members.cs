@@ -1,0 +1,91 @@
+using Failover.Core.Membership;
+using Failover.Core.Views;
+using Failover.Monitor.Policy;
+using Failover.Node.Routing;
+using Failover.Node.Status;
+
+namespace Failover.Node.Api;
+
+/// <summary>Checks and records changes of the members. The Monitor executes them.</summary>
+internal sealed partial class NodeService
+{
+    public ServiceAnswer<MembersDocument> Members => MembersPicture.Of(parts);
+
+    public ServiceAnswer<RecoveryPlan> Recovery => RecoveryPlan.Of(parts);
+
+    private async Task<ServiceAnswer<OperationDone>> ChangeMembers(Operation.ChangeMembers asked, TimeSpan timeout)
+    {
+        // The checks must see every removal that another operator has been told of.
+        var read = await ProposeChange(new Change.Confirm(), timeout).ConfigureAwait(false);
+        if (read?.Outcome is not ProposalOutcome.Done { State: { } state })
+            return new Refusal(
+                RefusalReason.NoPrimary,
+                "no majority of the voters answers; if it is lost for good, use `failover recover`"
+            );
+        if (state.Level < Level.Executed)
+            return new Refusal(RefusalReason.Conflict, "not all nodes are upgraded; see `failover status`");
+        if (asked.Add == asked.Remove)
+            return new Refusal(
+                RefusalReason.Conflict,
+                "a node cannot replace itself; restart it with an empty data directory instead"
+            );
+        if (
+            asked.Remove is { } unknown
+            && !IsKnown(unknown)
+            && !state.Members.ContainsKey(unknown)
+            && !state.Views.Values.Any(v => v.On(unknown) is not null)
+        )
+            return new Refusal(RefusalReason.UnknownNode, $"there is no node {unknown} in the formation");
+
+        (NodeId, NodeProfile)? added = null;
+        if (asked.Add is { } node && state.Members.GetValueOrDefault(node) is not { Stays: true })
+        {
+            if (parts.LiveReport(node)?.Profile is not { } profile)
+                return new Refusal(
+                    RefusalReason.UnknownNode,
+                    $"{node} is not running, or cannot be reached; start it with failover.node = {node}, the secret, and failover.join = {Akka.Actor.Address.Parse(parts.Directory.Find(Self)!.Address).HostPort().Split('@')[^1]}"
+                );
+            added = (node, profile);
+        }
+
+        var change = new Change.ChangeMembers(added, asked.Remove);
+        if (
+            asked.Remove is { } leaving
+            && state.Members.GetValueOrDefault(leaving) is not { Stays: false }
+            && change.ApplyTo(state, new Signature(default, Self)) is ChangeResult.Next { State: var next }
+            && new Roster(next, parts.LiveReport).WhyNotRemove(leaving, asked.AllowFewVoters) is { } reason
+        )
+            return new Refusal(RefusalReason.Conflict, reason);
+
+        var message = asked switch
+        {
+            { Remove: null } => $"adding {asked.Add}",
+            { Add: null } => $"removing {asked.Remove}",
+            _ => $"replacing {asked.Remove} with {asked.Add}",
+        };
+        return await Propose(change, message, timeout).ConfigureAwait(false);
+    }
+
+    private async Task<ServiceAnswer<OperationDone>> Recover(Operation.Recover asked, TimeSpan timeout)
+    {
+        var (plan, refusal) = RecoveryPlan.Of(parts);
+        if (plan is null)
+            return refusal!;
+        if (asked.Node != Self)
+            return new Refusal(RefusalReason.Conflict, $"this node is {Self}, not {asked.Node}");
+
+        // Heartbeats alone could be misleading just after a start.
+        var read = await ProposeChange(new Change.Confirm(), (timeout / 2).AtMost(TimeSpan.FromSeconds(3)))
+            .ConfigureAwait(false);
+        if (read?.Outcome is ProposalOutcome.Done)
+            return RecoveryPlan.NotNeeded;
+
+        parts.BeginRecovery(plan.State);
+        return new OperationDone(
+            plan.State.Version,
+            Epoch.None,
+            Self,
+            $"{Self} restarts as the only member of a new formation"
+        );
+    }
+}

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Failover.Core.Detection;
+using Failover.Core.Views;
+
+namespace Failover.Node.Membership;
+
+/// <summary>
+/// Joins the Akka.NET cluster that any live peer is in. If none is, as after a full restart, the first live node by name starts one,
+/// provided that it sees a majority of the voters. Akka.NET alone would wait for the first seed, which may be gone for good.
+/// </summary>
+/// <param name="startsCluster">False in a node's first run, when the seeds decide.</param>
+/// <param name="seeds">The addresses that Akka.NET is trying already.</param>
+internal sealed class ClusterEntry(
+    Cluster cluster,
+    DirectorySetup setup,
+    bool startsCluster,
+    IReadOnlyCollection<Address> seeds
+)
+{
+    public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Long enough to hear of a cluster that another node has just started.</summary>
+    private static readonly TimeSpan StartAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TryAnotherAfter = TimeSpan.FromSeconds(2);
+
+    private Instant? _firstSince;
+    private Instant? _askedAt;
+    private int _attempts;
+
+    /// <param name="state">Null until a committed state is known.</param>
+    public void Step(FormationState? state, Instant now)
+    {
+        if (now - _askedAt < TryAnotherAfter)
+            return;
+
+        var live = setup.Directory.Nodes.Values.Where(n => Lives(n.Node)).OrderBy(n => n.Node).ToArray();
+        Address[] joined =
+        [
+            .. live.Where(n => setup.SightOf(n.Node)?.Report is { IsInCluster: true })
+                .Select(n => Address.Parse(n.Address)),
+        ];
+        var isFirst =
+            joined is []
+            && startsCluster
+            && state?.Electorate.IsMajority(Lives) == true
+            && live[0].Node == setup.Self.Node;
+        _firstSince = isFirst ? _firstSince ?? now : null;
+
+        if (now - _firstSince >= StartAfter)
+            Join(cluster.SelfAddress, now);
+        else if (joined is not [] && !joined.Any(seeds.Contains))
+            Join(joined[_attempts++ % joined.Length], now);
+    }
+
+    private void Join(Address address, Instant now)
+    {
+        _askedAt = now;
+        cluster.Join(address);
+    }
+
+    private bool Lives(NodeId node) => node == setup.Self.Node || setup.SightOf(node) is { Verdict: Verdict.Alive };
+}

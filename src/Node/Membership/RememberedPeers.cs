@@ -1,0 +1,63 @@
+using System.Text;
+using Failover.Core.Views;
+using Failover.Messages;
+
+namespace Failover.Node.Membership;
+
+/// <summary>The addresses of the nodes that this one has met, on disk, so that a restart does not depend on the configured seeds.</summary>
+/// <remarks>Not thread-safe.</remarks>
+internal sealed class RememberedPeers
+{
+    private const string Removed = "removed";
+
+    private readonly DurableFile _file;
+    private readonly SortedDictionary<NodeId, (string Address, bool IsRemoved)> _peers = [];
+    private string? _saved;
+
+    public RememberedPeers(DurableFile file)
+    {
+        _file = file;
+        try
+        {
+            _saved = _file.Load() is { } content ? Encoding.UTF8.GetString(content) : null;
+        }
+        catch (CorruptFileException)
+        {
+            // The seeds remain, and so do the peers that remember this node. The file is written again.
+        }
+
+        foreach (var line in _saved?.Split('\n') ?? [])
+        {
+            if (line.Split(' ') is [var node, var address, .. var rest])
+                _peers[new NodeId(node)] = (address, rest is [Removed]);
+        }
+    }
+
+    /// <summary>The node has been part of a formation whose members all remember each other.</summary>
+    public bool Exist => _saved is not null;
+
+    /// <summary>The configured seeds, without those of removed nodes, and all other known peers.</summary>
+    public string[] Seeds(IEnumerable<string> configured) =>
+        [.. configured.Except(AddressesOf(removed: true)).Union(AddressesOf(removed: false))];
+
+    /// <exception cref="StorageException">The write failed.</exception>
+    public void Update(IEnumerable<NodeInfo> met, FormationState state)
+    {
+        foreach (var node in met)
+            _peers[node.Node] = (node.Address, false);
+        foreach (var (node, peer) in _peers.ToArray())
+            _peers[node] = (peer.Address, state.StageOf(node) == MemberStage.Removed);
+
+        var text = string.Concat(
+            _peers.Select(p => $"{p.Key} {p.Value.Address}{(p.Value.IsRemoved ? $" {Removed}" : "")}\n")
+        );
+        if (text == _saved)
+            return;
+        _saved = text;
+        _file.Format = FileFormat.Newest;
+        _file.Save(Encoding.UTF8.GetBytes(text));
+    }
+
+    private IEnumerable<string> AddressesOf(bool removed) =>
+        _peers.Values.Where(p => p.IsRemoved == removed).Select(p => p.Address);
+}

@@ -1,0 +1,67 @@
+using Failover.Core.Views;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Status;
+
+/// <summary>What a recovery from this node would keep and lose.</summary>
+/// <param name="State">The newest state that this node knows.</param>
+/// <param name="InSync">The partitions in which it was in sync in that state.</param>
+/// <param name="Behind">Those of which it has a copy that was not.</param>
+/// <param name="Missing">Those of which it has no copy.</param>
+/// <param name="Reachable">The other live nodes, each with the number of partitions in which it was in sync.</param>
+internal sealed record RecoveryPlan(
+    FormationState State,
+    int InSync,
+    int Behind,
+    int Missing,
+    ImmutableSortedDictionary<NodeId, int> Reachable
+)
+{
+    public static Refusal NotNeeded { get; } =
+        new(
+            RefusalReason.Conflict,
+            "a majority of the voters answers, so no recovery is needed; use `failover node remove` for dead nodes"
+        );
+
+    public static ServiceAnswer<RecoveryPlan> Of(NodeParts parts)
+    {
+        var state = new[] { parts.Knowledge.State, parts.Remembered }.MaxBy(known => known?.Version);
+        var obstacle =
+            state is null ? $"{parts.Self} does not remember a formation; use another node, or import a backup"
+            : parts.Directory.Find(parts.Self) is not { HasData: true } ? $"{parts.Self} holds no data; use a data node"
+            : !parts.IsDurable
+                ? $"{parts.Self} keeps its data only in memory, and a recovery restarts it; export its replica, and import that into a new formation"
+            : state.Site is not null
+                ? "this formation is one of two sites; let the other site take over, and set this one up again"
+            : parts.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
+                ? $"the clock of {parts.Self} is not set, and the new fencing tokens come from it"
+            : null;
+        if (obstacle is not null)
+            return new Refusal(RefusalReason.Conflict, obstacle);
+
+        var counts = state!
+            .Views.CountBy(v =>
+                parts.Board.Of(v.Key) is not { } own ? nameof(Missing)
+                : v.Value.Contains(own.Replica) ? nameof(InSync)
+                : own.Last == Position.Zero ? nameof(Missing)
+                : nameof(Behind)
+            )
+            .ToDictionary();
+        var live = parts.Sights.Peers.Keys.Where(node => node != parts.Self && parts.LiveReport(node) is not null);
+        return state.Electorate.IsMajority(node => parts.LiveReport(node) is { HasNoVotes: false })
+            ? NotNeeded
+            : new RecoveryPlan(
+                state,
+                counts.GetValueOrDefault(nameof(InSync)),
+                counts.GetValueOrDefault(nameof(Behind)),
+                counts.GetValueOrDefault(nameof(Missing)),
+                live.ToImmutableSortedDictionary(
+                    node => node,
+                    node =>
+                        state.Views.Count(v =>
+                            parts.LiveReport(node)?.Of(v.Key) is { } report && v.Value.Contains(report.Replica)
+                        )
+                )
+            );
+    }
+}

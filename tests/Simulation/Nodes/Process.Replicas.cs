@@ -1,0 +1,77 @@
+using Failover.Core.Detection;
+using Failover.Core.Membership;
+using Failover.Core.Voting;
+
+namespace Failover.Simulation.Nodes;
+
+/// <summary>The replicas of a process, which start and are deleted as the register places them.</summary>
+internal sealed partial class Process
+{
+    private readonly ReplicaDriver?[] _replicas;
+    private readonly HashSet<PartitionId> _deleting = [];
+
+    public IEnumerable<ReplicaDriver> Replicas => _replicas.OfType<ReplicaDriver>();
+
+    public NodeProfile Profile { get; }
+
+    public ReplicaDriver? ReplicaOf(PartitionId partition) => _replicas[partition.Value];
+
+    /// <summary>A live node's report, as this one has it.</summary>
+    public NodeReport? ReportOf(NodeId node) =>
+        _voter.Voter.Sights(Now).GetValueOrDefault(node) is { Verdict: Verdict.Alive } sight ? sight.Report : null;
+
+    /// <summary>Deleting takes time, and a crash before its end leaves the replica on disk.</summary>
+    public void Delete(ReplicaDriver replica)
+    {
+        _replicas[replica.Id.Value] = null;
+        _deleting.Add(replica.Id);
+        _world.For(
+            _machine,
+            _world.Now + _world.Scenario.DiskLatency + _world.SlowDisk(_machine),
+            () =>
+            {
+                _world.Delete(_machine, replica);
+                _deleting.Remove(replica.Id);
+                Tell(new VoterInput.ReplicaDeleted(replica.Id));
+            }
+        );
+    }
+
+    private void OpenFirstReplicas()
+    {
+        var opensAll = _machine.Speaks != LevelRange.Own || (_machine.Formation is null && !_machine.Joins);
+        for (var p = 0; p < _machine.Logs.Length && _machine.HasData; p++)
+        {
+            var partition = new PartitionId(p);
+            if (
+                opensAll
+                || _machine.Logs[p].Exists
+                || _machine.Acceptor.State?.ViewOf(partition)?.On(_machine.Name) is not null
+            )
+                Open(partition);
+        }
+    }
+
+    private void Open(PartitionId partition)
+    {
+        var log = _machine.Logs[partition.Value];
+        log.Exists = true;
+        _replicas[partition.Value] ??= new ReplicaDriver(_world, this, partition, log);
+    }
+
+    private void StartReplica(PartitionId partition)
+    {
+        if (_deleting.Contains(partition))
+            return;
+        Open(partition);
+        TellAcross(new VoterInput.ReplicaStarted(partition));
+    }
+
+    private void Ask(PartitionId partition, Func<RequestToken, ReplicaInput> request, Action<RequestOutcome> answered)
+    {
+        if (ReplicaOf(partition) is { } replica)
+            replica.Ask(request, answered);
+        else
+            answered(RequestOutcome.NotPrimary.Instance);
+    }
+}

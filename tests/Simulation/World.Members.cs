@@ -1,0 +1,173 @@
+using Failover.Core.Membership;
+using Failover.Monitor.Policy;
+using Failover.Simulation.Nodes;
+using Failover.Simulation.Scenarios;
+
+namespace Failover.Simulation;
+
+/// <summary>Operators who add, remove and replace nodes, and what the placement must look like in the end.</summary>
+internal sealed partial class World
+{
+    /// <summary>Lost for good after the healing.</summary>
+    private readonly HashSet<Machine> _lost = [];
+
+    /// <summary>The setting that processes start with.</summary>
+    public int Copies { get; private set; }
+
+    public string ZoneOf(Machine machine) => $"zone{machine.Index % Scenario.Zones}";
+
+    public void Delete(Machine machine, ReplicaDriver replica)
+    {
+        if (!IsFormer(machine) && !machine.IsOutsider)
+            Ledgers[replica.Id.Value].Deleted(replica.Self);
+        machine.Logs[replica.Id.Value] = NewLog();
+    }
+
+    /// <summary>Its process exits. Half of the time something starts it again.</summary>
+    public void Removed(NodeId node)
+    {
+        var machine = MachineOf(node);
+        After(
+            TimeSpan.FromMilliseconds(Random.Between(0, 100)),
+            () =>
+            {
+                if (Register.Newest!.StageOf(node) != MemberStage.Removed)
+                    return;
+                Crash(machine);
+                machine.IsSwitchedOff = Random.Below(2) == 0;
+                StartProcess(machine);
+            }
+        );
+    }
+
+    private void AdministerMembers(Fault fault, Machine machine)
+    {
+        switch (fault.Kind)
+        {
+            case FaultKind.AddNode:
+                ChangeMembers(Candidate(), null);
+                break;
+            case FaultKind.RemoveNode:
+                ChangeMembers(null, machine);
+                break;
+            case FaultKind.ReplaceNode:
+                ChangeMembers(Candidate(), machine);
+                break;
+            case FaultKind.RemoveAndAdd:
+                ChangeMembers(null, machine);
+                After(fault.For, () => ChangeMembers(machine, null));
+                break;
+            case FaultKind.ChangeCopies:
+                Copies = Random.Pick([0, Scenario.MinInSync, 2, 3]);
+                foreach (var each in Machines.Where(m => m.HasData))
+                    After(
+                        fault.For * Random.Unit(),
+                        () => CrashThenStart(each, TimeSpan.FromMilliseconds(20), wipe: false)
+                    );
+                break;
+            case FaultKind.ZoneOutage:
+                foreach (var each in Machines.Where(m => ZoneOf(m) == ZoneOf(machine)))
+                    CrashThenStart(each, fault.For, wipe: false);
+                break;
+            case FaultKind.Recover:
+                Recover(machine, fault.For);
+                break;
+            default:
+                AdministerVoters(fault, machine);
+                break;
+        }
+    }
+
+    private Machine? Candidate() =>
+        Machines.Where(m => m.HasData && !Stays(m) && !_lost.Contains(m)).ToArray() is [_, ..] some
+            ? Random.Pick(some)
+            : null;
+
+    private bool Stays(Machine machine) =>
+        Register.Newest?.Members.GetValueOrDefault(machine.Name)?.Stays ?? !machine.Joins;
+
+    /// <summary>With the checks of the real command, on what one node knows.</summary>
+    private void ChangeMembers(Machine? add, Machine? remove)
+    {
+        if (add is { IsSwitchedOff: true })
+        {
+            add.IsSwitchedOff = false;
+            StartProcess(add);
+        }
+
+        if (add == remove || Surviving()?.Process is not { State: { } state } at)
+            return;
+        var profile = add is null ? null : at.ReportOf(add.Name)?.Profile;
+        if (add is not null && profile is null)
+            return;
+
+        var change = new Change.ChangeMembers(profile is null ? null : (add!.Name, profile), remove?.Name);
+        if (
+            change.ApplyTo(state, new Signature(default, default)) is ChangeResult.Next { State: var next }
+            && (remove is null || new Roster(next, at.ReportOf).WhyNotRemove(remove.Name, allowFewVoters: true) is null)
+        )
+            at.Propose(change, _commandPatience, _ => { });
+    }
+
+    /// <summary>Two removals can pass the checks at once. The formation then keeps the data and waits for another node.</summary>
+    private void TidyMembers()
+    {
+        if (Register.Newest is not { Level.Value: > 0 } state)
+            return;
+        var needed = Math.Max(Scenario.MinInSync, Math.Max(1, state.Copies));
+        if (Machines.Count(m => m.HasData && Stays(m) && !_lost.Contains(m)) < needed)
+            ChangeMembers(Candidate(), null);
+        foreach (var machine in Machines.Where(m => m.IsSwitchedOff && state.StageOf(m.Name) != MemberStage.Removed))
+            ChangeMembers(machine, null);
+        if (Scenario.LastLoss == LastLoss.RemovedNode && _lost.FirstOrDefault(Stays) is { } dead)
+            ChangeMembers(null, dead);
+    }
+
+    /// <returns>False if the formation could not do without these machines.</returns>
+    private bool LoseForGood()
+    {
+        var state = Register.Newest!;
+        var first = Random.Pick([.. Machines.Where(Stays)]);
+        Machine[] lost =
+            Scenario.LastLoss == LastLoss.Zone ? [.. Machines.Where(m => ZoneOf(m) == ZoneOf(first))] : [first];
+        bool IsLeft(NodeId node) => !lost.Contains(MachineOf(node));
+        if (
+            Scenario.LastLoss == LastLoss.None
+            || !state.Electorate.IsMajority(v =>
+                IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
+            )
+            || state.Views.Values.Any(v => v.InSync.Count(r => IsLeft(r.Node)) < Scenario.MinInSync)
+        )
+            return false;
+
+        if (Logs)
+            Log($"LOST {string.Join(", ", lost.Select(m => m.Name))}");
+        _lost.UnionWith(lost);
+        foreach (var machine in lost)
+            Crash(machine);
+        return true;
+    }
+
+    private string? WhatIsMisplaced(FormationState state)
+    {
+        Machine[] holders = [.. Machines.Where(m => m.HasData && Stays(m) && m != _dead && !_lost.Contains(m))];
+        var isShort = holders.Length < Math.Max(state.Copies, Scenario.MinInSync);
+        if (state.Members.FirstOrDefault(m => m.Value.IsChanging && !isShort) is { Value: { } changing } entry)
+            return $"{entry.Key} is still {changing.Stage}";
+        if (Scenario.LastLoss == LastLoss.RemovedNode && _lost.Any(Stays))
+            return "the lost node is still a member";
+
+        var copies = state.Copies == 0 ? holders.Length : Math.Min(state.Copies, holders.Length);
+        var zones = Math.Min(copies, holders.DistinctBy(ZoneOf).Count());
+        foreach (var (partition, view) in state.Views)
+        {
+            Machine[] inSync = [.. view.InSync.Select(r => MachineOf(r.Node))];
+            if (inSync.Count(holders.Contains) != copies)
+                return $"partition {partition} does not have {copies} copies: {view}, placed on [{string.Join(", ", view.Placement)}]";
+            if (inSync.DistinctBy(ZoneOf).Count() < zones)
+                return $"partition {partition} is not in {zones} zones: {view}";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,52 @@
+using Failover.Simulation.Nodes;
+
+namespace Failover.Simulation;
+
+/// <summary>An operator rebuilds the formation from one node, and the former members come back all the same.</summary>
+internal sealed partial class World
+{
+    /// <summary>It goes on among the former members. No client reaches it, and the ledgers ignore it.</summary>
+    public FormationId? FormerFormation { get; private set; }
+
+    public bool IsFormer(Machine machine) => machine.Formation is { } formation && formation == FormerFormation;
+
+    private void Recover(Machine survivor, TimeSpan othersDownFor)
+    {
+        var known = new[] { survivor.Process?.State, survivor.Acceptor.State }.MaxBy(state => state?.Version);
+        if (
+            survivor is not { HasData: true, Process: { } process }
+            || known is null
+            || known.Formation != survivor.Formation
+            || Machines.Any(m => m.Formation is null && !m.Joins)
+        )
+            return;
+
+        foreach (var machine in Machines)
+            CrashThenStart(machine, machine == survivor ? TimeSpan.FromMilliseconds(10) : othersDownFor, wipe: false);
+        var wall = new WallTime((RestoredEpochs.First.Value / 1_000) + (long)Now.TotalMilliseconds + 10);
+        survivor.Acceptor = Recovery.Rebuild(
+            known,
+            new FormationId(Random.Guid()),
+            process.Profile,
+            new Signature(wall, survivor.Name),
+            partition => survivor.Logs[partition.Value] is var log ? (log.Data, log.Last.Epoch) : default
+        );
+        var state = survivor.Acceptor.State!;
+        survivor.Formation = state.Formation;
+        FormerFormation = state.Formation == known.Formation ? null : known.Formation;
+        Register.Recovered(state);
+    }
+
+    /// <summary>The former members get empty directories, and wait to be added.</summary>
+    private void ResetFormerMembers()
+    {
+        foreach (
+            var machine in Machines.Where(m => IsFormer(m) || (FormerFormation is not null && m.Formation is null))
+        )
+        {
+            Crash(machine);
+            Wipe(machine);
+            (machine.Acceptor, machine.Formation, machine.Joins) = (AcceptorState.Initial, null, true);
+        }
+    }
+}
