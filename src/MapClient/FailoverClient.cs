@@ -7,7 +7,7 @@ using Failover.Node;
 
 namespace Failover.Client;
 
-/// <summary>The formation's map for a program that is no node. It asks any node that lives, and waits while there is no primary.</summary>
+/// <summary>The formation's map for a program that is no node. It asks each key's primary or any live node, and waits while there is no primary.</summary>
 /// <remarks>
 /// Make one for a program and keep it. A write that is sent again, because its node died or fell silent, is carried out once. When
 /// nothing could be reached within <see cref="FailoverClientOptions.Timeout"/>, the reason is <c>no-primary</c>.
@@ -52,7 +52,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
 
     /// <inheritdoc/>
     public async Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation = default) =>
-        Entry<T>(await _http.SendAsync(new(HttpMethod.Get, PathOf(key)), cancellation).ConfigureAwait(false));
+        Entry<T>(await _http.SendAsync(About(key, HttpMethod.Get), cancellation).ConfigureAwait(false));
 
     /// <inheritdoc/>
     public Task<long> PutAsync<T>(string key, T value, CancellationToken cancellation = default) =>
@@ -83,14 +83,14 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
     public async Task<long> AddAsync(string key, long amount = 1, CancellationToken cancellation = default)
     {
         var body = string.Create(CultureInfo.InvariantCulture, $$"""{"add":{{amount}}}""");
-        var answer = await WriteAsync(new(HttpMethod.Post, PathOf(key), body), cancellation).ConfigureAwait(false);
+        var answer = await WriteAsync(About(key, HttpMethod.Post, body), cancellation).ConfigureAwait(false);
         return Accepted(answer).Value.GetInt64();
     }
 
     /// <inheritdoc/>
     public async Task<bool> DeleteAsync(string key, CancellationToken cancellation = default)
     {
-        var answer = await WriteAsync(new(HttpMethod.Delete, PathOf(key)), cancellation).ConfigureAwait(false);
+        var answer = await WriteAsync(About(key, HttpMethod.Delete), cancellation).ConfigureAwait(false);
         if (answer.IsMissing)
             return false;
         Check(answer);
@@ -107,7 +107,8 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         if (entries.Count == 0)
             return;
         var json = JsonSerializer.Serialize(entries, Json);
-        Check(await WriteAsync(new(HttpMethod.Patch, "/state", json), cancellation).ConfigureAwait(false));
+        var request = new ApiRequest(HttpMethod.Patch, "/state", json) { Key = entries.Keys.First() };
+        Check(await WriteAsync(request, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Ends connections. Requests that are under way fail.</summary>
@@ -124,7 +125,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         var json = JsonSerializer.Serialize(value, Json);
         var seconds =
             ttl == TimeSpan.Zero ? "" : string.Create(CultureInfo.InvariantCulture, $",\"ttl\":{ttl.TotalSeconds}");
-        var request = new ApiRequest(HttpMethod.Put, PathOf(key), $$"""{"value":{{json}}{{seconds}}}""");
+        var request = About(key, HttpMethod.Put, $$"""{"value":{{json}}{{seconds}}}""");
         return WriteAsync(request with { IfVersion = version }, cancellation);
     }
 
@@ -142,7 +143,8 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         }
     }
 
-    private static string PathOf(string key) => ApiRequest.PathOf(Checked(key));
+    private static ApiRequest About(string key, HttpMethod method, string? json = null) =>
+        new(method, ApiRequest.PathOf(Checked(key)), json) { Key = key };
 
     private static string Checked(string key) =>
         key.Length > 0 ? key : throw new MapException("bad-key", "the key is empty");

@@ -22,6 +22,10 @@ public sealed class FailoverClientOptions
     /// <summary>Sends the requests: for certificates of your own, for example. It is disposed with the client.</summary>
     public HttpMessageHandler? Handler { get; init; }
 
+    /// <summary>Whether requests go straight to each key's primary, at the address that <see cref="Nodes"/> announce for it.</summary>
+    /// <value>Default true. Unreachable addresses cost no time. Turn it off if every request must pass through a gateway.</value>
+    public bool RouteByKey { get; init; } = true;
+
     /// <summary>How long one node may stay silent before the next is tried; doubles with each round. Longer than a failover takes.</summary>
     internal TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

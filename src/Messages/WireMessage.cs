@@ -121,6 +121,25 @@ public sealed record RequestPart(long Id, int Length, ReadOnlyMemory<byte> Conte
 
 public sealed record NextPart(long Id) : IWireMessage;
 
+/// <summary>A step of a watch that one node reads from another node's replicas.</summary>
+internal sealed record WatchMessage(long Session, WatchStep Step, Bytes Payload = default) : IWireMessage;
+
+internal enum WatchStep
+{
+    /// <summary>Carries the request, and asks for the first events.</summary>
+    Open,
+    Next,
+
+    /// <summary>A reply with a batch of events, or the rest of one.</summary>
+    Events,
+
+    /// <summary>A reply with a slice of a large batch.</summary>
+    Part,
+
+    /// <summary>Ends a session. As a reply: it has ended.</summary>
+    Close,
+}
+
 /// <summary>The sender wants to make its application primary in this epoch, once the receiver's is none.</summary>
 public sealed record StepAside(NodeId From, Epoch Epoch) : IWireMessage;
 

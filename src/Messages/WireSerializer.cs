@@ -22,6 +22,7 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
     private const string StepAsideManifest = "S";
     private const string SteppedAsideManifest = "T";
     private const string ActorMessageManifest = "E";
+    private const string WatchManifest = "W";
 
     private readonly Passport _passport = Passport.Of(system);
 
@@ -41,6 +42,7 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
             StepAside => StepAsideManifest,
             SteppedAside => SteppedAsideManifest,
             ActorMessage => ActorMessageManifest,
+            WatchMessage => WatchManifest,
             _ => throw new SerializationException($"{o.GetType()} is not a wire message"),
         };
 
@@ -59,6 +61,12 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
             NextPart m => new Wire.MoreOfMapPb { Id = m.Id },
             StepAside m => AsideCodec.ToWire(m.From, m.Epoch),
             SteppedAside m => AsideCodec.ToWire(m.From, m.Epoch),
+            WatchMessage m => new Wire.WatchPb
+            {
+                Session = m.Session,
+                Step = (int)m.Step,
+                Payload = CommandCodec.Wrap(m.Payload),
+            },
             ActorMessage m => new Wire.ActorMessagePb
             {
                 Epoch = m.Epoch.Value,
@@ -99,6 +107,7 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
                 StepAsideManifest => AsideCodec.Asked(Wire.AsidePb.Parser.ParseFrom(bytes)),
                 SteppedAsideManifest => AsideCodec.Done(Wire.AsidePb.Parser.ParseFrom(bytes)),
                 ActorMessageManifest => ToActor(Wire.ActorMessagePb.Parser.ParseFrom(bytes)),
+                WatchManifest => ToWatch(Wire.WatchPb.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"unknown manifest '{manifest}'"),
             };
         }
@@ -114,6 +123,9 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
             throw new SerializationException($"malformed message '{manifest}': {malformed.Message}", malformed);
         }
     }
+
+    private static WatchMessage ToWatch(Wire.WatchPb wire) =>
+        new(wire.Session, (WatchStep)wire.Step, CommandCodec.Unwrap(wire.Payload));
 
     private static ActorMessage ToActor(Wire.ActorMessagePb wire) =>
         new(new Epoch(wire.Epoch), wire.Serializer, wire.Manifest, CommandCodec.Unwrap(wire.Content));

@@ -25,7 +25,7 @@ internal sealed class FakeNode : IAsyncDisposable
             context.Response.Headers["Failover-Position"] = Position;
             if (context.Request.Path == "/events")
                 context.Response.ContentType = "text/event-stream";
-            if (context.Request.Path == "/liveness")
+            if (context.Request.Path == "/liveness" && !context.Request.Headers.ContainsKey("Failover-Formation"))
                 return;
             using var reader = new StreamReader(context.Request.Body);
             var target = context.Features.Get<IHttpRequestFeature>()!.RawTarget;

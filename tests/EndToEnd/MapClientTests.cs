@@ -244,5 +244,45 @@ public sealed class MapClientTests(UsualFormation usual)
         Assert.NotNull(await cache.GetAsync($"{_key}/long"));
     }
 
+    [Fact]
+    public async Task A_client_that_knows_only_a_node_without_data_finds_the_primary_and_its_successor()
+    {
+        var (formation, cluster) = await usual.Whole();
+        var writes = new LastWrite();
+        using var client = new FailoverClient(
+            new FailoverClientOptions { Nodes = [formation.Node(Entry).Http], Handler = writes }
+        );
+        var count = 0;
+
+        await CountUntilAt(cluster.Primary()!);
+        formation.Kill(cluster.Primary()!);
+        await CountUntilAt(cluster.InSync().Single(node => node != cluster.Primary()));
+
+        Task CountUntilAt(string node) =>
+            UsualFormation.Until(
+                async () =>
+                {
+                    Assert.Equal(++count, await client.AddAsync(_key));
+                    return writes.Port == new Uri(formation.Node(node).Http).Port;
+                },
+                $"writes go to {node}"
+            );
+    }
+
     private static string[] Addresses(LocalFormation formation) => [.. formation.Nodes.Select(node => node.Http)];
+
+    private sealed class LastWrite() : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        public int Port { get; private set; }
+
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
+        {
+            if (request.Method == HttpMethod.Post)
+                Port = request.RequestUri!.Port;
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
 }

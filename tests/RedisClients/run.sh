@@ -4,7 +4,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 failover=$here/../../failover
-for program in npm node /usr/bin/python3 php ruby gcc jq; do
+for program in npm node /usr/bin/python3 php ruby gcc jq redis-cli; do
     command -v $program >/dev/null || { echo "NOT RUN: there is no $program; see tests/debian-packages.txt" >&2; exit 2; }
 done
 
@@ -40,4 +40,5 @@ node "$work/clients.mjs" "$failover" "$formation" || result=1
 across_a_kill "hiredis, told one node and by Sentinel" "$work/hiredis"
 across_a_kill "phpredis, and PHP's sessions" php -d zend.assertions=1 "$here/clients.php"
 across_a_kill "redis-rb by Sentinel, and redis-store" ruby "$here/clients.rb"
+"$here/cluster.sh" "$failover" "$work" || result=1
 exit $result

@@ -33,9 +33,6 @@ public sealed partial class Replica
         return _batch.Keys.DependsOnTime ? null : outcome;
     }
 
-    /// <summary>Executes a read on this replica's map, which may be behind the primary's.</summary>
-    internal RequestOutcome? Peek(Command read) => Execute(read, Time);
-
     /// <param name="isStamped">A time after the read's arrival is committed, so the read can use that time.</param>
     private void OnRead(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects, bool isStamped = false)
     {

@@ -9,7 +9,12 @@ internal sealed record ProblemDocument(string? Title, string? Detail, string? Re
 /// <summary>The interface's answer about a key that was read, written or counted up.</summary>
 internal sealed record KeyDocument(string? Key, JsonElement Value, long Version, bool Expired = false);
 
+internal sealed record RoutesDocument(string? Formation, int Partitions, RouteDocument?[]? Primaries);
+
+internal sealed record RouteDocument(string? Node, string? Http, int[]? Partitions);
+
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ProblemDocument))]
 [JsonSerializable(typeof(KeyDocument))]
+[JsonSerializable(typeof(RoutesDocument))]
 internal sealed partial class AnswersContext : JsonSerializerContext;

@@ -1,76 +1,16 @@
-using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
-using System.Text.Json;
 using Failover.Node;
 
 namespace Failover.Client.Api;
-
-/// <summary>One request of the HTTP interface. A read, or a write under a session, may be sent again; an operation would happen twice.</summary>
-internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json = null, ClientSession? Session = null)
-{
-    /// <summary>Compare and set: the version the key must have; 0: only if it is absent.</summary>
-    public long? IfVersion { get; init; }
-
-    /// <summary>Whether carrying it out twice is the same as once.</summary>
-    public bool IsIdempotent { get; init; } = Method == HttpMethod.Get;
-
-    public bool IsRepeatable => IsIdempotent || Session is not null;
-
-    /// <summary>Where a key is. Dots are escaped, too: "." and ".." would be path segments of their own.</summary>
-    public static string PathOf(string key) =>
-        "/kv-store/v1/kv/" + Uri.EscapeDataString(key).Replace(".", "%2E", StringComparison.Ordinal);
-}
-
-internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> Body)
-{
-    public bool IsSuccess => Status is >= 200 and < 300;
-
-    /// <summary>Whether an earlier attempt at the same write may have been carried out, even if this answer denies it.</summary>
-    public bool IsUncertain { get; init; }
-
-    /// <summary>A 404 that is not the interface's own (a proxy in between, a wrong address) must not read as "no such key".</summary>
-    public bool IsMissing => Status == 404 && Problem?.Reason == "not-found";
-
-    /// <summary>Null if this is not the interface's own refusal.</summary>
-    public ProblemDocument? Problem
-    {
-        get
-        {
-            try
-            {
-                return JsonSerializer.Deserialize(Body.Span, AnswersContext.Default.ProblemDocument);
-            }
-            catch (JsonException)
-            {
-                return null;
-            }
-        }
-    }
-
-    public MapException ToException() =>
-        Problem is { Reason: { } reason } problem
-            ? new(IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
-            : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
-}
-
-/// <summary>One client's writes, numbered, so that a repeated one is answered and not carried out again. One request at a time.</summary>
-internal sealed class ClientSession
-{
-    private long _request;
-
-    public string Id { get; } = Guid.NewGuid().ToString("N");
-
-    public string NextRequest() => (++_request).ToString(CultureInfo.InvariantCulture);
-}
 
 /// <summary>Sends a request to whichever node answers it. Any thread may use it.</summary>
 /// <remarks>
 /// Any node will do, since nodes route to the primary themselves. One that is gone, silent or answers 503 or 429 is left for the next
 /// one until the time is up: a caller sees a failover as a delay.
 /// </remarks>
-internal sealed class FormationClient : IDisposable
+internal sealed partial class FormationClient : IDisposable
 {
     /// <summary>After all nodes were asked; doubles with each round. Their <c>Retry-After</c> is a second, and a failover takes less.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
@@ -80,12 +20,9 @@ internal sealed class FormationClient : IDisposable
     private readonly FailoverClientOptions _options;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+    private readonly AuthenticationHeaderValue? _authorization;
+    private readonly KnownPositions _positions = new();
     private volatile Uri[] _endpoints;
-
-    /// <summary>
-    /// How far the log had come, for all that any node has said. It tells the retry of a write that is forgotten from a new write.
-    /// </summary>
-    private volatile string? _position;
 
     public FormationClient(IEnumerable<Uri> endpoints, FailoverClientOptions? options = null, TimeProvider? time = null)
     {
@@ -95,7 +32,9 @@ internal sealed class FormationClient : IDisposable
         _http = new HttpClient(_options.Handler ?? Handler()) { Timeout = Timeout.InfiniteTimeSpan };
         // One that was read from a file may have a byte-order mark and the end of its line.
         if (_options.Token?.Trim('\uFEFF', '\r', '\n') is { } token)
-            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+            _authorization = new AuthenticationHeaderValue("Bearer", token);
+        var requiresTls = _endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
+        Routes = _options.RouteByKey ? new(FetchRoutesAsync, ProbeAsync, requiresTls, _time) : null;
     }
 
     public IReadOnlyList<Uri> Endpoints => _endpoints;
@@ -137,8 +76,23 @@ internal sealed class FormationClient : IDisposable
     {
         var start = _time.GetTimestamp();
         // Every answer says how far the log has come, and this one costs little.
-        if (request.Session is not null && _position is null)
+        if (request.Session is not null && _positions.IsEmpty)
             await SendAsync(new(HttpMethod.Get, "/liveness"), cancel).ConfigureAwait(false);
+        // Of many partitions, an answer describes only its key's.
+        if (
+            request is { Session: not null, Key: { Length: > 0 } key }
+            && !_positions.IsEmpty
+            && _positions.Of(request.Slot) is null
+        )
+            await SendAsync(
+                    new(HttpMethod.Head, ApiRequest.PathOf(key) + "?consistency=stale")
+                    {
+                        Key = key,
+                        IsIdempotent = true,
+                    },
+                    cancel
+                )
+                .ConfigureAwait(false);
         var stamp = StampOf(request);
         var failures = new Dictionary<Uri, string>();
         ApiAnswer? unavailable = null;
@@ -147,7 +101,8 @@ internal sealed class FormationClient : IDisposable
         for (var patience = _options.AttemptTimeout; ; patience = patience < _options.Timeout ? patience * 2 : patience)
         {
             var isReached = false;
-            foreach (var endpoint in _endpoints)
+            var targets = TargetsOf(request);
+            foreach (var (endpoint, route) in targets)
             {
                 var left = _options.Timeout - _time.GetElapsedTime(start);
                 if (left <= TimeSpan.Zero)
@@ -157,13 +112,13 @@ internal sealed class FormationClient : IDisposable
                         {
                             IsUncertain = isUncertain,
                         };
-                var limit = request.IsRepeatable && _endpoints.Length > 1 && patience < left ? patience : left;
-                var attempt = await TryAsync(Message(request, endpoint, stamp, limit), limit, cancel)
-                    .ConfigureAwait(false);
+                var limit = request.IsRepeatable && targets.Length > 1 && patience < left ? patience : left;
+                var attempt = await TryAsync(request, (endpoint, route), stamp, limit, cancel).ConfigureAwait(false);
                 isReached |= attempt.MayHaveHappened;
                 if (attempt.Answer is { } answer && !IsPassing(answer, request))
                 {
-                    Prefer(endpoint);
+                    if (route is null)
+                        Prefer(endpoint);
                     if (
                         stamp is not { IsRepeated: false }
                         || answer is not { Status: 409, Problem.Reason: "session-expired" }
@@ -199,13 +154,17 @@ internal sealed class FormationClient : IDisposable
     /// <returns>Null when it did not answer in time.</returns>
     public async Task<ApiAnswer?> AskAsync(Uri endpoint, string path, TimeSpan limit, CancellationToken cancel) =>
         (
-            await TryAsync(Message(new(HttpMethod.Get, path), endpoint, null, limit), limit, cancel)
+            await TryAsync(Message(new(HttpMethod.Get, path), endpoint, null, limit), null, limit, cancel)
                 .ConfigureAwait(false)
         ).Answer;
 
     /// <summary>The body of an answer that does not end.</summary>
-    public Task<Stream> OpenAsync(Uri endpoint, string path, CancellationToken cancel) =>
-        _http.GetStreamAsync(new Uri(Name(endpoint) + path), cancel);
+    public async Task<Stream> OpenAsync(Uri endpoint, string path, CancellationToken cancel)
+    {
+        var response = await OpenEventsAsync(endpoint, path, null, cancel).ConfigureAwait(false);
+        using var refused = response.IsSuccessStatusCode ? null : response;
+        return await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(cancel).ConfigureAwait(false);
+    }
 
     /// <summary>Requests an event stream, and returns as soon as the headers arrive.</summary>
     public async Task<HttpResponseMessage> OpenEventsAsync(
@@ -216,6 +175,7 @@ internal sealed class FormationClient : IDisposable
     )
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, Name(endpoint) + path);
+        request.Headers.Authorization = _authorization;
         if (lastEventId is not null)
             request.Headers.Add("Last-Event-ID", lastEventId);
         return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);
@@ -223,17 +183,28 @@ internal sealed class FormationClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<Attempt> TryAsync(HttpRequestMessage message, TimeSpan limit, CancellationToken cancel)
+    /// <param name="route">If set, only an answer from its node counts.</param>
+    private async Task<Attempt> TryAsync(
+        HttpRequestMessage message,
+        Route? route,
+        TimeSpan limit,
+        CancellationToken cancel
+    )
     {
+        if (route is not null)
+            message.Headers.Add(FormationHeader, route.Formation);
         using var patience = new CancellationTokenSource(limit, _time);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
         try
         {
             using var response = await _http.SendAsync(message, timeout.Token).ConfigureAwait(false);
             var body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
-            if (response.Headers.TryGetValues("Failover-Position", out var position))
-                _position = position.First();
-            return new(new((int)response.StatusCode, message.RequestUri!, body), null, true);
+            if (route is not null && !ComesFrom(response, route))
+                return new(null, $"it is not {route.Node} of this formation", true);
+            if (HeaderOf(response, "Failover-Position") is { } position)
+                _positions.Learn(position);
+            var answer = new ApiAnswer((int)response.StatusCode, message.RequestUri!, body);
+            return new(answer, null, true, HeaderOf(response, "Failover-Primary"));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -277,9 +248,9 @@ internal sealed class FormationClient : IDisposable
         || (answer.Status is 502 or 504 && request.IsRepeatable);
 
     private Stamp? StampOf(ApiRequest request) =>
-        request.Session is { } session ? new(session.Id, session.NextRequest(), _position) : null;
+        request.Session is { } session ? new(session.Id, session.NextRequest(), _positions.Of(request.Slot)) : null;
 
-    private static HttpRequestMessage Message(ApiRequest request, Uri endpoint, Stamp? stamp, TimeSpan limit)
+    private HttpRequestMessage Message(ApiRequest request, Uri endpoint, Stamp? stamp, TimeSpan limit)
     {
         // The path is encoded already. Left alone, the library would take the key ".." for a way up, even when it is escaped.
         var target = new Uri(
@@ -287,6 +258,7 @@ internal sealed class FormationClient : IDisposable
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
         );
         var message = new HttpRequestMessage(request.Method, target);
+        message.Headers.Authorization = _authorization;
         // The node gives up a little before we do, so that it can still say why.
         message.Headers.Add("Failover-Timeout-Ms", $"{Math.Max(1, (long)(limit.TotalMilliseconds * 0.95) - 20)}");
         if (stamp is not null)
@@ -321,5 +293,5 @@ internal sealed class FormationClient : IDisposable
     /// <summary>The mark of one write, the same on every attempt but for what is not known at first.</summary>
     private sealed record Stamp(string Client, string Request, string? Since, bool IsRepeated = false);
 
-    private sealed record Attempt(ApiAnswer? Answer, string? Failure, bool MayHaveHappened);
+    private sealed record Attempt(ApiAnswer? Answer, string? Failure, bool MayHaveHappened, string? Primary = null);
 }

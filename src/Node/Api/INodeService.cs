@@ -15,6 +15,12 @@ internal interface INodeService
     /// <summary>How far each partition's log is known to have come, spelled for <c>Failover-Position</c>.</summary>
     string Reached { get; }
 
+    /// <summary>Replaces <see cref="Reached"/> in a response about this partition; null if that covers all partitions.</summary>
+    string? ReachedIn(PartitionId partition) => null;
+
+    /// <summary>Null until the node has joined. Cheap enough for every request.</summary>
+    Topology? Topology { get; }
+
     /// <summary>
     /// Carries out a write on the primary, wherever it is. During a failover the request is held and sent again
     /// under the same session until <paramref name="timeout"/> runs out.
@@ -53,14 +59,12 @@ internal interface INodeService
         Func<Bytes?>? substitute = null
     );
 
-    Task<ServiceAnswer<KeyPage>> ListKeys(
-        PartitionId partition,
-        Command.ListKeys request,
-        bool stale,
-        TimeSpan timeout
-    );
+    Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout);
 
-    /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from this node's own replica.</summary>
+    /// <inheritdoc cref="Failover.Redis.Routing.IFormation.CountLocal"/>
+    Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions);
+
+    /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from the nearest replica.</summary>
     Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>The whole map as one replica holds it.</summary>
@@ -73,7 +77,7 @@ internal interface INodeService
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Prepares a watch of the local replicas. A node without data refuses with <see cref="RefusalReason.Unreachable"/>.</summary>
+    /// <summary>Prepares a watch. It is refused with <see cref="RefusalReason.Unreachable"/> if only older releases have the data.</summary>
     Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
     ServiceAnswer<MembersDocument> Members { get; }

@@ -89,16 +89,40 @@ internal sealed partial class NodeService
         if (unroutable is not null)
             return unroutable;
         var partition = HashSlot.PartitionOf(key, Partitions);
-        if (stale && parts.Replica(partition) is null)
-            return new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; ask a data node for a stale read");
+        if (!stale)
+            return await ReadFrom(node: null, partition, key, timeout, cancellation).ConfigureAwait(false);
+
+        // The replica may stop while it is asked. The primary is the last resort.
+        var end = parts.Clock.Now + timeout;
+        if (Sources.Of(partition.Value).Take(1).ToArray() is [var nearest])
+        {
+            var patience = timeout < parts.ReplicaPatience ? timeout : parts.ReplicaPatience;
+            var read = await ReadFrom(nearest, partition, key, patience, cancellation).ConfigureAwait(false);
+            if (read.Refusal is null)
+                return read;
+        }
+
+        var left = (end - parts.Clock.Now).AtLeast(TimeSpan.Zero);
+        return await ReadFrom(node: null, partition, key, left, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="node">Null: the primary, linearizably.</param>
+    private async Task<ServiceAnswer<StoredValue?>> ReadFrom(
+        NodeId? node,
+        PartitionId partition,
+        Bytes key,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
         var asked = new Submission(
             ErrandKind.Read,
             partition,
             timeout,
-            e => stale ? new Request.Peek(e.Id, partition, key) : new Request.Read(e.Id, partition, key)
+            e => node is null ? new Request.Read(e.Id, partition, key) : new Request.Peek(e.Id, partition, key)
         )
         {
-            Node = stale ? Self : null,
+            Node = node,
         };
         var answer = await Submit(asked, cancellation).ConfigureAwait(false);
         return answer switch

@@ -39,26 +39,31 @@ internal sealed partial class NodeService
     public async Task<ServiceAnswer<KeyPage>> ListKeys(
         PartitionId partition,
         Command.ListKeys request,
-        bool stale,
         TimeSpan timeout
     )
     {
-        if (stale)
-        {
-            return
-                parts.Replica(partition) is { } replica
-                && await replica.Ask(request, timeout).ConfigureAwait(false)
-                    is RequestOutcome.Written { Result: CommandResult.Reply local }
-                ? KeyPage.Decode(local.Bytes)
-                : new Refusal(RefusalReason.Unreachable, $"{Self} holds no data");
-        }
-
         if (!Executes)
             return await Legacy.NamedPages.Read(this, partition, request, timeout).ConfigureAwait(false);
         var done = new TaskCompletionSource<ServiceAnswer<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
         Execute(partition, request, timeout, done.SetResult);
         var (page, refusal) = await done.Task.ConfigureAwait(false);
         return refusal is null ? KeyPage.Decode(page) : refusal;
+    }
+
+    public Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
+    {
+        var done = new TaskCompletionSource<(long, long)[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _loop.Post(() =>
+        {
+            var counts = new (long Keys, long Expiring)[KeyList.Databases];
+            foreach (var replica in partitions.Select(partition => parts.Local.Replicas[partition]))
+            {
+                for (var i = 0; i < counts.Length && replica?.CountKeys(i) is var (keys, expiring); i++)
+                    counts[i] = (counts[i].Keys + keys, counts[i].Expiring + expiring);
+            }
+            done.SetResult(counts);
+        });
+        return done.Task;
     }
 
     private sealed class Execution(

@@ -9,13 +9,24 @@ namespace Failover.Node.Api;
 /// <summary>The requests of the HTTP front, carried out by the node's actors.</summary>
 internal sealed partial class NodeService(NodeParts parts, NodeObserver observer) : INodeService
 {
+    private readonly TopologyCache _topology = new(parts);
+
     public NodeId Self => parts.Self;
 
     public Sites.SiteService? Sites { get; init; }
 
+    public ReplicaSources Sources { get; } = new(parts);
+
     public NodeSnapshot Current => NodePicture.Of(parts);
 
-    public string Reached => parts.Positions.Mark(parts.Board.Count);
+    public string Reached => ReachedIn(new PartitionId(0)) ?? parts.Positions.Mark(parts.Board.Count);
+
+    public string? ReachedIn(PartitionId partition) =>
+        parts.Board.Count > LogPositions.MostInOneMark && Executes
+            ? parts.Positions.Mark(partition, parts.Board.Count)
+            : null;
+
+    public Topology? Topology => _topology.Current;
 
     public void Tell(Core.Voting.NodeFigures figures) => parts.Board.Figures = figures;
 
@@ -41,9 +52,10 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
         if (refusal is not null)
             return refusal;
-        return parts.Replica(new PartitionId(0)) is null
+        var watcher = new Watcher(Sources, parts.Feed.Time, filter, parts.Knowledge.Formation, partitions);
+        return parts.Knowledge.State is { Executes: false } && watcher.Partitions.Any(p => !Sources.Of(p).Any())
             ? new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; watch on a data node")
-            : new Watcher(parts.Feed, filter, parts.Knowledge.Formation, partitions, parts.Positions.Of);
+            : watcher;
     }
 
     private int Partitions =>

@@ -142,7 +142,8 @@ internal sealed record NodeSettings
                 Host: failover.Required("redis.host"),
                 AnnouncedHost: Announced(failover, "redis.host", _ => true),
                 Port: failover.Int("redis.port", 0, 65_535),
-                Tls: failover.Bool("redis.tls")
+                Tls: failover.Bool("redis.tls"),
+                IsCluster: failover.Bool("redis.cluster")
             ),
             HugePages = failover.Bool("huge-pages"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
@@ -286,7 +287,7 @@ internal sealed record HandlerSettings(
 
 /// <param name="AnnouncedHost">The host that the others are told.</param>
 /// <param name="Port">0: nowhere.</param>
-internal sealed record RedisSettings(string Host, string AnnouncedHost, int Port, bool Tls = false)
+internal sealed record RedisSettings(string Host, string AnnouncedHost, int Port, bool Tls = false, bool IsCluster = false)
 {
     /// <summary>The port that the others are told.</summary>
     public string Url => Port == 0 ? "" : new UriBuilder(Tls ? "rediss" : "redis", AnnouncedHost, Port).Uri.ToString().TrimEnd('/');

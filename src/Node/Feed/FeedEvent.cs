@@ -7,6 +7,9 @@ internal abstract record FeedEvent
     /// <summary>Resumes the watch after this event. Null for notices and inside the listing of a prefix.</summary>
     public string? Id { get; init; }
 
+    /// <summary>On the way from a replica to the <see cref="Watcher"/>: the bookmarks that this event advances.</summary>
+    public Mark[] Marks { get; init; } = [];
+
     /// <param name="Value">Null if the key does not exist.</param>
     public sealed record Change(Bytes Key, Value? Value, long Version = 0, bool Expired = false) : FeedEvent;
 
@@ -18,7 +21,7 @@ internal abstract record FeedEvent
     {
         public static readonly Gap Compacted = new(
             "compacted",
-            "this node no longer has the changes after that position"
+            "no reachable replica has the changes after that position"
         );
         public static readonly Gap Diverged = new(
             "diverged",
@@ -26,6 +29,11 @@ internal abstract record FeedEvent
         );
         public static readonly Gap Foreign = new("foreign", "the position belongs to another formation, key or prefix");
     }
+
+    /// <summary>Ends the events of one node's replicas. The <see cref="Watcher"/> continues elsewhere, and does not pass it on.</summary>
+    /// <param name="Partitions">Those that the node cannot serve. None: a replica has stopped or installed a snapshot.</param>
+    /// <param name="Cause">Null if another attempt may succeed.</param>
+    public sealed record Interrupted(int[] Partitions, Gap? Cause = null) : FeedEvent;
 
     /// <summary>This node may be missing changes. They follow if it recovers.</summary>
     public sealed record Unavailable(string Detail) : FeedEvent;

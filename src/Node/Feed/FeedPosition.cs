@@ -13,6 +13,8 @@ internal readonly record struct Bookmark(Position Entry, int Delivered = 0)
     public override string ToString() => Delivered == 0 ? $"{Entry}" : $"{Entry}.{Delivered}";
 }
 
+internal readonly record struct Mark(int Partition, Bookmark Bookmark);
+
 /// <summary>An event ID: a bookmark for each watched partition. Log positions are the same on every replica.</summary>
 /// <param name="Scope">Identifies the formation and the filter. Bookmarks mean nothing outside it.</param>
 internal sealed partial record FeedPosition(uint Scope, Bookmark[] Bookmarks)

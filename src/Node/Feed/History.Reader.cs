@@ -1,7 +1,8 @@
 namespace Failover.Node.Feed;
 
 /// <summary>A log entry's matching changes: the last state of each key.</summary>
-internal sealed record MatchedEntry(int Partition, Position Position, FeedEvent.Change[] Changes);
+/// <param name="Index">Of its partition among the reader's.</param>
+internal sealed record MatchedEntry(int Index, Position Position, FeedEvent.Change[] Changes);
 
 internal sealed partial class History
 {
@@ -11,7 +12,10 @@ internal sealed partial class History
         private readonly History _history;
         private readonly KeyFilter _filter;
         private readonly Topic _topic;
-        private readonly int _firstPartition;
+        private readonly int[] _partitions;
+
+        /// <summary>Null where this node has no replica, and then <see cref="Seek"/> fails.</summary>
+        private readonly LogSpan[] _spans;
         private Signal _signal;
         private long _offset;
 
@@ -19,14 +23,16 @@ internal sealed partial class History
         private OrderedDictionary<Bytes, FeedEvent.Change>? _open;
         private int _openPartition;
 
-        public Reader(History history, KeyFilter filter, int firstPartition)
+        /// <param name="partitions">In ascending order.</param>
+        public Reader(History history, KeyFilter filter, int[] partitions)
         {
-            (_history, _filter, _firstPartition) = (history, filter, firstPartition);
+            (_history, _filter, _partitions) = (history, filter, partitions);
             lock (history._lock)
             {
                 if (!history._topics.TryGetValue(filter, out var topic))
                     history._index.Add(filter, history._topics[filter] = topic = new Topic());
                 topic.Readers++;
+                _spans = Array.ConvertAll(partitions, partition => history[partition]?.Span!);
                 (_topic, _offset) = (topic, history._head);
                 _signal = topic.Signal = history.Armed(topic.Signal);
             }
@@ -35,23 +41,33 @@ internal sealed partial class History
         /// <summary>Completes when <see cref="Read"/> may find more.</summary>
         public Task More { get; private set; } = Task.CompletedTask;
 
-        /// <summary>Moves back to the newest block from which every change after the bookmarks can be read.</summary>
-        /// <returns>Null on success.</returns>
-        public FeedEvent.Gap? Seek(Bookmark[] bookmarks)
+        /// <summary>A span has ended, and <see cref="Read"/> has returned all of its changes.</summary>
+        public bool IsFinished { get; private set; }
+
+        public bool HasEnded
         {
+            get
+            {
+                lock (_history._lock)
+                    return Array.Exists(_spans, span => span.HasEnded);
+            }
+        }
+
+        /// <summary>Moves back to the newest block from which every change after the bookmarks can be read. Call it first.</summary>
+        /// <param name="bookmarks">Null to stay at the head.</param>
+        /// <returns>Null on success.</returns>
+        public FeedEvent.Interrupted? Seek(Bookmark[]? bookmarks)
+        {
+            if (_partitions.Where((_, i) => _spans[i] is null).ToArray() is [_, ..] missing)
+                return new(missing);
+            if (bookmarks is null)
+                return null;
             lock (_history._lock)
             {
-                var number = _history._head >> 32;
-                for (var i = 0; i < bookmarks.Length; i++)
-                {
-                    while (_history._blocks[number].Preceding[_firstPartition + i] > bookmarks[i].Completed)
-                        if (--number < _history._oldestBlock)
-                            return FeedEvent.Gap.Compacted;
-                    if (!_history[_firstPartition + i]!.Contains(bookmarks[i].Entry))
-                        return FeedEvent.Gap.Diverged;
-                }
-                _offset = number << 32;
-                return null;
+                var gaps = bookmarks.Select(SeekOne).ToArray();
+                return Array.Find(gaps, gap => gap is not null) is { } first
+                    ? new([.. _partitions.Where((_, i) => gaps[i] == first)], first)
+                    : null;
             }
         }
 
@@ -71,8 +87,11 @@ internal sealed partial class History
                 {
                     More = (_open is null ? _signal : _history._advanced = _history.Armed(_history._advanced)).Task;
                     for (var i = 0; i < bookmarks.Length; i++)
-                        if (_history[_firstPartition + i]!.Published is var last && last > bookmarks[i].Entry)
-                            bookmarks[i] = new Bookmark(last);
+                    {
+                        IsFinished |= _spans[i].HasEnded;
+                        if (_spans[i].Published > bookmarks[i].Entry)
+                            bookmarks[i] = new Bookmark(_spans[i].Published);
+                    }
                     return [];
                 }
                 if (!_history._blocks.TryGetValue(_offset >> 32, out block))
@@ -97,6 +116,20 @@ internal sealed partial class History
             }
         }
 
+        private FeedEvent.Gap? SeekOne(Bookmark bookmark, int index)
+        {
+            var (span, number) = (_spans[index], _offset >> 32);
+            if (bookmark.Completed < span.Start.Sequence || number < _history._oldestBlock)
+                return FeedEvent.Gap.Compacted;
+            while (
+                number << 32 > span.From && _history._blocks[number].Preceding[_partitions[index]] > bookmark.Completed
+            )
+                if (--number < _history._oldestBlock)
+                    return FeedEvent.Gap.Compacted;
+            _offset = number << 32;
+            return span.Contains(bookmark.Entry) ? null : FeedEvent.Gap.Diverged;
+        }
+
         private List<MatchedEntry> Scan(HistoryBlock block, int from, int to)
         {
             List<MatchedEntry> entries = [];
@@ -107,14 +140,27 @@ internal sealed partial class History
                 // A replica that fails in the middle of an entry never ends it.
                 if (header.Partition != _openPartition)
                     (_open, _openPartition) = (null, header.Partition);
-                if (_filter.Matches(block.KeyAt(at)) && block.CopyAt(at) is var change)
+                if (
+                    _filter.Matches(block.KeyAt(at))
+                    && IndexOf(header.Partition, (_offset >> 32 << 32) + at) >= 0
+                    && block.CopyAt(at) is var change
+                )
                     (_open ??= [])[change.Key] = change;
                 if (_open is null || header.Entry == Position.Zero)
                     continue;
-                entries.Add(new(header.Partition, header.Entry, [.. _open.Values]));
+                if (IndexOf(header.Partition, (_offset >> 32 << 32) + at) is >= 0 and var index)
+                    entries.Add(new(index, header.Entry, [.. _open.Values]));
                 _open = null;
             }
             return entries;
         }
+
+        /// <returns>Negative if the record at this offset is not in one of this reader's spans.</returns>
+        private int IndexOf(int partition, long offset) =>
+            Array.BinarySearch(_partitions, partition) is >= 0 and var i
+            && offset >= _spans[i].From
+            && offset < _spans[i].To
+                ? i
+                : -1;
     }
 }

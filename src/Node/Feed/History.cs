@@ -39,6 +39,8 @@ internal sealed partial class History(long maxBytes, LargeValues large)
             Array.Resize(ref partitions, Math.Max(partitions.Length, partition.Value + 1));
             var feed = partitions[partition.Value] = new PartitionFeed(this, partition.Value, list);
             _partitions = partitions;
+            if (_blocks.Count == 0)
+                OpenBlock(0, keepBytes: 0);
             feed.Reset(at);
             return feed;
         }
@@ -66,21 +68,34 @@ internal sealed partial class History(long maxBytes, LargeValues large)
             for (var at = (int)_head; at < _current.Length && !_index.IsEmpty; at = _current.Next(at))
                 _index.Visit(_current.KeyAt(at), block + at, static (topic, offset) => topic.Signal?.Fire(offset));
             _head = block + _current.Length;
-            partition.Published = partition.Last;
+            partition.Span.Published = partition.Last;
             _advanced?.Fire(_head);
         }
     }
 
-    /// <summary>A snapshot has replaced a replica's data. Every reader is left in an evicted block, and so finds a gap.</summary>
-    public void Clear(PartitionFeed replaced)
+    /// <summary>Begins a new span of one partition. The history of the others is kept.</summary>
+    public void Restart(PartitionFeed partition, Position at)
     {
         lock (_lock)
         {
-            WakeAll();
-            replaced.Published = replaced.Last;
-            OpenBlock(0, keepBytes: 0);
+            End(partition);
+            partition.Span = new LogSpan(at, _head);
         }
     }
+
+    public void Detach(PartitionFeed partition)
+    {
+        lock (_lock)
+        {
+            End(partition);
+            if (_partitions[partition.Index] == partition)
+                _partitions[partition.Index] = null;
+        }
+    }
+
+    /// <inheritdoc cref="PartitionFeed.List"/>
+    public Task<PartitionListing?> List(int partition, Bytes? key) =>
+        this[partition]?.List(key) ?? Task.FromResult<PartitionListing?>(null);
 
     public void WakeAll()
     {
@@ -92,11 +107,18 @@ internal sealed partial class History(long maxBytes, LargeValues large)
         }
     }
 
-    /// <returns>Null if the partition has reached the position; otherwise a task that completes when it may have.</returns>
+    /// <returns>A task that completes when the partition may have reached the position. Null if it has, or has no replica here.</returns>
     public Task? WaitFor(int partition, Position position)
     {
         lock (_lock)
-            return this[partition]?.Published >= position ? null : (_advanced = Armed(_advanced)).Task;
+            return this[partition]?.Span.Published < position ? (_advanced = Armed(_advanced)).Task : null;
+    }
+
+    private void End(PartitionFeed partition)
+    {
+        Publish(partition);
+        partition.Span.To = _head;
+        WakeAll();
     }
 
     private Signal Armed(Signal? signal) => signal is { FiredAt: null } ? signal : new Signal(_head);

@@ -17,10 +17,9 @@ internal sealed record PartitionListing(Position At, IEnumerable<Item> Items)
 /// <param name="list">Reads the replica: one key, or all for null. Called from any thread.</param>
 internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Task<PartitionListing>> list) : IChangeSink
 {
-    private const int EpochsKept = 1_000;
+    private readonly TaskCompletionSource _detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The first known position of each epoch since the last reset.</summary>
-    private volatile Position[] _epochs = [];
+    public int Index => index;
 
     /// <summary>The last applied entry. Event loop only.</summary>
     public Position Last { get; private set; }
@@ -28,8 +27,8 @@ internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Tas
     /// <summary>An entry has reported changes and has not ended yet. Event loop only.</summary>
     public bool IsInEntry { get; private set; }
 
-    /// <summary>The last entry visible to watchers. Guarded by the history's lock.</summary>
-    public Position Published { get; set; }
+    /// <summary>The event loop replaces it under the history's lock.</summary>
+    public LogSpan Span { get; set; } = new(Position.Zero, 0);
 
     public void Changed(ChangeKind kind, in Item item)
     {
@@ -42,27 +41,35 @@ internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Tas
         if (IsInEntry)
             history.EndEntry(entry);
         if (entry.Epoch != Last.Epoch)
-            _epochs = [.. _epochs.TakeLast(EpochsKept), entry];
+            Span.BeginEpoch(entry);
         (Last, IsInEntry) = (entry, false);
     }
 
     public void Reset(Position at)
     {
-        (Last, IsInEntry, _epochs) = (at, false, [at]);
-        history.Clear(this);
+        history.Restart(this, at);
+        (Last, IsInEntry) = (at, false);
+    }
+
+    /// <summary>The replica has stopped. Watchers read its remaining changes, and continue at another one.</summary>
+    public void Detach()
+    {
+        history.Detach(this);
+        _detached.TrySetResult();
     }
 
     /// <summary>Makes the applied entries visible to watchers. Call it once per batch.</summary>
     public void Publish()
     {
-        if (Published != Last)
+        if (Span.Published != Last)
             history.Publish(this);
     }
 
-    public Task<PartitionListing> List(Bytes? key) => list(key);
-
-    /// <summary>Whether the log has this very entry, and not another epoch's at the same sequence.</summary>
-    public bool Contains(Position entry) =>
-        entry.Sequence <= Published.Sequence
-        && Array.FindLast(_epochs, first => first.Sequence <= entry.Sequence).Epoch == entry.Epoch;
+    /// <returns>Null if the replica has stopped, or does not reply.</returns>
+    public async Task<PartitionListing?> List(Bytes? key)
+    {
+        var listing = list(key);
+        await Task.WhenAny(listing, _detached.Task).ConfigureAwait(false);
+        return listing.IsCompletedSuccessfully ? await listing.ConfigureAwait(false) : null;
+    }
 }

@@ -15,34 +15,53 @@ internal sealed class PrefixListings(History history)
     public const int MaxCollected = 16_384;
 
     private readonly Lock _lock = new();
-    private HashSet<KeyFilter>? _waiting;
-    private Task<Dictionary<KeyFilter, Listing>>? _next;
+    private Requests? _waiting;
+    private Task<Scanned>? _next;
     private Task _rested = Task.CompletedTask;
 
+    private sealed record Requests(HashSet<KeyFilter> Filters, HashSet<int> Partitions);
+
+    /// <param name="Parts">Null for a partition whose replica has stopped.</param>
+    private sealed record Scanned(
+        Dictionary<int, PartitionListing?> Parts,
+        Dictionary<KeyFilter, List<(int Partition, Item Item)>> Matches
+    );
+
     /// <summary>Lists a state that is no older than this call.</summary>
-    public async Task<Listing> List(KeyFilter filter, int partitions)
+    /// <param name="partitions">In ascending order.</param>
+    /// <returns>Null if one of the replicas has stopped.</returns>
+    public async Task<Listing?> List(KeyFilter filter, int[] partitions)
     {
-        Task<Dictionary<KeyFilter, Listing>> scan;
+        Task<Scanned> scan;
         lock (_lock)
         {
             if (_waiting is null)
             {
                 var rested = new TaskCompletionSource();
-                _waiting = [];
-                (_next, _rested) = (ScanAfter(_rested, rested, _waiting, partitions), rested.Task);
+                _waiting = new([], []);
+                (_next, _rested) = (ScanAfter(_rested, rested, _waiting), rested.Task);
             }
-            _waiting.Add(filter);
+            _waiting.Filters.Add(filter);
+            _waiting.Partitions.UnionWith(partitions);
             scan = _next!;
         }
-        return (await scan.ConfigureAwait(false))[filter];
+
+        var scanned = await scan.ConfigureAwait(false);
+        var (parts, matches) = (
+            partitions.Select(p => scanned.Parts[p]).OfType<PartitionListing>().ToArray(),
+            scanned.Matches[filter]
+        );
+        if (parts.Length < partitions.Length)
+            return null;
+        return new(
+            Array.ConvertAll(parts, part => part.At),
+            matches.Count < MaxCollected
+                ? matches.Where(m => Array.BinarySearch(partitions, m.Partition) >= 0).Select(m => m.Item)
+                : parts.SelectMany(part => part.Items).Where(item => filter.Matches(item.Key.Span))
+        );
     }
 
-    private async Task<Dictionary<KeyFilter, Listing>> ScanAfter(
-        Task previous,
-        TaskCompletionSource rested,
-        HashSet<KeyFilter> filters,
-        int partitions
-    )
+    private async Task<Scanned> ScanAfter(Task previous, TaskCompletionSource rested, Requests requests)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         lock (_lock)
@@ -51,9 +70,9 @@ internal sealed class PrefixListings(History history)
         var start = Stopwatch.GetTimestamp();
         try
         {
-            var parts = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => history[p]!.List(null)));
+            var parts = await Task.WhenAll(requests.Partitions.Select(async p => (p, await history.List(p, null))));
             return await Task.Factory.StartNew(
-                () => Scan(parts, filters),
+                () => Scan(parts.ToDictionary(), requests.Filters),
                 default,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
@@ -67,27 +86,21 @@ internal sealed class PrefixListings(History history)
         }
     }
 
-    private static Dictionary<KeyFilter, Listing> Scan(PartitionListing[] parts, HashSet<KeyFilter> filters)
+    private static Scanned Scan(Dictionary<int, PartitionListing?> parts, HashSet<KeyFilter> filters)
     {
-        var matches = filters.ToDictionary(filter => filter, _ => new List<Item>());
-        var index = new FilterIndex<List<Item>>();
+        var matches = filters.ToDictionary(filter => filter, _ => new List<(int, Item)>());
+        var index = new FilterIndex<List<(int, Item)>>();
         foreach (var (filter, items) in matches)
             index.Add(filter, items);
 
-        var all = parts.SelectMany(part => part.Items);
-        foreach (var item in all)
-            index.Visit(item.Key.Span, item, Collect);
+        foreach (var (partition, part) in parts)
+        {
+            foreach (var item in part?.Items ?? [])
+                index.Visit(item.Key.Span, (partition, item), Collect);
+        }
+        return new(parts, matches);
 
-        var at = Array.ConvertAll(parts, part => part.At);
-        return matches.ToDictionary(
-            m => m.Key,
-            m => new Listing(
-                at,
-                m.Value.Count < MaxCollected ? m.Value : all.Where(item => m.Key.Matches(item.Key.Span))
-            )
-        );
-
-        static void Collect(List<Item> items, Item item)
+        static void Collect(List<(int, Item)> items, (int, Item) item)
         {
             if (items.Count < MaxCollected)
                 items.Add(item);

@@ -89,7 +89,7 @@ internal sealed partial class FormationWatch(
         };
         detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
         parts.Board.Outages = detector.Outages;
-        parts.Feed.Faults = [.. parts.Board.Partitions.Select(partition => WatchFault(parts.Board, partition))];
+        parts.Feed.Faults = [.. Enumerable.Range(0, parts.Board.Count).Select(p => WatchFault(parts.Board, new(p)))];
 
         foreach (var outage in detector.Outages ?? [])
         {

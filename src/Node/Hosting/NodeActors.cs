@@ -80,6 +80,7 @@ internal sealed partial class NodeActors : IDisposable
         _disk = disk;
         _system = system;
         _metrics = metrics;
+        PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };
         _log = loggers.CreateLogger<NodeActors>();
         _board = new StatusBoard(NodeSettings.MostPartitions) { Count = 0, WasStopped = disk.WasStopped };
         _positions = new LogPositions(_board, _sights);
@@ -137,7 +138,7 @@ internal sealed partial class NodeActors : IDisposable
 
     public NodeObserver Observer { get; }
 
-    public PubSub PubSub { get; } = new();
+    public PubSub PubSub { get; }
 
     public TailFiles Tails => _tails;
 

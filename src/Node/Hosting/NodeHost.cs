@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
+using Failover.Node.Feed;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
 using Failover.Node.Services;
@@ -86,8 +87,10 @@ internal sealed partial class NodeHost(
             _actors.PubSub,
             LoopDispatcher.LoopOf(_system, LoopDispatcher.Data)
         );
+        var sources = _service.Sources;
+        _system.ActorOf(Props.Create<WatchServer>(new Func<WatchRequest, LocalWatch>(sources.Local)), WatchServer.Name);
         if (settings.Redis.Port > 0)
-            _system.ActorOf(PeerMessages.Connect(_system, _service, _actors.PubSub), PeerMessages.Name);
+            _system.ActorOf(PeerMessages.Connect(_actors.Parts, _actors.PubSub), PeerMessages.Name);
         _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");

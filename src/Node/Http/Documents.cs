@@ -21,6 +21,11 @@ internal sealed record KeyValue(
 internal sealed record KeysDocument(
     IReadOnlyList<string> Keys, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Next);
 
+/// <param name="Primaries">The live nodes that lead partitions.</param>
+internal sealed record RoutesDocument(string Formation, int Partitions, IReadOnlyList<RouteDocument> Primaries);
+
+internal sealed record RouteDocument(string Node, string Http, IReadOnlyList<int> Partitions);
+
 internal sealed record KeyWritten(string Key, long Version, long Epoch);
 
 internal sealed record NewAmount([property: JsonRequired] long Add);
@@ -141,6 +146,7 @@ internal sealed class RawJson : JsonConverter<ReadOnlyMemory<byte>>
 [JsonSerializable(typeof(ImportLine))]
 [JsonSerializable(typeof(ImportDone))]
 [JsonSerializable(typeof(KeysDocument))]
+[JsonSerializable(typeof(RoutesDocument))]
 [JsonSerializable(typeof(KeyWritten))]
 [JsonSerializable(typeof(NewAmount))]
 [JsonSerializable(typeof(KeySum))]

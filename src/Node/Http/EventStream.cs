@@ -112,16 +112,11 @@ internal sealed class EventStream(
 
     public static void Begin(HttpResponse response)
     {
-        SetHeaders(response);
-        Text(response.BodyWriter, "retry: 1000\n\n");
-    }
-
-    public static void SetHeaders(HttpResponse response)
-    {
         response.ContentType = "text/event-stream";
         response.Headers.CacheControl = "no-cache";
         // nginx would otherwise hold events back until its buffer is full.
         response.Headers["X-Accel-Buffering"] = "no";
+        Text(response.BodyWriter, "retry: 1000\n\n");
     }
 
     private static void Event(PipeWriter output, NodeEvent happened)

@@ -26,7 +26,7 @@ internal static class HttpInterface
     {
         services.AddSingleton<InterfacePath>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
-        services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<WatchRelay>();
+        services.AddSingleton<LastHour>().AddSingleton<KeyStream>();
         // With it the program adds figures of its own to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>
@@ -59,6 +59,7 @@ internal static class HttpInterface
         api.MapGroup("").WithTags("State").MapImport();
         api.MapGroup("").WithTags("Roles").MapRoles();
         api.MapGroup("").WithTags("Views").MapViews();
+        api.MapGroup("").WithTags("Views").MapRoutes();
         api.MapGroup("").WithTags("Operations").MapOperations();
         api.MapGroup("").WithTags("Members").MapMembers();
         api.MapGroup("").WithTags("Members").MapNodes();

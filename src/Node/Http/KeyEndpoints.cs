@@ -36,7 +36,7 @@ internal static class KeyEndpoints
 
     private static async Task Get(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyPath.KeyOf(context, settings.Http.KeyBytes);
+        key = KeyOf(context, settings, node);
         var (request, response) = (context.Request, context.Response);
         var isStale = IsStale(request);
         var timeout = RequestHeaders.Timeout(request, settings.Http.RequestTimeout);
@@ -68,7 +68,7 @@ internal static class KeyEndpoints
     private static async Task Put(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
         var (request, response, http) = (context.Request, context.Response, settings.Http);
-        key = KeyPath.KeyOf(context, http.KeyBytes);
+        key = KeyOf(context, settings, node);
         var stamp = RequestHeaders.Stamp(request);
         var expected = RequestHeaders.ExpectedVersion(request);
         var timeout = RequestHeaders.Timeout(request, http.RequestTimeout);
@@ -93,7 +93,7 @@ internal static class KeyEndpoints
     /// <summary>Counts, however many do so at once.</summary>
     private static async Task<KeySum> Add(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyPath.KeyOf(context, settings.Http.KeyBytes);
+        key = KeyOf(context, settings, node);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         var body =
@@ -111,7 +111,7 @@ internal static class KeyEndpoints
 
     private static async Task Delete(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyPath.KeyOf(context, settings.Http.KeyBytes);
+        key = KeyOf(context, settings, node);
         var stamp = RequestHeaders.Stamp(context.Request);
         var expected = RequestHeaders.ExpectedVersion(context.Request);
         if (expected == 0)
@@ -126,6 +126,13 @@ internal static class KeyEndpoints
             context.Response.StatusCode = 204;
         else
             await Refuse(context, key, result);
+    }
+
+    private static string KeyOf(HttpContext context, NodeSettings settings, INodeService node)
+    {
+        var key = KeyPath.KeyOf(context, settings.Http.KeyBytes);
+        ClientRoutes.DescribeKey(context.Response, node, key);
+        return key;
     }
 
     /// <summary>The member <c>value</c> of the body, compact, and <c>ttl</c>, in seconds.</summary>

@@ -34,12 +34,7 @@ internal static class KeyListEndpoint
         for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)
         {
             var page = (
-                await node.ListKeys(
-                    new PartitionId(partition),
-                    new(0, from, wanted - keys.Count),
-                    stale: false,
-                    timeout
-                )
+                await node.ListKeys(new PartitionId(partition), new(0, from, wanted - keys.Count), timeout)
             ).OrProblem();
             keys.AddRange(page.Keys.Where(key => key.Span.StartsWith(start.Span)).Select(key => key.ToString()));
             (partition, from) = page.Next > 0 ? (partition, page.Next) : (partition + 1, 0);

@@ -1,16 +1,15 @@
 using System.Buffers;
 using System.Text.Json;
 using Failover.Node.Feed;
-using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
 /// <summary><c>GET /events?key=…</c> and <c>?prefix=…</c>: a watch as server-sent events. See docs/watches.md.</summary>
-internal sealed class KeyStream(INodeService node, NodeSettings settings, WatchRelay relay)
+internal sealed class KeyStream(INodeService node, NodeSettings settings)
 {
     /// <summary>Distinguishes this stream from that of an older release.</summary>
-    public const string ResumableHeader = "Failover-Resumable";
-    public const string PositionHeader = "Last-Event-ID";
+    private const string ResumableHeader = "Failover-Resumable";
+    private const string PositionHeader = "Last-Event-ID";
 
     private const int FlushBytes = 32 << 10;
 
@@ -31,10 +30,7 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings, WatchR
         if (!filter.IsPrefix)
             KeyPath.Check($"{filter.Text}", settings.Http.KeyBytes);
 
-        var opened = await node.Watch(filter, timeout, ending);
-        if (opened.Refusal?.Reason == RefusalReason.Unreachable && await relay.TryForward(context, ending))
-            return;
-        var watcher = opened.OrProblem();
+        var watcher = (await node.Watch(filter, timeout, ending)).OrProblem();
 
         // A node that was cut off a moment ago does not know it yet, but cannot read from the primary.
         if (after is null && request.Query["current"] == "true")

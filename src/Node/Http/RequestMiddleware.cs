@@ -17,6 +17,8 @@ internal sealed partial class RequestMiddleware(
     ILogger<RequestMiddleware> log
 )
 {
+    public const string PositionHeader = "Failover-Position";
+
     /// <summary>What proxies write down for "the client went away"; nobody reads it as an answer.</summary>
     private const int ClientClosedRequest = 499;
 
@@ -40,9 +42,10 @@ internal sealed partial class RequestMiddleware(
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
         headers["Failover-Node"] = _name;
-        headers["Failover-Position"] = node.Reached;
+        headers[PositionHeader] = node.Reached;
         try
         {
+            ClientRoutes.CheckFormation(context, node);
             CheckAccess(context.Request, endpoint);
             await next(context);
             if (!context.Response.HasStarted && Explain(context) is { } problem)

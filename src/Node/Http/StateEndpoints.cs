@@ -60,6 +60,7 @@ internal static class StateEndpoints
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         var update = await RequestBody.Read(context.Request, settings.Http, ParseUpdate);
+        ClientRoutes.DescribeKey(context.Response, node, update.Entries[0].Key);
         var (result, epoch) = (await node.Write(update, stamp, timeout, context.RequestAborted)).OrProblem();
         var updated = (CommandResult.Updated)result;
         return new UpdateDone(updated.Version, epoch.Value, updated.Count);

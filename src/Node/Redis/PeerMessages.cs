@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Akka.Actor;
+using Failover.Node.Routing;
 using Failover.Redis.Protocol;
 using Failover.Redis.Server;
 
@@ -36,7 +37,14 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
                 && channel <= message.Length - 4
         );
         Receive<byte[]>(
-            question => Sender.Tell(Pack(pubSub.Answer(Unpack(question)))),
+            question =>
+            {
+                var words = Unpack(question);
+                if (Words.ToWord(words[0]) == KeyspaceEvents.Forwarded)
+                    pubSub.KeyspaceEvents.Receive(words);
+                else
+                    Sender.Tell(Pack(pubSub.Answer(words)));
+            },
             message => message is [(byte)'*', ..]
         );
     }
@@ -45,34 +53,34 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
-    public static Props Connect(ActorSystem system, INodeService node, PubSub pubSub)
+    public static Props Connect(NodeParts parts, PubSub pubSub)
     {
-        var provider = ((ExtendedActorSystem)system).Provider;
-        pubSub.TellOthers = Broadcast(_ => true);
-        pubSub.TellNodesWithoutData = Broadcast(other => !other.Roles.Contains(NodeInfo.DataRole));
+        pubSub.TellOthers = (channel, text) => Tell(Others(), Pack(channel, text));
+        pubSub.KeyspaceEvents.Forward = (partition, words) =>
+        {
+            var view = parts.Knowledge.State?.ViewOf(new PartitionId(partition));
+            Tell(Others().Where(node => view?.On(node) is null), Pack(words));
+        };
         pubSub.Others = () =>
-            Others(other => other.Reachability == "reachable")
-                .Select<IActorRef, AskPeer>(peer => question => Ask(peer, Pack(question)));
+            Others()
+                .Where(node =>
+                    parts.Sights.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive }
+                )
+                .Select<NodeId, AskPeer>(node => question => Ask(ActorOf(node), Pack(question)));
         return Props.Create(() => new PeerMessages(pubSub));
 
-        // It is called on the event loop, where listing the members each time would cost too much.
-        Action<byte[], byte[]> Broadcast(Func<NodeView, bool> filter)
-        {
-            var (peers, listedAt) = (Array.Empty<IActorRef>(), 0L);
-            return (channel, text) =>
-            {
-                if (TimeProvider.System.GetElapsedTime(listedAt) > TimeSpan.FromMilliseconds(10))
-                    (peers, listedAt) = ([.. Others(filter)], TimeProvider.System.GetTimestamp());
-                var message = Pack(channel, text);
-                foreach (var peer in peers)
-                    peer.Tell(message, ActorRefs.NoSender);
-            };
-        }
+        IEnumerable<NodeId> Others() =>
+            from other in parts.Directory.Nodes.Values
+            where other.Node != parts.Self && other.Redis.Length > 0
+            select other.Node;
 
-        IEnumerable<IActorRef> Others(Func<NodeView, bool> filter) =>
-            from other in node.Current.Nodes
-            where other.Node != node.Self && other is { Redis: not null, Address: not null } && filter(other)
-            select provider.ResolveActorRef($"{other.Address}/user/{Name}");
+        IActorRef ActorOf(NodeId node) => parts.Directory.Actor(node, Name) ?? ActorRefs.Nobody;
+
+        void Tell(IEnumerable<NodeId> nodes, byte[] message)
+        {
+            foreach (var node in nodes)
+                ActorOf(node).Tell(message, ActorRefs.NoSender);
+        }
     }
 
     protected override void PreStart() =>

@@ -29,7 +29,11 @@ internal sealed class RedisConnections(
                     settings.Http.AuthToken.Length == 0 ? null : new AccessToken(settings.Http.AuthToken).Matches,
                 Extension = new SentinelCommands(node, settings.Service.Name, pubSub).Run,
             },
-            new RedisFormation(node, settings.Http.RequestTimeout),
+            new RedisFormation(
+                node,
+                settings.Http.RequestTimeout,
+                settings.Redis.IsCluster ? new(node, TimeProvider.System) : null
+            ),
             pubSub,
             loop,
             TimeProvider.System

@@ -5,10 +5,13 @@ using Failover.Redis.Routing;
 namespace Failover.Node.Redis;
 
 /// <summary>Gives the Redis server this node's router, and translates refusals into Redis' error codes.</summary>
-internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFormation
+/// <param name="slots">Null outside cluster mode.</param>
+internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMaps? slots) : IFormation
 {
     public int Partitions => node.KnownPartitions;
     public bool Executes => node.Executes;
+    public bool IsCluster => slots is not null;
+    public SlotMap? Slots => slots?.Current;
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
 
     public async Task<int> CountPartitions()
@@ -38,8 +41,10 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout) : IFor
             substitute
         );
 
-    public Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale) =>
-        OrError(node.ListKeys(new PartitionId(partition), request, isStale, timeout));
+    public Task<KeyPage> ListKeys(int partition, Command.ListKeys request) =>
+        OrError(node.ListKeys(new PartitionId(partition), request, timeout));
+
+    public Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions) => node.CountLocal(partitions);
 
     public Task<StoredValue?> Read(Bytes key) => OrError(node.Read(key, stale: false, timeout, default));
 

@@ -17,6 +17,10 @@ internal sealed partial class DataActor : IChangeSink
 
     private sealed record Sweep;
 
+    /// <summary>On the event loop. The counts include expired keys that have not been deleted yet.</summary>
+    public (long Keys, long Expiring) CountKeys(int database) =>
+        _replica.Entries.Database(database) is { } table ? (table.Count, table.Expiring) : default;
+
     void IChangeSink.Changed(ChangeKind kind, in Item item)
     {
         _feed.Changed(kind, item);
@@ -24,7 +28,14 @@ internal sealed partial class DataActor : IChangeSink
     }
 
     void IChangeSink.Notified(Bytes key, Bytes name) =>
-        _setup.PubSub.Notify(key, name, _replica.Entries.Settings.Events, _replica.IsLeading);
+        _setup.PubSub.KeyspaceEvents.Notify(
+            _setup.Options.Partition.Value,
+            _feed.Last.Sequence + 1,
+            key,
+            name,
+            _replica.Entries.Settings.Events,
+            _replica.IsLeading
+        );
 
     void IChangeSink.Applied(Position entry)
     {
@@ -33,6 +44,18 @@ internal sealed partial class DataActor : IChangeSink
     }
 
     void IChangeSink.Reset(Position at) => _feed.Reset(at);
+
+    private void OnBecame(ReplicaRole role)
+    {
+        if (role is ReplicaRole.Standby or ReplicaRole.Promoting or ReplicaRole.Primary)
+            _setup.PubSub.KeyspaceEvents.UseLog(_setup.Options.Partition.Value, isLocal: true);
+    }
+
+    private void StopReporting()
+    {
+        _feed.Detach();
+        _setup.PubSub.KeyspaceEvents.UseLog(_setup.Options.Partition.Value, isLocal: false);
+    }
 
     /// <summary>A poll only says when to try again, so it needs neither the primary's role nor its lease.</summary>
     private void OnPoll(Request.Write poll, IActorRef? sender)

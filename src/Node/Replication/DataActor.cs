@@ -72,7 +72,6 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
         Receive<Sweep>(OnSweep);
         Receive<ReplySent>(OnReplySent);
-        Receive<Command.ListKeys>(m => Sender.Tell(Current().Peek(m)));
         Receive<CheckpointDue>(_ => TakeCheckpoint());
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<MemoryShare>(OnMemoryShare);
@@ -107,6 +106,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     protected override void PostStop()
     {
         _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
+        StopReporting();
         _batched.Clear();
         _wakeUp.At(null);
         _sweep.At(null);
@@ -213,6 +213,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _store!.Install(install.Snapshot);
                 break;
             case ReplicaEffect.Became became:
+                OnBecame(became.Role);
                 Announce(Doing(became.Role), $"in epoch {became.Epoch}");
                 break;
             case ReplicaEffect.Propose or ReplicaEffect.ReleaseLease:

@@ -11,6 +11,9 @@ namespace Failover.Node.Routing;
 /// </summary>
 internal sealed class LogPositions(StatusBoard board, PeerSights sights)
 {
+    /// <summary>A longer list takes too long to build for each response, and exceeds the header limits of common proxies.</summary>
+    public const int MostInOneMark = 128;
+
     private const int LongestMark = 32_768;
 
     /// <returns>Null if nothing was heard of the partition.</returns>
@@ -25,12 +28,26 @@ internal sealed class LogPositions(StatusBoard board, PeerSights sights)
             ? (Of(new PartitionId(0)) ?? Position.Zero).ToString()
             : string.Join(',', Enumerable.Range(0, partitions).Select(i => Of(new PartitionId(i)) ?? Position.Zero));
 
+    /// <summary>The position of one partition among many.</summary>
+    public string Mark(PartitionId partition, int partitions) =>
+        $"{partition}/{partitions}={Of(partition) ?? Position.Zero}";
+
+    /// <param name="positions">From partition 0 on. Those before the one that a mark names are zero.</param>
     public static bool TryParse(string mark, [NotNullWhen(true)] out IReadOnlyList<Position>? positions)
     {
         positions = null;
         if (mark.Length > LongestMark)
             return false;
         var read = new List<Position>();
+        if (
+            mark.Split('/', '=') is [var partition, _, var only]
+            && Number(partition) is < NodeSettings.MostPartitions and var skipped
+        )
+        {
+            read.AddRange(Enumerable.Repeat(Position.Zero, (int)skipped));
+            mark = only;
+        }
+
         foreach (var part in mark.Split(','))
         {
             if (

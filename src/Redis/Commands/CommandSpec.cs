@@ -44,6 +44,12 @@ internal sealed record CommandSpec(string Name, int Arity, Traits Traits = Trait
 
     public bool Has(Traits any) => (Traits & any) != 0;
 
+    /// <returns>Null if the request names no key.</returns>
+    public Bytes? RoutingKeyIn(ReadOnlySpan<Bytes> request) =>
+        Has(Traits.Key) ? KeyIn(request)
+        : Has(Traits.RunsScript) && request.Length > 3 && !request[2].Is("0"u8) ? request[3]
+        : default(Bytes?);
+
     /// <returns>The default if the request is malformed.</returns>
     public Bytes KeyIn(ReadOnlySpan<Bytes> request) =>
         (KeyAt == AfterStreams ? Words.IndexOf(request, "STREAMS"u8) + 1 : KeyAt) is var index && index < request.Length

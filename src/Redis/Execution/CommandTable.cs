@@ -11,7 +11,7 @@ namespace Failover.Redis.Execution;
 
 internal static class CommandTable
 {
-    private static readonly CommandSpec[] All =
+    public static readonly CommandSpec[] All =
     [
         .. StringCommands.All,
         .. HashCommands.All,
@@ -42,9 +42,10 @@ internal static class CommandTable
     }
 
     /// <summary>Finds a request's command, and checks its arity.</summary>
-    public static CommandSpec Resolve(ReadOnlySpan<Bytes> request)
+    /// <param name="other">Finds commands that extend or replace those of this table.</param>
+    public static CommandSpec Resolve(ReadOnlySpan<Bytes> request, Func<Bytes, CommandSpec?>? other = null)
     {
-        var spec = Find(request[0]) ?? throw Unknown(request);
+        var spec = other?.Invoke(request[0]) ?? Find(request[0]) ?? throw Unknown(request);
         if (request.Length == 1 || spec.Subcommands is null)
             return Allows(spec.Arity, request.Length) ? spec : throw Errors.Arity(spec.Name);
         var name = Encoding.UTF8.GetString(request[1].Span);

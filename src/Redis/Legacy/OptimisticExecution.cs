@@ -128,7 +128,12 @@ internal sealed class OptimisticExecution(
     {
         var searches = _listed.Where(search => search.Value is null).Select(search => search.Key).ToArray();
         foreach (var search in searches)
-            _listed[search] = await formation.Matching(search.Database, search.Pattern, executor.Limits.ReplyBytes);
+            _listed[search] = await formation.Matching(
+                await formation.AllPartitions(),
+                search.Database,
+                search.Pattern,
+                executor.Limits.ReplyBytes
+            );
         var chunks = _missing.Chunk(256).ToArray();
         _missing.Clear();
         foreach (var keys in chunks)

@@ -12,6 +12,12 @@ internal interface IFormation
     /// <summary>The fewest in-sync standbys of any partition.</summary>
     int Standbys { get; }
 
+    /// <summary>Whether the node presents itself as a master of a Redis Cluster.</summary>
+    bool IsCluster { get; }
+
+    /// <summary>Null outside cluster mode, and until the node has joined.</summary>
+    SlotMap? Slots { get; }
+
     /// <summary>Waits until the node has joined.</summary>
     Task<int> CountPartitions();
 
@@ -23,7 +29,10 @@ internal interface IFormation
     /// <param name="substitute">Asked on the event loop before each attempt. A read-only payload that it returns is sent instead.</param>
     void Submit(int partition, Command.Execute request, Action<Bytes, Failure?> done, Func<Bytes?>? substitute = null);
 
-    Task<KeyPage> ListKeys(int partition, Command.ListKeys request, bool isStale = false);
+    Task<KeyPage> ListKeys(int partition, Command.ListKeys request);
+
+    /// <summary>Counts the keys of each database in this node's replicas of these partitions, without waiting for a primary.</summary>
+    Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions);
 
     Task<StoredValue?> Read(Bytes key);
 

@@ -4,11 +4,25 @@ namespace Failover.Redis.Routing;
 internal static class KeyPages
 {
     private const int PageKeys = 500;
+    private const int CountedAtOnce = 32;
+
+    public static async Task<int[]> AllPartitions(this IFormation formation) =>
+        [.. Enumerable.Range(0, await formation.CountPartitions())];
+
+    /// <summary>The partitions that a command without keys covers. Cluster clients send it to every master, and merge the replies.</summary>
+    public static async Task<int[]> OwnPartitions(this IFormation formation) =>
+        formation.IsCluster ? (await formation.AwaitSlots()).OwnPartitions : await formation.AllPartitions();
+
+    public static async Task<SlotMap> AwaitSlots(this IFormation formation)
+    {
+        await formation.CountPartitions();
+        return formation.Slots ?? throw new ErrorReplyException("CLUSTERDOWN this node has not joined a formation yet");
+    }
 
     /// <summary>The keys of one page are in one partition.</summary>
-    public static async IAsyncEnumerable<Bytes[]> Pages(this IFormation formation, int database)
+    public static async IAsyncEnumerable<Bytes[]> Pages(this IFormation formation, int[] partitions, int database)
     {
-        for (var partition = 0; partition < await formation.CountPartitions(); partition++)
+        foreach (var partition in partitions)
         {
             var cursor = 0u;
             do
@@ -20,10 +34,16 @@ internal static class KeyPages
         }
     }
 
-    public static async Task<List<Bytes>> Matching(this IFormation formation, int database, Glob pattern, long maxBytes)
+    public static async Task<List<Bytes>> Matching(
+        this IFormation formation,
+        int[] partitions,
+        int database,
+        Glob pattern,
+        long maxBytes
+    )
     {
         var (found, bytes) = (new List<Bytes>(), 0L);
-        await foreach (var page in formation.Pages(database))
+        await foreach (var page in formation.Pages(partitions, database))
         {
             foreach (var key in page.Where(key => pattern.Matches(key.Span)))
             {
@@ -36,21 +56,17 @@ internal static class KeyPages
         return found;
     }
 
-    /// <param name="isStale">Counts this node's replicas, without waiting for a primary.</param>
-    public static async Task<(long Keys, long Expiring)> Count(
-        this IFormation formation,
-        int database,
-        bool isStale = false
-    )
+    public static async Task<long> Count(this IFormation formation, int[] partitions, int database)
     {
-        var (keys, expiring) = (0L, 0L);
-        var partitions = isStale ? formation.Partitions : await formation.CountPartitions();
-        for (var partition = 0; partition < partitions; partition++)
+        var keys = 0L;
+        foreach (var some in partitions.Chunk(CountedAtOnce))
         {
-            var page = await formation.ListKeys(partition, new(database, 0, 0), isStale);
-            (keys, expiring) = (keys + page.Count, expiring + page.Expiring);
+            var pages = await Task.WhenAll(
+                some.Select(partition => formation.ListKeys(partition, new(database, 0, 0)))
+            );
+            keys += pages.Sum(page => page.Count);
         }
 
-        return (keys, expiring);
+        return keys;
     }
 }

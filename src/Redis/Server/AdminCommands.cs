@@ -28,7 +28,11 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
         if (args[0].Is("SET"u8))
         {
             StoreSettings.Default.With(args.AsSpan(1));
-            await router.OnEveryPartition(new Unit(UnitKind.Configure).Encode(args.AsSpan(1)), writes: true);
+            await router.OnEach(
+                await formation.AllPartitions(),
+                new Unit(UnitKind.Configure).Encode(args.AsSpan(1)),
+                writes: true
+            );
         }
 
         return Reply.Ok;
@@ -44,7 +48,11 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
                 $"ERR unknown subcommand or wrong number of arguments for '{args[0]}'. Try SLOWLOG HELP."
             ),
         };
-        var logs = await router.OnEveryPartition(new Unit(UnitKind.SlowLog).Encode(args[0]), writes: false);
+        var logs = await router.OnEach(
+            await formation.OwnPartitions(),
+            new Unit(UnitKind.SlowLog).Encode(args[0]),
+            writes: false
+        );
         var entries = logs.SelectMany(log => EncodedReplies.Elements(log) ?? [])
             .OrderByDescending(entry =>
                 EncodedReplies.Scalar(EncodedReplies.Elements(entry.Text)![1].Text)?.ToNumber()

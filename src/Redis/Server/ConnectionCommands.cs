@@ -100,7 +100,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
             Reply.Bulk("id"),
             Reply.Integer(client.Id),
             Reply.Bulk("mode"),
-            Reply.Bulk(ServerInfo.ModeFor(client)),
+            Reply.Bulk(info.ModeFor(client)),
             Reply.Bulk("role"),
             Reply.Bulk(ServerInfo.Role),
             Reply.Bulk("modules"),

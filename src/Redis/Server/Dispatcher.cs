@@ -31,7 +31,10 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
                 && CommandTable.Find(request[0])?.Name is not ("AUTH" or "HELLO" or "QUIT" or "RESET")
             )
                 pipeline.Add(Reply.Error("NOAUTH Authentication required."));
-            else if (Route(CommandTable.Resolve(request), request) is { } reply)
+            else if (
+                Route(CommandTable.Resolve(request, server.Cluster is null ? null : ClusterCommands.Find), request) is
+                { } reply
+            )
                 pipeline.Add(reply);
         }
         catch (ErrorReplyException error)
@@ -47,6 +50,12 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         client.LastCommand = spec.Name;
         if (client.SeesSentinel is null && spec.Name is not ("AUTH" or "HELLO" or "PING" or "INFO"))
             client.SeesSentinel = spec.Name == "SENTINEL";
+        if (server.Cluster?.Redirect(spec, request) is { } redirection)
+        {
+            _transaction.IsBroken = _transaction.IsOpen;
+            return redirection;
+        }
+
         if (spec.Has(Traits.RunsScript) && !_transaction.IsBroken)
             request = server.Scripts.Prepare(spec, request, _transaction);
         if (_transaction.IsOpen)

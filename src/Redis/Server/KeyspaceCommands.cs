@@ -13,8 +13,15 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
     public async Task<Reply?> Run(string name, Bytes[] args, int database) =>
         name switch
         {
-            "DBSIZE" => Reply.Integer((await formation.Count(database)).Keys),
-            "KEYS" => Reply.Strings(await formation.Matching(database, new Glob(args[0]), limits.ReplyBytes)),
+            "DBSIZE" => Reply.Integer(await formation.Count(await formation.OwnPartitions(), database)),
+            "KEYS" => Reply.Strings(
+                await formation.Matching(
+                    await formation.OwnPartitions(),
+                    database,
+                    new Glob(args[0]),
+                    limits.ReplyBytes
+                )
+            ),
             "SCAN" => await Scan(
                 ScanOptions.ToCursor(args[0]),
                 ScanOptions.Parse(args.AsSpan(1), hasType: true),
@@ -29,8 +36,10 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
     /// <param name="cursor">The partition in the upper half, and its own cursor in the lower.</param>
     private async Task<Reply> Scan(ulong cursor, ScanOptions options, int database)
     {
-        var (partition, partitions) = (cursor >> 32, (ulong)await formation.CountPartitions());
-        if (partition >= partitions)
+        // A partition that was begun is finished, even if another node leads it by now.
+        var own = await formation.OwnPartitions();
+        var partition = cursor == 0 ? (ulong)own.FirstOrDefault(int.MaxValue) : cursor >> 32;
+        if (partition >= (ulong)formation.Partitions)
             return ScanOptions.Page(0, []);
         var page = await formation.ListKeys((int)partition, new(database, (uint)cursor, options.Count));
         var keys = Array.FindAll(page.Keys, key => options.Pattern.Matches(key.Span));
@@ -45,20 +54,27 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         }
 
         return ScanOptions.Page(
-            page.Next != 0 ? (partition << 32) + page.Next : ((partition + 1) % partitions) << 32,
+            page.Next != 0
+                ? (partition << 32) + page.Next
+                : (ulong)Array.Find(own, next => next > (int)partition) << 32,
             keys.Select(Reply.Bulk)
         );
     }
 
     private async Task<Reply> RandomKey(int database)
     {
-        var partitions = await formation.CountPartitions();
-        var first = RandomNumberGenerator.GetInt32(partitions);
+        var own = await formation.OwnPartitions();
+        if (own is [])
+            return Reply.Null;
+        var first = RandomNumberGenerator.GetInt32(own.Length);
         // The first partition is asked twice: all its keys may precede the random cursor.
-        for (var i = 0; i <= partitions; i++)
+        for (var i = 0; i <= own.Length; i++)
         {
             var cursor = i == 0 ? (uint)RandomNumberGenerator.GetInt32(int.MaxValue) * 2 : 0;
-            if ((await formation.ListKeys((first + i) % partitions, new(database, cursor, 16))).Keys is [_, ..] keys)
+            if (
+                (await formation.ListKeys(own[(first + i) % own.Length], new(database, cursor, 16))).Keys
+                is [_, ..] keys
+            )
                 return Reply.Bulk(keys[RandomNumberGenerator.GetInt32(keys.Length)]);
         }
 
@@ -69,7 +85,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
     {
         foreach (var database in databases)
         {
-            await foreach (var page in formation.Pages(database))
+            await foreach (var page in formation.Pages(await formation.OwnPartitions(), database))
             {
                 foreach (var keys in page.Chunk(1000))
                     await formation.Write(

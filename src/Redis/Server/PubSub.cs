@@ -6,13 +6,16 @@ internal sealed class PubSub
     private readonly Lock _gate = new();
     private readonly Subscriptions<HashSet<RedisClient>> _subscribers = new();
 
-    public PubSub(TimeProvider? time = null) => Peers = new(() => Others(), time ?? TimeProvider.System);
+    public PubSub(TimeProvider? time = null) =>
+        (Peers, KeyspaceEvents) = (new(() => Others(), time ?? TimeProvider.System), new(this));
 
     /// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
     public Action<byte[], byte[]>? TellOthers { get; set; }
 
-    /// <summary>The same, but only to the nodes that have no replicas.</summary>
-    public Action<byte[], byte[]>? TellNodesWithoutData { get; set; }
+    /// <summary>Redis Cluster clients ask every master about subscriptions and keyspace events, so each reports only its own.</summary>
+    public bool IsCluster { get; init; }
+
+    public KeyspaceEvents KeyspaceEvents { get; }
 
     /// <summary>The other nodes that are reachable. Each replies with its <see cref="Answer"/>.</summary>
     public Func<IEnumerable<AskPeer>> Others { get; set; } = () => [];
@@ -31,24 +34,6 @@ internal sealed class PubSub
     {
         for (var i = 0; i < pairs.Length; i += 2)
             Publish(pairs[i].Span.ToArray(), pairs[i + 1].Span.ToArray());
-    }
-
-    /// <summary>Publishes a keyspace notification from a local replica's log. Every other replica does that for its own node.</summary>
-    public void Notify(Bytes key, Bytes name, KeyEvents channels, bool isPrimary)
-    {
-        var database = KeyList.DatabaseOf(key.Span);
-        var plain = key.Span[KeyList.PrefixOf(database).Length..];
-        if (channels.HasFlag(KeyEvents.OnKeyChannel))
-            Send([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. plain], name.Span.ToArray());
-        if (channels.HasFlag(KeyEvents.OnEventChannel))
-            Send([.. Encoding.ASCII.GetBytes($"__keyevent@{database}__:"), .. name.Span], plain.ToArray());
-
-        void Send(byte[] channel, byte[] message)
-        {
-            Deliver(channel, message);
-            if (isPrimary && Peers.Count(new Bytes(channel)) > 0)
-                TellNodesWithoutData?.Invoke(channel, message);
-        }
     }
 
     /// <summary>This node's part of a reply to <c>PUBSUB</c>: the channels, their subscribers, or the patterns.</summary>
@@ -116,7 +101,7 @@ internal sealed class PubSub
             return Reply.Error(
                 $"ERR unknown subcommand or wrong number of arguments for '{Encoding.UTF8.GetString(question[0])}'. Try PUBSUB HELP."
             );
-        var replies = await Task.WhenAll(Others().Select(ask => ask(question)));
+        var replies = IsCluster ? [] : await Task.WhenAll(Others().Select(ask => ask(question)));
         byte[][][] answers = [Answer(question), .. replies.OfType<byte[][]>()];
         var names = answers.SelectMany(Words.Wrap).Distinct();
         return Words.ToWord(question[0]) switch

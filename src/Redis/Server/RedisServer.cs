@@ -34,6 +34,7 @@ internal sealed class RedisServer
         Scripts = new ScriptCommands(formation, Router, options.Limits);
         _keyspace = new KeyspaceCommands(formation, Router, options.Limits);
         Blocking = new BlockingCommands(Router, time);
+        Cluster = formation.IsCluster ? new ClusterCommands(formation) : null;
         _clients = new ClientCommands(Clients, loop);
         _admin = new AdminCommands(formation, Router, options);
         _connection = new ConnectionCommands(formation, options, new ServerInfo(options, formation, Clients, Blocking));
@@ -47,6 +48,9 @@ internal sealed class RedisServer
     public UnitRouter Router { get; }
     public ScriptCommands Scripts { get; }
     public BlockingCommands Blocking { get; }
+
+    /// <summary>Null outside cluster mode.</summary>
+    public ClusterCommands? Cluster { get; }
 
     /// <summary>For use within one call on the event loop.</summary>
     public PackedBuffer Scratch { get; } = new();
@@ -62,6 +66,7 @@ internal sealed class RedisServer
         try
         {
             return Options.Extension?.Invoke(name, args)
+                ?? (Cluster is null ? null : await Cluster.Run(name, args))
                 ?? name switch
                 {
                     "WATCH" => await Watch(Words.Wrap(args), client),

@@ -97,7 +97,7 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         await router.Joined();
         if (!formation.Executes)
             return false;
-        await router.OnEveryPartition(unit, writes: true);
+        await router.OnEach(await formation.AllPartitions(), unit, writes: true);
         return true;
     }
 

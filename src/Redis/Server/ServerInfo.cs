@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Failover.Core.Store;
 using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
@@ -22,7 +21,10 @@ internal sealed class ServerInfo(
     private long _peakMemory;
 
     /// <summary>A client made for Sentinel goes on only where it finds one, and any other only where it finds none.</summary>
-    public static string ModeFor(RedisClient client) => client.SeesSentinel == true ? "sentinel" : "standalone";
+    public string ModeFor(RedisClient client) =>
+        client.SeesSentinel == true ? "sentinel"
+        : formation.IsCluster ? "cluster"
+        : "standalone";
 
     /// <param name="sections">In capitals; none: all of them.</param>
     public async Task<string> Describe(string[] sections, RedisClient client)
@@ -99,27 +101,19 @@ internal sealed class ServerInfo(
                 FormattableString.Invariant($"used_cpu_user:{used.UserTime.TotalSeconds:F6}"),
             ]
         );
-        yield return ("Cluster", ["cluster_enabled:0"]);
+        yield return ("Cluster", [$"cluster_enabled:{(formation.IsCluster ? 1 : 0)}"]);
     }
 
     /// <summary>Clients ask for it to find out whether a server is ready, and must not wait for a primary.</summary>
     /// <remarks>An <c>avg_ttl</c> of 0 is Redis' way to say that it has no estimate.</remarks>
-    private async Task<string[]> Keyspace()
+    private async Task<IEnumerable<string>> Keyspace()
     {
-        var lines = new List<string>();
-        try
-        {
-            for (var i = 0; i < KeyList.Databases; i++)
-            {
-                if (await formation.Count(i, isStale: true) is (> 0 and var keys, var expiring))
-                    lines.Add($"db{i}:keys={keys},expires={expiring},avg_ttl=0");
-            }
-        }
-        catch (ErrorReplyException)
-        {
-            // This node holds no data.
-        }
-
-        return [.. lines];
+        var partitions = formation.IsCluster
+            ? formation.Slots?.OwnPartitions ?? []
+            : [.. Enumerable.Range(0, formation.Partitions)];
+        return (await formation.CountLocal(partitions))
+            .Index()
+            .Where(db => db.Item.Keys > 0)
+            .Select(db => $"db{db.Index}:keys={db.Item.Keys},expires={db.Item.Expiring},avg_ttl=0");
     }
 }

@@ -41,10 +41,10 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 
     /// <returns>Each partition's reply.</returns>
     /// <exception cref="ErrorReplyException">One of them is an error.</exception>
-    public async Task<List<Bytes>> OnEveryPartition(Bytes unit, bool writes)
+    public async Task<List<Bytes>> OnEach(int[] partitions, Bytes unit, bool writes)
     {
         var replies = new List<Bytes>();
-        foreach (var some in Enumerable.Range(0, await formation.CountPartitions()).Chunk(Pipeline.MaxFanOut))
+        foreach (var some in partitions.Chunk(Pipeline.MaxFanOut))
         {
             foreach (var reply in await Task.WhenAll(some.Select(partition => Run(unit, partition, writes))))
                 replies.Add(EncodedReplies.OrThrow(reply.Body));
@@ -100,9 +100,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 
     /// <returns>Null if the request names no key.</returns>
     public int? PartitionOf(int database, CommandSpec spec, ReadOnlySpan<Bytes> request) =>
-        spec.Has(Traits.Key) ? PartitionOf(database, spec.KeyIn(request))
-        : spec.Has(Traits.RunsScript) && request.Length > 3 && !request[2].Is("0"u8) ? PartitionOf(database, request[3])
-        : null;
+        spec.RoutingKeyIn(request) is { } key ? PartitionOf(database, key) : null;
 
     public static int PartitionIn(UnitReply redirection) =>
         (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);

@@ -19,6 +19,8 @@ internal sealed class FedMap
 
     public Epoch Epoch { get; set; } = new(1);
 
+    public Position Last => _sink.Last;
+
     public int Listings { get; private set; }
 
     /// <summary>Listings wait for it.</summary>
@@ -38,7 +40,9 @@ internal sealed class FedMap
 
     public void Put(string key, object value) => Apply(new Command.Put(key, $"{value}"));
 
-    public void InstallSnapshot() => _sink.Reset(_sink.Last);
+    public void InstallSnapshot(Position at) => _sink.Reset(at);
+
+    public void Stop() => _sink.Detach();
 
     public StoredValue? Find(Bytes key) => _map.Find(key);
 

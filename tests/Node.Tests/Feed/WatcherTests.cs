@@ -7,7 +7,6 @@ namespace Failover.Node.Tests.Feed;
 public sealed class WatcherTests
 {
     private const int HistoryBytes = 4 * HistoryBlock.Capacity;
-    private static readonly TimeSpan Heartbeat = TimeSpan.FromHours(1);
     private static readonly string Kilobyte = new('1', 1024);
 
     private readonly FakeTimeProvider _time = new();
@@ -39,7 +38,7 @@ public sealed class WatcherTests
         Execute(9, new Effect(EffectKind.Set, "a/", Number: 8, "1"));
 
         await Watch(_map).Expect("Complete");
-        await new Consumer(_map.Feed, new("a/", IsPrefix: false)).Expect("a/=");
+        await new WatchConsumer(_map.Feed, new("a/", IsPrefix: false)).Expect("a/=");
     }
 
     [Fact]
@@ -65,7 +64,7 @@ public sealed class WatcherTests
         var beat = idle.Expect("Progress");
 
         Flood(Kilobyte);
-        _time.Advance(Heartbeat);
+        _time.Advance(WatchConsumer.Heartbeat);
         await beat;
         _map.Put("a/1", 1);
 
@@ -141,7 +140,7 @@ public sealed class WatcherTests
         await watch.Expect("Complete");
         var gap = watch.Expect("compacted");
 
-        _map.InstallSnapshot();
+        _map.InstallSnapshot(new(_map.Epoch, 5));
 
         await gap;
     }
@@ -170,13 +169,13 @@ public sealed class WatcherTests
         for (var i = 0; i <= keys; i++)
             _map.Put(i == 0 ? "b" : $"a/{i}", 1);
 
-        Assert.Equal(keys, (await _map.Feed.Listings.List(new("a/", IsPrefix: true), 1)).Items.Count());
+        Assert.Equal(keys, (await _map.Feed.Listings.List(new("a/", IsPrefix: true), [0]))!.Items.Count());
     }
 
     [Fact]
     public void Other_keys_wake_no_watcher_and_allocate_nothing()
     {
-        using var reader = new History.Reader(_map.Feed.History, new("a/", IsPrefix: true), 0);
+        using var reader = new History.Reader(_map.Feed.History, new("a/", IsPrefix: true), [0]);
         reader.Read([]);
         var (waiting, sink) = (reader.More, _map.Feed.History[0]!);
         var item = new Item("ab", new Value(DataType.String, Kilobyte), 1, 0);
@@ -206,7 +205,7 @@ public sealed class WatcherTests
         var log = Enumerable.Range(0, 200).Select(Entry).ToArray();
         ChangeFeed[] feeds = [new(_time), new(_time)];
         var maps = Array.ConvertAll(feeds, feed => new FedMap[] { new(feed, 0), new(feed, 1) });
-        var watch = new Consumer(feeds[0], new("a/", IsPrefix: true), partitions: 2);
+        var watch = new WatchConsumer(feeds[0], new("a/", IsPrefix: true), partitions: 2);
         await watch.Expect("Complete");
 
         var applying = Task.WhenAll(Apply(maps[0], log), Apply(maps[1], log.OrderBy(e => e.Partition)));
@@ -258,34 +257,6 @@ public sealed class WatcherTests
         _map.Apply(new Command.Effects(time, buffer.Take(), CommandResult.None.Instance));
     }
 
-    private static Consumer Watch(FedMap map, string prefix = "a/", string? after = null) =>
+    private static WatchConsumer Watch(FedMap map, string prefix = "a/", string? after = null) =>
         new(map.Feed, new(prefix, IsPrefix: true), after);
-
-    private sealed class Consumer(ChangeFeed feed, KeyFilter filter, string? after = null, int partitions = 1)
-    {
-        private readonly IAsyncEnumerator<FeedEvent> _events = new Watcher(feed, filter, default, partitions, _ => null)
-            .Read(FeedPosition.Parse(after ?? ""), Heartbeat, default)
-            .GetAsyncEnumerator();
-
-        public string? Id => _events.Current.Id;
-
-        public async Task Expect(params string[] events)
-        {
-            foreach (var expected in events)
-                Assert.Equal(expected, await Next());
-        }
-
-        public async Task<string> Next()
-        {
-            Assert.True(await _events.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
-            return _events.Current switch
-            {
-                FeedEvent.Change change => change.Expired
-                    ? $"{change.Key} expired"
-                    : $"{change.Key}={change.Value?.ToJson()}",
-                FeedEvent.Gap gap => gap.Reason,
-                var notice => notice.GetType().Name,
-            };
-        }
-    }
 }

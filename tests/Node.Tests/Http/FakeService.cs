@@ -36,7 +36,9 @@ internal sealed class FakeService : INodeService
     public ChangeFeed Feed => _map.Feed;
 
     public Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation) =>
-        Task.FromResult<ServiceAnswer<Watcher>>(new Watcher(Feed, filter, default, 1, _ => null));
+        Task.FromResult<ServiceAnswer<Watcher>>(new Watcher(new FakeSources(Feed), Feed.Time, filter, default, 1));
+
+    public Topology? Topology { get; set; }
 
     public string Reached { get; set; } = "0:0";
 
@@ -142,12 +144,25 @@ internal sealed class FakeService : INodeService
     public async Task<ServiceAnswer<KeyPage>> ListKeys(
         PartitionId partition,
         Command.ListKeys request,
-        bool stale,
         TimeSpan timeout
     ) =>
         Executes
             ? KeyPage.Decode(Run(partition, request))
             : await Node.Api.Legacy.NamedPages.Read(this, partition, request, timeout);
+
+    public async Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
+    {
+        var counts = new (long Keys, long Expiring)[KeyList.Databases];
+        foreach (var partition in partitions)
+        {
+            for (var i = 0; i < counts.Length; i++)
+            {
+                var page = (await ListKeys(new(partition), new(i, 0, 0), default)).Value;
+                counts[i] = (counts[i].Keys + page?.Count ?? 0, counts[i].Expiring + page?.Expiring ?? 0);
+            }
+        }
+        return counts;
+    }
 
     private Bytes Run(PartitionId partition, Command command) =>
         ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;

@@ -274,6 +274,43 @@ public sealed class KeyTests : HttpTests
         );
     }
 
+    [Fact]
+    public async Task The_position_of_one_partition_says_nothing_about_the_others()
+    {
+        await Put(
+            Root + "k",
+            """{"value":1}""",
+            ("Failover-Client", "c"),
+            ("Failover-Request", "1"),
+            ("Failover-Since", "2/1024=3:41")
+        );
+
+        Assert.Equal(
+            ["0:0", "3:41", "0:0"],
+            Enumerable.Range(1, 3).Select(p => $"{Service.LastSession!.SinceIn(new(p))}")
+        );
+    }
+
+    [Fact]
+    public async Task A_request_for_another_formation_is_refused()
+    {
+        Service.Topology = new(new(Guid.NewGuid()), 1, [new("app2")], []);
+
+        await IsProblem(
+            await Put(Root + "k", """{"value":1}""", ("Failover-Formation", $"{Guid.Empty}")),
+            421,
+            "other-formation"
+        );
+        Assert.Null(Service.LastCommand);
+
+        var ours = await Put(
+            Root + "k",
+            """{"value":1}""",
+            ("Failover-Formation", $"{Service.Topology.Formation.Value}")
+        );
+        Assert.Equal((201, "app2"), ((int)ours.StatusCode, Assert.Single(ours.Headers.GetValues("Failover-Primary"))));
+    }
+
     [Theory]
     [InlineData(null, 10_000)]
     [InlineData("250", 250)]

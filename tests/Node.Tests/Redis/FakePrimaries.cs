@@ -27,7 +27,8 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
 
         public void Changed(ChangeKind kind, in Item item) => Waiting.Changed(item.Key);
 
-        public void Notified(Bytes key, Bytes name) => _pubSub.Notify(key, name, Map.Entries.Settings.Events, true);
+        public void Notified(Bytes key, Bytes name) =>
+            _pubSub.KeyspaceEvents.Notify(0, 0, key, name, Map.Entries.Settings.Events, true);
 
         public void Applied(Position entry) => Waiting.Committed();
 

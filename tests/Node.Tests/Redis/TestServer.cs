@@ -18,10 +18,20 @@ internal sealed class TestServer : IDisposable
     private readonly LoopListener _listener;
 
     /// <param name="partitions">0 stands for a formation with older members, whose primaries execute nothing.</param>
-    public TestServer(int partitions = 1, string token = "", long memoryBytes = 1 << 30)
+    public TestServer(int partitions = 1, string token = "", long memoryBytes = 1 << 30, bool isCluster = false)
     {
-        var settings = Defaults with { Http = Defaults.Http with { AuthToken = token } };
-        var (pubSub, limits) = (new PubSub(), RedisConnections.LimitsOf(settings) with { MemoryBytes = memoryBytes });
+        var settings = Defaults with
+        {
+            Http = Defaults.Http with { AuthToken = token },
+            Redis = Defaults.Redis with { IsCluster = isCluster },
+        };
+        var (pubSub, limits) = (
+            new PubSub { IsCluster = isCluster },
+            RedisConnections.LimitsOf(settings) with
+            {
+                MemoryBytes = memoryBytes,
+            }
+        );
         Loop = new ActorLoop("clients", _failures.Enqueue);
         Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
         Connections = new RedisConnections(Node, settings, "test", pubSub, Loop);

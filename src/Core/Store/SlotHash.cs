@@ -1,0 +1,26 @@
+namespace Failover.Core.Store;
+
+/// <summary>The slot of a key. The client package compiles this file too, so it depends on nothing.</summary>
+internal static class SlotHash
+{
+    public const int Count = 16_384;
+
+    public static int Of(ReadOnlySpan<byte> key)
+    {
+        var open = key.IndexOf((byte)'{');
+        if (open >= 0 && key[(open + 1)..].IndexOf((byte)'}') is > 0 and var length)
+            key = key.Slice(open + 1, length);
+
+        var crc = 0;
+        foreach (var value in key)
+        {
+            crc ^= value << 8;
+            for (var bit = 0; bit < 8; bit++)
+                crc = ((crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1) & 0xFFFF;
+        }
+
+        return crc % Count;
+    }
+
+    public static int PartitionOf(int slot, int partitions) => slot * partitions / Count;
+}

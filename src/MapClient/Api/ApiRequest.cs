@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Failover.Core.Store;
+using Failover.Node;
+
+namespace Failover.Client.Api;
+
+/// <summary>One request of the HTTP interface. A read, or a write under a session, may be sent again; an operation would happen twice.</summary>
+internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json = null, ClientSession? Session = null)
+{
+    /// <summary>Compare and set: the version the key must have; 0: only if it is absent.</summary>
+    public long? IfVersion { get; init; }
+
+    /// <summary>Whether carrying it out twice is the same as once.</summary>
+    public bool IsIdempotent { get; init; } = Method == HttpMethod.Get;
+
+    /// <summary>A key that decides the request's partition.</summary>
+    public string? Key
+    {
+        get;
+        init => (field, Slot) = (value, value is null ? null : SlotHash.Of(BytesOf(value)));
+    }
+
+    public int? Slot { get; private init; }
+
+    public bool IsRepeatable => IsIdempotent || Session is not null;
+
+    /// <summary>Where a key is. Dots are escaped, too: "." and ".." would be path segments of their own.</summary>
+    public static string PathOf(string key) =>
+        "/kv-store/v1/kv/" + Uri.EscapeDataString(key).Replace(".", "%2E", StringComparison.Ordinal);
+
+    /// <summary>A non-UTF-8 key is named by a marker and its bytes in base64.</summary>
+    private static byte[] BytesOf(string key)
+    {
+        const string marker = "\u001fbase64 ";
+        return
+            key.Length > marker.Length
+            && key.StartsWith(marker, StringComparison.Ordinal)
+            && System.Buffers.Text.Base64.IsValid(key.AsSpan(marker.Length))
+            ? Convert.FromBase64String(key[marker.Length..])
+            : Encoding.UTF8.GetBytes(key);
+    }
+}
+
+internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> Body)
+{
+    public bool IsSuccess => Status is >= 200 and < 300;
+
+    /// <summary>Whether an earlier attempt at the same write may have been carried out, even if this answer denies it.</summary>
+    public bool IsUncertain { get; init; }
+
+    /// <summary>A 404 that is not the interface's own (a proxy in between, a wrong address) must not read as "no such key".</summary>
+    public bool IsMissing => Status == 404 && Problem?.Reason == "not-found";
+
+    /// <summary>Null if this is not the interface's own refusal.</summary>
+    public ProblemDocument? Problem
+    {
+        get
+        {
+            try
+            {
+                return JsonSerializer.Deserialize(Body.Span, AnswersContext.Default.ProblemDocument);
+            }
+            catch (JsonException)
+            {
+                return null;
+            }
+        }
+    }
+
+    public MapException ToException() =>
+        Problem is { Reason: { } reason } problem
+            ? new(IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
+            : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
+}
+
+/// <summary>One client's writes, numbered, so that a repeated one is answered and not carried out again. One request at a time.</summary>
+internal sealed class ClientSession
+{
+    private long _request;
+
+    public string Id { get; } = Guid.NewGuid().ToString("N");
+
+    public string NextRequest() => (++_request).ToString(CultureInfo.InvariantCulture);
+}

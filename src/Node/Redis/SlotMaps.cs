@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using System.Text;
+using Failover.Node.Routing;
+using Failover.Redis.Routing;
+
+namespace Failover.Node.Redis;
+
+/// <summary>Derives the map for Redis Cluster clients from the formation's topology. Thread-safe.</summary>
+internal sealed class SlotMaps(INodeService node, TimeProvider time)
+{
+    /// <summary>All nodes learn of a new primary or a dead node well within this time.</summary>
+    public static readonly TimeSpan SettlesIn = TimeSpan.FromMilliseconds(500);
+
+    private volatile Derived? _last;
+
+    private sealed record Derived(Topology From, SlotMap Map, long? ChangedAt);
+
+    /// <summary>Null until this node has joined.</summary>
+    public SlotMap? Current
+    {
+        get
+        {
+            var (topology, last) = (node.Topology, _last);
+            if (ReferenceEquals(topology, last?.From) || Derive(topology, node.Self) is not { } map)
+                return last?.Map;
+            var changedAt =
+                last is null || last.Map.Owners.SequenceEqual(map.Owners) ? last?.ChangedAt : time.GetTimestamp();
+            var isSettling = changedAt is { } at && time.GetElapsedTime(at) < SettlesIn;
+            return (_last = new(topology!, map with { IsSettling = isSettling }, changedAt)).Map;
+        }
+    }
+
+    /// <summary>
+    /// Any node can serve any slot. So the first live node stands in for a primary that is dead or has no Redis port: a client that
+    /// refreshes its map during a failover gets a node that holds its requests, and redirects it later.
+    /// </summary>
+    private static SlotMap? Derive(Topology? topology, NodeId self)
+    {
+        var live = topology?.Live.Where(info => info.Redis.Length > 0).ToArray() ?? [];
+        var nodes = live.ToDictionary(info => info.Node, Describe);
+        if (!nodes.TryGetValue(self, out var own))
+            return null;
+        var standIn = nodes[live[0].Node];
+        return new(
+            own,
+            [.. nodes.Values],
+            [.. topology!.Primaries.Select(primary => nodes.GetValueOrDefault(primary, standIn))],
+            topology.Version
+        );
+    }
+
+    private static ClusterNode Describe(NodeInfo info)
+    {
+        var (address, hash) = (new Uri(info.Redis), SHA256.HashData(Encoding.UTF8.GetBytes(info.Node.Value)));
+        return new(Convert.ToHexStringLower(hash.AsSpan(0, 20)), address.DnsSafeHost, address.Port);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Failover.Core.Detection;
+using Failover.Core.Membership;
+using Failover.Node.Feed;
+
+namespace Failover.Node.Routing;
+
+/// <summary>The replicas from which this node reads without the primary's lease: for watches and stale reads. Thread-safe.</summary>
+internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
+{
+    /// <summary>A reply refreshes the bookmarks, which must be recent enough to resume from if the peer dies.</summary>
+    private static readonly TimeSpan LongestHeartbeat = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan ReplyTimeout = WatchServer.HoldFor + TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConcurrentDictionary<NodeId, Lazy<Task>> _losses = new();
+
+    /// <summary>The live in-sync replicas: this node's, the primary, the others. Without any, this node's replica in whatever state.</summary>
+    public IEnumerable<NodeId> Of(int partition)
+    {
+        var id = new PartitionId(partition);
+        var (view, isHosted) = (parts.Knowledge.State?.ViewOf(id), parts.Replica(id) is not null);
+        var inSync = (view?.InSync ?? [])
+            .Select(replica => replica.Node)
+            .Where(node => node == parts.Self ? isHosted : Serves(node))
+            .OrderBy(node => (node != parts.Self, node != view!.Primary.Node));
+        return isHosted ? inSync.DefaultIfEmpty(parts.Self) : inSync;
+    }
+
+    public IAsyncEnumerable<FeedEvent> Read(NodeId node, WatchRequest request, CancellationToken cancel) =>
+        node == parts.Self ? Local(request).Read(cancel) : Remote(node, request, cancel);
+
+    public LocalWatch Local(WatchRequest request) => new(parts.Feed, request, parts.Positions.Of);
+
+    /// <summary>Older releases serve no watches to other nodes.</summary>
+    private bool Serves(NodeId peer) =>
+        parts.Sights.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: { } report }
+        && report.Speaks.Newest >= Level.Executed;
+
+    private async IAsyncEnumerable<FeedEvent> Remote(
+        NodeId node,
+        WatchRequest request,
+        [EnumeratorCancellation] CancellationToken cancel
+    )
+    {
+        var (server, lost) = (parts.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
+        var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / LongestHeartbeat);
+        var opening = WatchCodec.Encode(request with { Heartbeat = heartbeat });
+        var (message, batch) = (
+            new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening),
+            new PackedBuffer(0)
+        );
+        try
+        {
+            while (
+                await Ask(server, message, lost, cancel).ConfigureAwait(false) is { Step: not WatchStep.Close } reply
+            )
+            {
+                message = new(message.Session, WatchStep.Next);
+                batch.Add(reply.Payload.Span);
+                foreach (var next in reply.Step == WatchStep.Events ? WatchCodec.DecodeEvents(batch.Take()) : [])
+                    yield return next is FeedEvent.Unavailable fault
+                        ? new FeedEvent.Unavailable($"{node}: {fault.Detail}")
+                        : next;
+            }
+            yield return new FeedEvent.Interrupted(request.Partitions);
+        }
+        finally
+        {
+            server.Tell(new WatchMessage(message.Session, WatchStep.Close), ActorRefs.NoSender);
+        }
+    }
+
+    /// <returns>Null if no reply came.</returns>
+    private static async Task<WatchMessage?> Ask(
+        IActorRef server,
+        WatchMessage message,
+        Task lost,
+        CancellationToken cancel
+    )
+    {
+        var reply = server.Ask<WatchMessage>(message, ReplyTimeout, cancel);
+        await Task.WhenAny(reply, lost).ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        return reply.IsCompletedSuccessfully ? await reply.ConfigureAwait(false) : null;
+    }
+
+    /// <summary>Completes when the peer's process is gone or silent. One check serves all watches that read from it.</summary>
+    private Task LossOf(NodeId peer) => _losses.GetOrAdd(peer, _ => new(() => AwaitLoss(peer))).Value;
+
+    private async Task AwaitLoss(NodeId peer)
+    {
+        var process = parts.Directory.Find(peer)?.Incarnation;
+        do await Task.Delay(CheckEvery).ConfigureAwait(false);
+        while (
+            Serves(peer)
+            && parts.Directory.Find(peer)?.Incarnation == process
+            && !parts.System.WhenTerminated.IsCompleted
+        );
+        _losses.TryRemove(peer, out _);
+    }
+}

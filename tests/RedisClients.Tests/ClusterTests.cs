@@ -1,0 +1,53 @@
+using StackExchange.Redis;
+
+namespace Failover.RedisClients.Tests;
+
+[Trait("Tier", "Slow")]
+public sealed class ClusterTests
+{
+    private const int Keys = 200;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task A_cluster_client_finds_the_primaries_and_follows_a_failover()
+    {
+        await using var formation = await LocalFormation.Start(
+            "--partitions",
+            "4",
+            "--set",
+            "failover.redis.cluster = on"
+        );
+        var before = await formation.Whole(Patience);
+        var options = ConfigurationOptions.Parse($"{formation.Node("monitor1").Redis},allowAdmin=true");
+        options.BacklogPolicy = BacklogPolicy.FailFast;
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
+        var database = redis.GetDatabase();
+        var keys = Enumerable.Range(0, Keys).Select(i => (RedisKey)$"key-{i}").ToArray();
+
+        Assert.All(redis.GetServers(), server => Assert.Equal(ServerType.Cluster, server.ServerType));
+        await Task.WhenAll(redis.GetServers().Select(server => server.FlushDatabaseAsync()));
+        foreach (var key in keys)
+            await database.StringSetAsync(key, 0, flags: CommandFlags.NoRedirect);
+        var sizes = await Task.WhenAll(redis.GetServers().Select(server => server.DatabaseSizeAsync()));
+        Assert.Equal((Keys, 2), (sizes.Sum(), sizes.Count(size => size > 0)));
+
+        formation.Kill(before.Primary()!);
+        await formation.Until(
+            "monitor1",
+            c => c.Epoch() > before.Epoch() && c.Serves(),
+            "there is a successor",
+            Patience
+        );
+        foreach (var key in keys)
+        {
+            var transaction = database.CreateTransaction();
+            _ = transaction.StringIncrementAsync(key);
+            await database.StringIncrementAsync(key);
+            Assert.True(await transaction.ExecuteAsync());
+            Assert.Equal(2, (int)await database.ScriptEvaluateAsync("return redis.call('get', KEYS[1])", [key]));
+        }
+
+        var listed = redis.GetServers().Where(server => server.IsConnected).SelectMany(server => server.Keys());
+        Assert.Equal(keys.Select(key => $"{key}").Order(), listed.Select(key => $"{key}").Order());
+    }
+}
