@@ -98,7 +98,7 @@ Scenario[] scenarios =
         Upgrade.Run
     ),
     new("cost", "what one write costs each node, with 1, 16 and 64 clients; * is the primary", 3, 1, Cost.Run),
-    new("partitions", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
+    new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
     new(
         "partitions",

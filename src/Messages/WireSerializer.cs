@@ -14,8 +14,8 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
 
     private const string RegisterManifest = "V";
     private const string IntroductionManifest = "I";
-    private const string RequestManifest = "Q";
-    private const string AnswerManifest = "A";
+    internal const string RequestManifest = "Q";
+    internal const string AnswerManifest = "A";
     private const string MapPartManifest = "M";
     private const string RequestPartManifest = "F";
     private const string NextPartManifest = "N";

@@ -12,7 +12,7 @@ internal static class PartitionCost
 {
     private const int Partitions = 16;
     private const int Writes = 20_000;
-    private const int WarmUpRounds = 3;
+    private const int WarmUpRounds = 5;
 
     public static Task<Row> Run(Order order) =>
         Stage.On(
@@ -23,19 +23,20 @@ internal static class PartitionCost
     private static async Task<Row> Run(Order order, LocalFormation one, LocalFormation many)
     {
         var (single, several) = (await Primary(one, 1), await Primary(many, Partitions));
+        var (emptyOne, emptyMany) = (Disk(one), Disk(many));
         var rounds = new List<(double One, double Many)>();
         for (var round = 0; round < WarmUpRounds + order.Rounds; round++)
             rounds.Add((await Rate(single, order.Writers), await Rate(several, order.Writers)));
         rounds.RemoveRange(0, WarmUpRounds);
         return new Row(
-            "partitions",
+            "partition-cost",
             [
                 ("clients", Row.Number(order.Writers)),
                 ("SET/s, 1", Row.Number((long)Median(rounds.Select(r => r.One)))),
                 ($"SET/s, {Partitions}", Row.Number((long)Median(rounds.Select(r => r.Many)))),
                 ("ratio", Median(rounds.Select(r => r.Many / r.One)).ToString("0.00", CultureInfo.InvariantCulture)),
-                ("disk, 1", Disk(one)),
-                ($"disk, {Partitions}", Disk(many)),
+                ("disk before and after, 1", $"{emptyOne} / {Disk(one)}"),
+                ($"disk before and after, {Partitions}", $"{emptyMany} / {Disk(many)}"),
             ],
             []
         );

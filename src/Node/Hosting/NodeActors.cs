@@ -116,6 +116,7 @@ internal sealed partial class NodeActors : IDisposable
         }
 
         ReplicaChannel.Of(system).Received = Deliver;
+        ReplicaChannel.Of(system).Asked = (request, sender) => Replica(request.Partition)?.Tell(request, sender);
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();

@@ -44,10 +44,7 @@ internal sealed class PeerDirectory(ActorSystem system)
     /// <summary>To the replica of the same partition on another node. Lost while that node has not been met.</summary>
     public void Send(NodeId to, ReplicaEnvelope message)
     {
-        if (_lines.TryReply(to, message) || Find(to) is not { } info)
-            return;
-        var address = _addresses.GetOrAdd(info.Address, Address.Parse);
-        if (!_lines.TrySend(address, message))
+        if (AddressOf(to) is { } address && !_lines.TrySend(to, address, message))
             Actor(to, ActorNames.Data(message.Partition))!.Tell(message, ActorRefs.NoSender);
     }
 
@@ -58,6 +55,16 @@ internal sealed class PeerDirectory(ActorSystem system)
         _nodes = _nodes.Remove(node);
         return known;
     }
+
+    /// <inheritdoc cref="ReplicaChannel.TryAsk"/>
+    public bool TryAsk(NodeId to, Request request) =>
+        AddressOf(to) is { } address && _lines.TryAsk(to, address, request);
+
+    /// <inheritdoc cref="ReplicaChannel.TryAnswer"/>
+    public bool TryAnswer(IActorRef receiver, Answer answer) => _lines.TryAnswer(receiver, answer);
+
+    private Address? AddressOf(NodeId node) =>
+        Find(node) is { } info ? _addresses.GetOrAdd(info.Address, Address.Parse) : null;
 
     /// <returns>False if this very process was known already, or a newer one is.</returns>
     public bool Add(NodeInfo node)

@@ -15,7 +15,7 @@ internal sealed partial class DataActor
     private readonly Dictionary<Address, ReplyWindow> _windows = [];
     private readonly Queue<ReplicaInput> _batched = new();
     private Action? _driveNext;
-    private (long Sequence, Instant At, TimeSpan After) _lastCommit;
+    private long _lastCommit;
     private Task _slowReads = Task.CompletedTask;
 
     /// <summary>The large replies that one node has not confirmed yet, and its requests that wait for them.</summary>
@@ -64,10 +64,13 @@ internal sealed partial class DataActor
     private void Send(ReplicaEffect.Send send)
     {
         var envelope = new ReplicaEnvelope(_setup.Options.Partition, _setup.Options.Self.Node, send.Message);
-        if (_replica.Commit != _lastCommit.Sequence && Now is var now)
-            _lastCommit = (_replica.Commit, now, now - _lastCommit.At);
         if (_setup.Local.Notices is { } notices)
-            notices.Send(send.To, envelope, _lastCommit.After);
+        {
+            if (_replica.Commit != _lastCommit)
+                notices.Committed(envelope.Partition, Now);
+            _lastCommit = _replica.Commit;
+            notices.Send(send.To, envelope);
+        }
         else
             _setup.Directory.Send(send.To, envelope);
     }

@@ -293,7 +293,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             SendLargeReply(receiver, id, reply);
         else if (outcome is RequestOutcome.ReadMany all)
             SendMap(receiver, id, all.Entries);
-        else
+        else if (
+            outcome is not RequestOutcome.Written
+            || !_setup.Directory.TryAnswer(receiver, new Answer(id, outcome))
+        )
             receiver.Tell(new Answer(id, outcome));
     }
 

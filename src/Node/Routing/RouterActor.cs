@@ -34,6 +34,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         (_node, _directory, _clock, _local) = (self, directory, clock, local);
         var router = new Router(self, incarnation, node => directory.Find(node) is not null, reached);
         local.Router = _router = new RouterStation(router, this);
+        ReplicaChannel.Of(Context.System).SetRouter(self, Self);
         _wakeUp = new WakeUp(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
 
         Receive<Answer>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
@@ -92,6 +93,8 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
                     && _local.Replicas[request.Partition.Value] is { } local
                 )
                     local.Submit(write);
+                else if (TrySendDirectly(ask, request))
+                    break;
                 else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica)
                     Send(request, ask.Errand.Size, replica);
                 break;
@@ -102,6 +105,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
         }
     }
+
+    private bool TrySendDirectly(RouterEffect.Ask ask, Request request) =>
+        request is Request.Write && !PartSender.IsLargeRequest(ask.Errand.Size) && _directory.TryAsk(ask.Node, request);
 
     private void Send(Request request, int size, IActorRef replica)
     {

@@ -8,8 +8,8 @@ using Google.Protobuf;
 namespace Failover.Transport.Peers;
 
 /// <summary>
-/// A connection of <see cref="LoopTransport"/>. Each message has a 4-byte little-endian length prefix, whose top bit
-/// marks messages for <see cref="ReplicaChannel"/> instead of Akka.Remote.
+/// A connection of <see cref="LoopTransport"/>. Each message has a 4-byte little-endian length prefix, whose top two bits
+/// are the <see cref="FrameKind"/>.
 /// </summary>
 /// <remarks>Any thread may write. Everything else runs on the loop, except that TLS reads run on the thread pool.</remarks>
 internal sealed class LoopConnection : AssociationHandle
@@ -17,7 +17,7 @@ internal sealed class LoopConnection : AssociationHandle
     private const int Prefix = sizeof(int);
     private const int BufferBytes = 64 * 1024;
     private const int MaxKeptBytes = 2 << 20;
-    private const int DirectFlag = int.MinValue;
+    private const int KindShift = 30;
 
     private static readonly long MaxBacklogBytes = Math.Min(
         128L << 20,
@@ -81,13 +81,17 @@ internal sealed class LoopConnection : AssociationHandle
     /// </summary>
     public Action? Dropped { get; init; }
 
-    public override bool Write(ByteString payload) => Write(payload.Memory, 0);
+    public bool IsOpen => !_isClosed;
 
-    /// <summary>Sends a message that bypasses Akka.Remote.</summary>
-    public bool Write(byte[] message) => Write(message, DirectFlag);
+    /// <summary>The sender of the last forwarded request, and its serialized path. Only the reader uses it.</summary>
+    public (byte[] Path, IActorRef Actor)? Asker { get; set; }
 
-    private bool Write(ReadOnlyMemory<byte> message, int mark)
+    public override bool Write(ByteString payload) => Write(FrameKind.Akka, payload.Memory);
+
+    /// <returns>False if the connection is closed.</returns>
+    public bool Write(FrameKind kind, ReadOnlyMemory<byte> message)
     {
+        var mark = (int)kind << KindShift;
         if (_loop.IsCurrent)
             Append(message.Span, mark);
         else
@@ -246,8 +250,8 @@ internal sealed class LoopConnection : AssociationHandle
         while (_filled - at >= Prefix)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(_received.AsSpan(at));
-            var isDirect = length < 0;
-            length &= ~DirectFlag;
+            var kind = (FrameKind)(length >>> KindShift);
+            length &= (1 << KindShift) - 1;
             if (length > _maxMessageBytes)
                 return false;
             if (_filled - at - Prefix < length)
@@ -258,9 +262,9 @@ internal sealed class LoopConnection : AssociationHandle
 
             at += Prefix;
             HasReceived = true;
-            if (!isDirect)
+            if (kind == FrameKind.Akka)
                 _listener!.Notify(new InboundPayload(ByteString.CopyFrom(_received, at, length)));
-            else if (!_lines.TryTake(_received.AsSpan(at, length).ToArray(), this))
+            else if (!_lines.TryTake(kind, _received.AsSpan(at, length), this))
                 return false;
             at += length;
         }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
+using System.Text;
 using Akka.Actor;
 using Failover.Core;
 using Failover.Core.Membership;
@@ -7,19 +8,42 @@ using Failover.Core.Replication;
 
 namespace Failover.Transport.Peers;
 
+/// <summary>What a message on a <see cref="LoopConnection"/> is. The numbers are part of the protocol.</summary>
+internal enum FrameKind
+{
+    Akka = 0,
+
+    /// <summary>Since level 3: the length (1) of the sender's actor path, the path, and a forwarded request.</summary>
+    Request = 1,
+
+    /// <summary>Since level 1.</summary>
+    Replica = 2,
+
+    /// <summary>Since level 3, on the connection that brought the request.</summary>
+    Answer = 3,
+}
+
 /// <summary>
-/// Sends replication messages over Akka.Remote's connections, bypassing its envelopes, acknowledgements and queues,
-/// which would dominate the cost of small writes.
+/// Sends replication messages, forwarded writes and their answers over Akka.Remote's connections, bypassing its
+/// envelopes, acknowledgements and queues, which would dominate the cost of small writes.
 /// </summary>
-/// <remarks>Thread-safe. Without a connection, the caller sends through Akka.Remote, which opens one.</remarks>
+/// <remarks>
+/// Each of two nodes dials the other. Since level 3 both send on the connection that the node with the smaller name has
+/// dialed, so one turn of the event loop makes one socket write per peer, and TCP's acknowledgements need no packets.
+/// Thread-safe. Without a connection, the caller sends through Akka.Remote, which opens one.
+/// </remarks>
 internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 {
-    private readonly ConcurrentDictionary<(string?, int?), LoopConnection> _open = new();
+    private readonly ConcurrentDictionary<(string?, int?), LoopConnection> _dialed = new();
 
-    /// <summary>Acknowledgements return on the connection that brought the entries, so TCP's own need no packets.</summary>
+    /// <summary>The connection that brought each peer's last replication message.</summary>
     private readonly ConcurrentDictionary<NodeId, LoopConnection> _inbound = new();
+    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _askers = new();
     private readonly WireSerializer _wire = new(system);
     private readonly Passport _passport = Passport.Of(system);
+    private volatile Router? _router;
+
+    private sealed record Router(NodeId Node, IActorRef Actor, byte[] Head);
 
     private sealed class Provider : ExtensionIdProvider<ReplicaChannel>
     {
@@ -28,47 +52,106 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     public Action<ReplicaEnvelope> Received { get; set; } = _ => { };
 
+    /// <summary>Receives a forwarded request and its sender.</summary>
+    public Action<Request, IActorRef> Asked { get; set; } = (_, _) => { };
+
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
-    /// <returns>False if the message must go through Akka.Remote.</returns>
-    public bool TrySend(Address to, ReplicaEnvelope message) =>
-        // Older releases close the connection when they receive such a message.
-        _passport.Level >= Level.Named
-        && _open.TryGetValue((to.Host, to.Port), out var connection)
-        && connection.Write(_wire.ToBinary(message));
-
-    /// <returns>False unless it is an acknowledgement, and the connection of the peer's last entries is open.</returns>
-    public bool TryReply(NodeId to, ReplicaEnvelope message) =>
-        message.Message is ReplicaMessage.Ack
-        && _inbound.TryGetValue(to, out var connection)
-        && connection.Write(_wire.ToBinary(message));
-
-    /// <returns>False on a malformed message.</returns>
-    public bool TryTake(byte[] message, LoopConnection? from = null)
+    /// <summary>Names the actor that sends this node's forwarded requests and receives their answers.</summary>
+    public void SetRouter(NodeId self, IActorRef router)
     {
+        // The path includes the actor's uid, so a late reply through Akka.Remote cannot reach a later process.
+        var path = Encoding.UTF8.GetBytes(router.Path.ToSerializationFormatWithAddress(system.Provider.DefaultAddress));
+        _router = path.Length <= byte.MaxValue ? new Router(self, router, [(byte)path.Length, .. path]) : null;
+    }
+
+    /// <returns>False if the message must go through Akka.Remote.</returns>
+    public bool TrySend(NodeId to, Address address, ReplicaEnvelope message)
+    {
+        var isAck = message.Message is ReplicaMessage.Ack;
+        var connection =
+            _passport.Level >= Level.Executed ? Shared(message.From, to, address) ?? (isAck ? Inbound(to) : null)
+            : isAck && Inbound(to) is { } inbound ? inbound
+            // Older releases close the connection when they receive such a message.
+            : _passport.Level >= Level.Named ? Dialed(address)
+            : null;
+        return connection?.Write(FrameKind.Replica, _wire.ToBinary(message)) == true;
+    }
+
+    /// <summary>Forwards a small request of this node's router.</summary>
+    /// <inheritdoc cref="TrySend" path="/returns"/>
+    public bool TryAsk(NodeId to, Address address, Request request) =>
+        _passport.Level >= Level.Executed
+        && _router is { } router
+        && Shared(router.Node, to, address) is { } connection
+        && connection.Write(FrameKind.Request, (byte[])[.. router.Head, .. _wire.ToBinary(request)]);
+
+    /// <returns>False unless the receiver's requests come through this channel, and their connection is open.</returns>
+    public bool TryAnswer(IActorRef receiver, Answer answer) =>
+        _askers.TryGetValue(receiver, out var connection) && connection.Write(FrameKind.Answer, _wire.ToBinary(answer));
+
+    /// <summary>Delivers a message, or drops it if its sender is not admitted.</summary>
+    /// <returns>False on a malformed message.</returns>
+    public bool TryTake(FrameKind kind, ReadOnlySpan<byte> frame, LoopConnection from)
+    {
+        var (manifest, head) = kind switch
+        {
+            FrameKind.Request => (WireSerializer.RequestManifest, frame.IsEmpty ? 1 : 1 + frame[0]),
+            FrameKind.Answer => (WireSerializer.AnswerManifest, 0),
+            _ => (WireSerializer.ReplicaManifest, 0),
+        };
+        if (head > frame.Length)
+            return false;
+        object message;
         try
         {
-            // Messages from peers that are not admitted are dropped.
-            if (_wire.FromBinary(message, WireSerializer.ReplicaManifest) is ReplicaEnvelope known)
-            {
-                if (
-                    from is not null
-                    && known.Message is ReplicaMessage.Replicate
-                    && (!_inbound.TryGetValue(known.From, out var last) || last != from)
-                )
-                    _inbound[known.From] = from;
-                Received(known);
-            }
-            return true;
+            message = _wire.FromBinary(frame[head..].ToArray(), manifest);
         }
         catch (SerializationException)
         {
             return false;
         }
+
+        switch (message)
+        {
+            case ReplicaEnvelope envelope:
+                if (!_inbound.TryGetValue(envelope.From, out var last) || last != from)
+                    _inbound[envelope.From] = from;
+                Received(envelope);
+                break;
+            case Request request:
+                Asked(request, AskerOn(from, frame[1..head]));
+                break;
+            case Answer answer:
+                _router?.Actor.Tell(answer, ActorRefs.NoSender);
+                break;
+        }
+        return true;
     }
 
-    public void Add(Address peer, LoopConnection connection) => _open[(peer.Host, peer.Port)] = connection;
+    public void Add(Address peer, LoopConnection connection) => _dialed[(peer.Host, peer.Port)] = connection;
 
-    public void Remove(Address peer, LoopConnection connection) =>
-        _open.TryRemove(new((peer.Host, peer.Port), connection));
+    public void Remove(Address peer, LoopConnection connection)
+    {
+        _dialed.TryRemove(new((peer.Host, peer.Port), connection));
+        foreach (var asker in _askers.Where(asker => asker.Value == connection))
+            _askers.TryRemove(asker);
+    }
+
+    private LoopConnection? Shared(NodeId self, NodeId peer, Address address) =>
+        (string.CompareOrdinal(self.Value, peer.Value) > 0 ? Inbound(peer) : null) ?? Dialed(address);
+
+    private LoopConnection? Dialed(Address address) => _dialed.GetValueOrDefault((address.Host, address.Port));
+
+    private LoopConnection? Inbound(NodeId peer) =>
+        _inbound.TryGetValue(peer, out var connection) && connection.IsOpen ? connection : null;
+
+    private IActorRef AskerOn(LoopConnection connection, ReadOnlySpan<byte> path)
+    {
+        if (connection.Asker is not { } asker || !path.SequenceEqual(asker.Path))
+            connection.Asker = asker = (path.ToArray(), system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path)));
+        if (_askers.GetValueOrDefault(asker.Actor) != connection)
+            _askers[asker.Actor] = connection;
+        return asker.Actor;
+    }
 }
