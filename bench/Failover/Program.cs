@@ -101,11 +101,11 @@ Scenario[] scenarios =
     new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
     new(
-        "partitions",
+        "many-partitions",
         "1,024 partitions: start, idle cost, SIGKILL of a data node, its return and a rebalance",
         3,
         1,
-        Partitions.Run
+        ManyPartitions.Run
     ),
     new("cold", "the first writes after a start, and a SIGKILL 3 s after it, each time anew", 5, 1, Cold.Run),
     new("recovery", "a start with 350,000 small entries since the last snapshot", 3, 1, Recovery.Run),

@@ -8,7 +8,7 @@ using Failover.Formation;
 namespace Failover.Bench.Failover.Scenarios;
 
 /// <summary>What the largest number of partitions costs: at start-up, when idle, and when a node fails and returns.</summary>
-internal static class Partitions
+internal static class ManyPartitions
 {
     private const int Count = 1024;
 
@@ -68,7 +68,7 @@ internal static class Partitions
         }
 
         return new Row(
-            "partitions",
+            "many-partitions",
             [
                 ("ready", Row.Ms(ready)),
                 ("disk", $"{disk >> 20} MiB"),
