@@ -153,16 +153,20 @@ internal sealed partial class NodeService
         (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
         if (unroutable is not null)
             return unroutable;
-        var maps = new StoredMap[Partitions];
-        for (var i = 0; i < Partitions; i++)
+        // Many partitions are small, and one round trip after the other would take seconds.
+        List<StoredMap> maps = [];
+        foreach (var step in Enumerable.Range(0, Partitions).Chunk(Math.Max(1, Partitions / 16)))
         {
-            var part = await ReadAll(new PartitionId(i), replica, timeout, cancellation).ConfigureAwait(false);
-            if (part.Refusal is { } refusal)
-                return refusal;
-            maps[i] = part.Value!;
+            var reads = step.Select(i => ReadAll(new PartitionId(i), replica, timeout, cancellation));
+            foreach (var part in await Task.WhenAll(reads).ConfigureAwait(false))
+            {
+                if (part.Refusal is { } refusal)
+                    return refusal;
+                maps.Add(part.Value!);
+            }
         }
 
-        return maps;
+        return maps.ToArray();
     }
 
     /// <summary>The one partition that all of a command's keys lie in; null if there are several.</summary>

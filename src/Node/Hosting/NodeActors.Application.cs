@@ -87,7 +87,8 @@ internal sealed partial class NodeActors
         var settings = partition.Value == 0 ? _settings.Handler : null;
         if (settings is null && services.IsEmpty)
             return StartVital(
-                Props.Create(() => new NoApplicationActor(_settings.Node, partition, _directory)),
+                // An expression would be compiled for each partition.
+                Props.Create<NoApplicationActor>(_settings.Node, partition, _directory),
                 ActorNames.Following(partition)
             );
 
