@@ -12,8 +12,8 @@ internal static class ManyPartitions
 {
     private const int Count = 1024;
 
-    /// <summary>The runtime compiles hot code during the first seconds.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
+    /// <summary>The runtime compiles hot code during the first half minute.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(35);
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(5);
 
     /// <summary>A picture of all partitions is expensive, and would slow down what is measured.</summary>
