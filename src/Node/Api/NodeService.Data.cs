@@ -251,6 +251,8 @@ internal sealed partial class NodeService
     {
         if (parts.Directory.Find(node) is { HasData: false })
             return new Refusal(RefusalReason.UnknownNode, $"{node} holds no data");
+        if (parts.Knowledge.State?.ViewOf(partition) is { } view && !view.Allows(node) && view.On(node) is null)
+            return StoredMap.Empty;
         // One replica is asked, and no other can answer in its place: a dead one is not waited for like a failover.
         var patience = timeout < parts.ReplicaPatience ? timeout : parts.ReplicaPatience;
         var answer = await Submit(

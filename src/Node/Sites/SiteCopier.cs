@@ -69,7 +69,8 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
     private async Task Copy(CancellationToken stop)
     {
         var level = AcceptedLevel;
-        var last = setup.Board.Of(partition)!.Last;
+        if (setup.Board.Of(partition) is not { Last: var last })
+            return;
         await using var stream = await setup.Other.Open($"/site/log/{partition}?after={last}&{OwnPair}", stop);
         if (stream is null)
         {
@@ -123,7 +124,9 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
     }
 
     private async Task<RequestOutcome> Ask(Func<RequestToken, ReplicaInput.BetweenSites> make) =>
-        (await setup.Replica(partition)!.Ask<Answer>(new OtherSiteAsks(make), StorePatience)).Outcome;
+        setup.Replica(partition) is { } replica
+            ? (await replica.Ask<Answer>(new OtherSiteAsks(make), StorePatience)).Outcome
+            : RequestOutcome.NotPrimary.Instance;
 }
 
 /// <summary>The parts of the node that the copiers use.</summary>
