@@ -99,6 +99,7 @@ Scenario[] scenarios =
     ),
     new("cost", "what one write costs each node, with 1, 16 and 64 clients; * is the primary", 3, 1, Cost.Run),
     new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
+    new("spread", "each node's share of the data and of the log, with 6 nodes and 2 copies", 2, 16, Spread.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
     new(
         "many-partitions",

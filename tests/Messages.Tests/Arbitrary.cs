@@ -217,6 +217,8 @@ internal static class Arbitrary
             Follows = follows,
             PrimaryRun = new(run),
             Unclean = unclean,
+            Placement = [.. inSync.Select(replica => replica.Node)],
+            PlacedAt = run / 2,
         };
 
     private static readonly Gen<PhaseTimes> Phases =
@@ -292,6 +294,13 @@ internal static class Arbitrary
             Site = site,
             Level = new(level),
             IsSigned = signed,
+            Copies = level / 2,
+            Members = former
+                .Distinct()
+                .ToImmutableSortedDictionary(
+                    n => n,
+                    n => new MemberRecord((MemberStage)(level % 4), n.Value, paused, signed)
+                ),
             Limits = voters
                 .Distinct()
                 .ToImmutableSortedDictionary(v => v, _ => new NodeLimits(new(since), new(need), new(version))),
@@ -526,6 +535,15 @@ internal static class Arbitrary
             Figures = figures,
             Timing = signs ? new NodeTiming(TimeSpan.FromSeconds(1), 7, time) : null,
             HasNoVotes = !stops,
+            IsInCluster = monitoring,
+            Profile = stops
+                ? null
+                : new(node.Value, signs, monitoring)
+                {
+                    Copies = signs ? null : 0,
+                    MinInSync = 2,
+                    AwaitsAdd = stopped,
+                },
             Settings = ImmutableSortedDictionary<string, string>.Empty.Add("name", node.Value),
             Alarms = texts,
             Warnings = texts.Add("warning"),

@@ -60,7 +60,7 @@ public sealed class CollectorTests : Akka.TestKit.Xunit2.TestKit
     public async Task A_replica_that_ends_is_told_by_its_nodes_name()
     {
         var collector = Sys.ActorOf(TerminationCollector.Props(Self, _voter));
-        var replica = Sys.ActorOf(Props.Create(() => new Silent()), ActorNames.Data(new PartitionId(0)));
+        var replica = Sys.ActorOf(Props.Create(() => new Silent()), ActorNames.Router);
         Meets(collector, Cluster.Get(Sys).SelfAddress, App1);
 
         // The collector has asked, the replica has answered, the collector has heard it.

@@ -30,12 +30,14 @@ for (var i = 0; i < args.Length; i++)
         case "--mutants":
             table = true;
             break;
+        case "--scale":
+            return ScaleRun.Print(Console.Out);
         case "--sites":
             sites = true;
             break;
         default:
             Console.Error.WriteLine(
-                "usage: [--sites] --seeds N --from S [--replay SEED] [--mutant NAME | --mutants]; mutants: "
+                "usage: [--sites] --seeds N --from S [--replay SEED] [--mutant NAME | --mutants] | --scale; mutants: "
                     + string.Join(", ", Mutant.All)
                     + "; of sites: "
                     + string.Join(", ", Mutant.OfSites)

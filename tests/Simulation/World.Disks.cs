@@ -58,9 +58,12 @@ internal sealed partial class World
     private void PutBack(SimulatedLog[] logs, AcceptorState votes)
     {
         BadDisk.Logs = logs;
+        foreach (var (ledger, log) in Ledgers.Zip(logs))
+            ledger.Undeleted(new ReplicaId(BadDisk.Name, log.Data));
         var current = BadDisk.Acceptor;
         if (
             !votes.Forgetful
+            && FormerFormation is null
             && current.State is { VotersSince: 0 }
             && Scenario.Faults.All(f => f.Kind != FaultKind.WipeVoter)
             && Others(BadDisk)

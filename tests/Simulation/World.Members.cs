@@ -72,10 +72,43 @@ internal sealed partial class World
             case FaultKind.Recover:
                 Recover(machine, fault.For);
                 break;
+            case FaultKind.RecoverStale:
+                CutThenHeal(machine, FaultKind.CutOff, TimeSpan.FromSeconds(1.2));
+                After(TimeSpan.FromSeconds(0.6), () => Administer(fault with { Kind = FaultKind.Switchover }, machine));
+                After(TimeSpan.FromSeconds(1.1), () => Recover(machine, fault.For));
+                break;
+            case FaultKind.StrandedCopy when Ledgers[0].NewestView is { InSync.Length: > 1 } view:
+                Strand(
+                    MachineOf(view.Primary.Node),
+                    [.. view.InSync.Remove(view.Primary).Select(r => MachineOf(r.Node))]
+                );
+                break;
+            case FaultKind.RemoveAmidCrashes:
+                ChangeMembers(null, machine);
+                for (var left = 1 + Random.Below(3); left > 0; left--)
+                {
+                    var victim = Random.Pick([.. Others(machine)]);
+                    After(
+                        Scenario.MaxDelay * Random.Between(0, 40),
+                        () => CrashThenStart(victim, TimeSpan.FromMilliseconds(20), wipe: false)
+                    );
+                }
+
+                break;
             default:
                 AdministerVoters(fault, machine);
                 break;
         }
+    }
+
+    private void Strand(Machine primary, Machine[] standbys)
+    {
+        CutThenHeal([.. standbys.Select(standby => (primary, standby))], TimeSpan.FromSeconds(1));
+        After(
+            TimeSpan.FromSeconds(0.9),
+            () => CrashThenStart(primary, Scenario.RebuildAfter + TimeSpan.FromSeconds(1.5), wipe: false)
+        );
+        After(TimeSpan.FromSeconds(1), () => standbys[0].Process?.Force(default, acceptDataLoss: true));
     }
 
     private Machine? Candidate() =>
@@ -87,7 +120,7 @@ internal sealed partial class World
         Register.Newest?.Members.GetValueOrDefault(machine.Name)?.Stays ?? !machine.Joins;
 
     /// <summary>With the checks of the real command, on what one node knows.</summary>
-    private void ChangeMembers(Machine? add, Machine? remove)
+    public void ChangeMembers(Machine? add, Machine? remove)
     {
         if (add is { IsSwitchedOff: true })
         {
@@ -140,17 +173,24 @@ internal sealed partial class World
         )
             return false;
 
+        Lose(lost);
+        return true;
+    }
+
+    public void Lose(Machine[] lost)
+    {
         if (Logs)
             Log($"LOST {string.Join(", ", lost.Select(m => m.Name))}");
         _lost.UnionWith(lost);
         foreach (var machine in lost)
             Crash(machine);
-        return true;
     }
 
     private string? WhatIsMisplaced(FormationState state)
     {
         Machine[] holders = [.. Machines.Where(m => m.HasData && Stays(m) && m != _dead && !_lost.Contains(m))];
+        if (Scenario.LastLoss != LastLoss.None && holders.Any(m => state.StageOf(m.Name) is null))
+            return "not all nodes are recorded as members";
         var isShort = holders.Length < Math.Max(state.Copies, Scenario.MinInSync);
         if (state.Members.FirstOrDefault(m => m.Value.IsChanging && !isShort) is { Value: { } changing } entry)
             return $"{entry.Key} is still {changing.Stage}";

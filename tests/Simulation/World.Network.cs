@@ -28,6 +28,7 @@ internal sealed partial class World
             return;
         }
 
+        from.MessagesSent++;
         if (IsCut(from, to) || Lost())
             return;
         Deliver(to, run, Delay(from, to), deliver);

@@ -14,7 +14,8 @@ internal sealed partial class World
     {
         var known = new[] { survivor.Process?.State, survivor.Acceptor.State }.MaxBy(state => state?.Version);
         if (
-            survivor is not { HasData: true, Process: { } process }
+            _healed
+            || survivor is not { HasData: true, Process: { } process }
             || known is null
             || known.Formation != survivor.Formation
             || Machines.Any(m => m.Formation is null && !m.Joins)

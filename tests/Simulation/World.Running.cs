@@ -30,6 +30,16 @@ internal sealed partial class World
 
     public void Run()
     {
+        Start();
+        RunUntil(Scenario.FaultsFor);
+        if (_majorityIsLost)
+            return;
+        HealAndDemandProgress();
+        CheckWhatIsLeft();
+    }
+
+    public void Start()
+    {
         foreach (var machine in Machines)
         {
             if (Scenario.IsUpgrade && !machine.Joins && Random.Below(3) != 0)
@@ -46,11 +56,6 @@ internal sealed partial class World
         PlanOutsiders();
         foreach (var fault in Scenario.Faults)
             After(fault.At, () => Happen(fault));
-        RunUntil(Scenario.FaultsFor);
-        if (_majorityIsLost)
-            return;
-        HealAndDemandProgress();
-        CheckWhatIsLeft();
     }
 
     private void HealAndDemandProgress()
@@ -92,7 +97,7 @@ internal sealed partial class World
         if (!RunUntil(end, () => IsWell() && _clients.Zip(acknowledged).All(c => c.First.Acknowledged > c.Second)))
             throw new Violation(
                 "progress after healing",
-                $"not well after {(end - start).TotalSeconds:0} s: {WhatIsWrong()}"
+                $"not well after {(end - start).TotalSeconds:0} s: {WhatIsWrong()}; {Votes}"
             );
     }
 
@@ -139,6 +144,8 @@ internal sealed partial class World
         machine.Process?.Board.HealthAilment = null;
         if (machine.Process is { } process && process.Replicas.Any(p => p.Replica.Role == ReplicaRole.Failed))
             Crash(machine);
+        if (machine.Process is { HasLostVotes: true } || machine.Logs.Any(log => log.Failing))
+            Crash(machine);
         if (machine.Speaks != LevelRange.Own || machine.Process is { StaysOut: true })
             Crash(machine);
         StartProcess(machine);
@@ -181,9 +188,17 @@ internal sealed partial class World
         After(TimeSpan.FromSeconds(1), OperatorTidiesUp);
     }
 
+    private string Votes =>
+        string.Join(
+            "; ",
+            Machines.Select(m =>
+                $"{m.Name} has promised {m.Acceptor.Promised} and {(m.Acceptor.Forgetful ? "is empty" : $"accepted {m.Acceptor.AcceptedAt}")}"
+            )
+        );
+
     private bool IsWell() => WhatIsWrong() is null;
 
-    private string? WhatIsWrong()
+    public string? WhatIsWrong()
     {
         if (Register.Newest is null)
             return "no formation";
@@ -192,8 +207,8 @@ internal sealed partial class World
         foreach (var ledger in Ledgers)
         {
             var view = ledger.NewestView!;
-            if (MachineOf(view.Primary.Node) is var leader && (leader == _dead || _lost.Contains(leader)))
-                return $"the dead node still leads {view}; {string.Join("; ", Machines.Select(m => $"{m.Name} promised {m.Acceptor.Promised}, accepted {m.Acceptor.AcceptedAt}{(m.Acceptor.Forgetful ? " and is empty" : "")}"))}";
+            if (MachineOf(view.Primary.Node).Process is null)
+                return $"a dead node still leads {view}";
             if (view.IsBelowFloor)
                 return $"{view} has not reached epoch {view.Floor}";
             foreach (

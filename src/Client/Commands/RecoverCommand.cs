@@ -26,7 +26,7 @@ internal static class RecoverCommand
                         ?.Read()
                         .Running.FirstOrDefault(node => name is null ? !node.IsMonitor : node.Name == name)
                         ?.Http
-                    ?? (await any.GetAsync("/cluster", cancel)).Endpoint.ToString();
+                    ?? (await any.GetAsync("/cluster", cancel)).Endpoint.ToString()[..^"/cluster".Length];
                 using var api = remote.Connect(parsed, [endpoint]);
                 var plan = FormationApi.Parse(
                     await api.GetAsync("/recovery", cancel),

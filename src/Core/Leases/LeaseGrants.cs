@@ -91,7 +91,9 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
             return false;
         // Overtaken by a later claim, it still counts from now: the grant must not end before the holder's reliance on it.
         var newestSentAt =
-            isRenewal && grant.Incarnation == incarnation && grant.SentAt > sentAt ? grant.SentAt : sentAt;
+            isRenewal && (grant.Holder, grant.Incarnation) == (holder, incarnation) && grant.SentAt > sentAt
+                ? grant.SentAt
+                : sentAt;
         var (binds, ends) =
             terms is { } stated && !Mutant.OwnLeaseTerms
                 ? (now + (stated.Reliance * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))

@@ -41,7 +41,7 @@ public sealed record NodeReport(
     /// <summary>It has joined an Akka.NET cluster, so a peer that has not must not start another one.</summary>
     internal bool IsInCluster { get; init; }
 
-    /// <summary>It started with an empty data directory, and may not vote until it has recovered its votes from the others.</summary>
+    /// <summary>It cannot vote: it has not recovered its votes since it started with an empty data directory, or it cannot store them.</summary>
     internal bool HasNoVotes { get; init; }
 
     /// <summary>The settings that operators compare between nodes, by name. No decision depends on them.</summary>

@@ -254,7 +254,7 @@ public sealed partial class Voter
             WasStopped = _board.WasStopped,
             Figures = _board.Figures,
             Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
-            HasNoVotes = _acceptor.State.Forgetful,
+            HasNoVotes = _acceptor.State.Forgetful || _votesLost,
             Settings = _options.Settings,
             Profile = _options.Profile,
             IsInCluster = _board.IsInCluster,

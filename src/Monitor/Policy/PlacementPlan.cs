@@ -29,7 +29,7 @@ internal sealed class PlacementPlan
     {
         (_roster, _state, _isLost, _concurrentMoves) = (roster, roster.State, isLost, concurrentMoves);
         _fewest = roster.FewestCopies;
-        _targets = [.. roster.DataNodes.Where(roster.IsUp)];
+        _targets = [.. roster.DataNodes.Where(roster.CanReceive)];
         _leads = _state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
 
         var isFullAndSettled =
@@ -169,7 +169,7 @@ internal sealed class PlacementPlan
                 row.Partition,
                 row.View.PlacedAt,
                 row.Nodes.RemoveRange(dropped),
-                [.. keeps.Append(row.View.Primary).Distinct()]
+                isComplete || Mutant.DropEarly ? [.. keeps.Append(row.View.Primary).Distinct()] : []
             )
         );
         Dropped += dropped.Count;

@@ -24,6 +24,10 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
 
     public bool IsUp(NodeId node) => reportOf(node) is { IsStopping: false };
 
+    /// <summary>A node whose disk has failed gets no more replicas.</summary>
+    public bool CanReceive(NodeId node) =>
+        IsUp(node) && reportOf(node)!.Replicas.All(r => r.Role != ReplicaRole.Failed);
+
     public bool Stays(NodeId node) => state.Members.GetValueOrDefault(node) is not { Stays: false };
 
     public string ZoneOf(NodeId node) => state.Members.GetValueOrDefault(node)?.Zone ?? "";
@@ -40,7 +44,9 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     public ImmutableArray<NodeId> WantedVoters()
     {
         var staying = state.Voters.Where(Stays).ToList();
-        var candidates = staying.Union(state.Members.Keys.Where(n => Stays(n) && IsUp(n))).ToList();
+        var candidates = staying
+            .Union(state.Members.Keys.Where(n => Stays(n) && IsUp(n) && !reportOf(n)!.HasNoVotes))
+            .ToList();
         var count = Math.Min(candidates.Count, Math.Max(MostVoters, staying.Count));
         List<NodeId> chosen = [];
         while (chosen.Count < (count <= 2 ? count : (count - 1) | 1))
@@ -62,7 +68,7 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
         var wanted = WantedVoters();
         foreach (var node in wanted.Except(state.Voters))
             return new Change.AddVoter(node);
-        foreach (var node in state.Voters.Except(wanted).OrderBy(IsUp))
+        foreach (var node in state.Voters.Except(wanted).Where(_ => !Mutant.RemoveVoterEarly).OrderBy(IsUp))
             return HasLiveMajority(state.Voters.Remove(node)) ? new Change.RemoveVoter(node) : null;
         return null;
     }

@@ -23,7 +23,10 @@ internal sealed partial class NodeService
                 "no majority of the voters answers; if it is lost for good, use `failover recover`"
             );
         if (state.Level < Level.Executed)
-            return new Refusal(RefusalReason.Conflict, "not all nodes are upgraded; see `failover status`");
+            return new Refusal(
+                RefusalReason.Conflict,
+                "not all nodes are upgraded; see `failover status`. If a dead voter prevents it, use `failover voters remove` first"
+            );
         if (asked.Add == asked.Remove)
             return new Refusal(
                 RefusalReason.Conflict,

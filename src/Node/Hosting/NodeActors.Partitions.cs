@@ -15,6 +15,7 @@ internal sealed partial class NodeActors
     /// <summary>Guards the set of replicas, which start-up and then <see cref="PartitionHost"/> change.</summary>
     private readonly Lock _hosting = new();
     private readonly HashSet<PartitionId> _deleting = [];
+    private long _replicasStarted;
 
     /// <summary>The replicas to open before a majority has confirmed the placement.</summary>
     private IEnumerable<PartitionId> FirstReplicas(int count)
@@ -102,9 +103,14 @@ internal sealed partial class NodeActors
             actor.Tell(message, ActorRefs.NoSender);
     }
 
-    /// <summary>These run on every data node, and act only while it leads the partition.</summary>
+    /// <summary>These run on every data node, whether or not it has a replica of the partition.</summary>
     private void StartFollowers(PartitionId partition)
     {
+        Func<IActorRef?> replica = () => Replica(partition);
+        _system.ActorOf(
+            Props.Create(() => new ReplicaAddress(replica)).WithDispatcher(LoopDispatcher.Data),
+            ActorNames.Data(partition)
+        );
         _applications.Enqueue(StartApplication(_services, partition));
         if (_otherSite is null)
             return;

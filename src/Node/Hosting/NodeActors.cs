@@ -310,7 +310,7 @@ internal sealed partial class NodeActors : IDisposable
         );
         var actor = _system.ActorOf(
             Props.Create(() => new DataActor(setup, store, recovered)).WithDispatcher(LoopDispatcher.Data),
-            ActorNames.Data(partition)
+            $"replica-{partition}-{++_replicasStarted}"
         );
         attach(actor);
         return actor;

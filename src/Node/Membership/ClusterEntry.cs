@@ -9,14 +9,8 @@ namespace Failover.Node.Membership;
 /// Joins the Akka.NET cluster that any live peer is in. If none is, as after a full restart, the first live node by name starts one,
 /// provided that it sees a majority of the voters. Akka.NET alone would wait for the first seed, which may be gone for good.
 /// </summary>
-/// <param name="startsCluster">False in a node's first run, when the seeds decide.</param>
 /// <param name="seeds">The addresses that Akka.NET is trying already.</param>
-internal sealed class ClusterEntry(
-    Cluster cluster,
-    DirectorySetup setup,
-    bool startsCluster,
-    IReadOnlyCollection<Address> seeds
-)
+internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadOnlyCollection<Address> seeds)
 {
     public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(100);
 
@@ -42,7 +36,7 @@ internal sealed class ClusterEntry(
         ];
         var isFirst =
             joined is []
-            && startsCluster
+            && setup.Peers.Exist
             && state?.Electorate.IsMajority(Lives) == true
             && live[0].Node == setup.Self.Node;
         _firstSince = isFirst ? _firstSince ?? now : null;

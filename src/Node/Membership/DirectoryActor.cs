@@ -188,7 +188,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
             .ToImmutableList();
         if (!own.IsEmpty)
             _cluster.JoinSeedNodes(own);
-        var entry = new ClusterEntry(_cluster, _setup, startsCluster: _setup.Peers.Exist, own);
+        var entry = new ClusterEntry(_cluster, _setup, own);
         Timers.StartPeriodicTimer(nameof(ClusterEntry), entry, ClusterEntry.StepEvery);
     }
 }

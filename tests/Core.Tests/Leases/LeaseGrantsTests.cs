@@ -28,6 +28,15 @@ public sealed class LeaseGrantsTests
         Assert.Equal(Ms(100), KeptAfterDeath());
     }
 
+    [Fact]
+    public void A_release_is_not_compared_with_the_clock_of_a_former_holder_that_has_the_same_incarnation()
+    {
+        Assert.True(_grants.Renew(P0, A, Run, new(1), known: 1, sentAt: At(9_000), state: null, At(1_000)));
+        Assert.True(_grants.Renew(P0, B, Run, new(2), known: 2, sentAt: At(7), state: null, At(2_000)));
+
+        Assert.True(_grants.Release(P0, B, Run, new(2), sentAt: At(8)));
+    }
+
     private TimeSpan KeptAfterDeath()
     {
         Assert.True(_grants.Renew(P0, A, Run, new(1), known: 1, sentAt: At(7), state: null, At(1_000)));

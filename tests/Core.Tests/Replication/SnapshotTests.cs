@@ -24,6 +24,17 @@ public sealed class SnapshotTests : ReplicaStories
     }
 
     [Fact]
+    public void Parts_for_a_replica_that_its_node_no_longer_has_are_not_sent_again()
+    {
+        GivenPrimaryThatKeepsLittle();
+        Attaches(ReplicaB, Position.Zero);
+
+        Receives(B, new ReplicaMessage.SnapshotAck(new(1), NewReplicaB, Pos(1, 4), 0));
+
+        Spelled.Equal([], After(100));
+    }
+
+    [Fact]
     public void A_lost_part_is_sent_again()
     {
         GivenPrimaryThatKeepsLittle();

@@ -14,6 +14,17 @@ public sealed class ForgetfulAcceptorTests : AcceptorStories
     private static readonly Ballot _asked = new(2L << 32, A, SecondRun);
 
     [Fact]
+    public void A_voter_that_accepted_a_failed_bootstrap_recovers_its_votes_from_the_others()
+    {
+        GivenAccepted(OfA with { Formation = new FormationId(Guid.Empty) });
+
+        var effects = Step(new AcceptorInput.Learned(OfA));
+
+        Assert.Equal(AcceptorState.Initial with { Promised = Round(1) }, Kept);
+        Assert.Equal([B, C], effects.OfType<AcceptorEffect.Ask>().Select(ask => ask.Voter));
+    }
+
+    [Fact]
     public void Its_promise_says_that_it_remembers_nothing()
     {
         GivenNoMemory();

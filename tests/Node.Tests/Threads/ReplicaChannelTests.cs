@@ -36,13 +36,13 @@ public sealed class ReplicaChannelTests : IDisposable
         );
         Meet(Level.Unnamed);
         await Connect();
-        Assert.False(ReplicaChannel.Of(_one).TrySend(AddressOf(_other), message));
+        Assert.False(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other), message));
 
         Meet(Level.Named);
 
-        Assert.True(ReplicaChannel.Of(_one).TrySend(AddressOf(_other), message));
+        Assert.True(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other), message));
         Assert.Equal(message, await arrived.Task.WaitAsync(Soon));
-        Assert.False(ReplicaChannel.Of(_one).TrySend(AddressOf(_other).WithPort(1), message));
+        Assert.False(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other).WithPort(1), message));
     }
 
     [Fact]

@@ -43,9 +43,10 @@ internal sealed partial class PartitionLedger
             return;
 
         var log = shell.Replica.InspectedLog;
+        var isDeleted = effects.Contains(ReplicaEffect.Delete.Instance);
         foreach (var orphan in shell.Orphans)
         {
-            if (!log.Agrees(orphan) && tail?.Entries.Any(e => e.Position == orphan) != true)
+            if ((isDeleted || !log.Agrees(orphan)) && tail?.Entries.Any(e => e.Position == orphan) != true)
                 throw new Violation("nothing is thrown away", $"{shell.Self} discards {orphan}");
         }
 

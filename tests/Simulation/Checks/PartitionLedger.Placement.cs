@@ -11,6 +11,9 @@ internal sealed partial class PartitionLedger
         NoneIsDeleted(_newest!);
     }
 
+    /// <summary>An older copy of the disk has brought it back.</summary>
+    public void Undeleted(ReplicaId replica) => _deleted.Remove(replica);
+
     /// <param name="before">The state of the version before; a proposer may skip versions.</param>
     public void Placed(View view, FormationState state, FormationState before)
     {

@@ -35,6 +35,8 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>It was removed, and nobody starts it.</summary>
     public bool IsSwitchedOff { get; set; }
 
+    public long MessagesSent { get; set; }
+
     public bool Paused { get; set; }
 
     /// <summary>How far its wall clock is ahead of true time.</summary>

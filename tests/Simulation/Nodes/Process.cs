@@ -96,6 +96,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
 
     public TimeSpan StartedAt { get; }
 
+    public bool HasLostVotes { get; private set; }
     public bool StaysOut => _door.Door.StaysOut;
 
     public Machine Machine => _machine;
@@ -250,55 +251,6 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         }
     }
 
-    /// <summary>To whoever was met under that name. It is heard if the receiver has met this process, too.</summary>
-    public void Send(NodeId to, Action<Process> deliver)
-    {
-        if (to == _machine.Name)
-            _world.Send(_machine, _machine, deliver);
-        if (!_guests.TryGetValue(to, out var other))
-            return;
-        Sender? sender = _machine.Speaks.Newest < Level.Named ? null : new Sender(_id, _door.Door.Guests.Formation);
-        _world.Send(
-            _machine,
-            other,
-            p =>
-            {
-                if (sender is { } named ? p._door.Door.Guests.Hears(named) : p._door.Door.Guests.HearsUnnamed)
-                    deliver(p);
-            }
-        );
-    }
-
-    public void Perform(DoorEffect effect)
-    {
-        switch (effect)
-        {
-            case DoorEffect.Greet greet:
-                _world.Send(_machine, _world.At(greet.Address), p => p.Tell(new DoorInput.Greeted(greet.Greeting)));
-                break;
-            case DoorEffect.Met met:
-                OnMet(met.Guest);
-                break;
-            case DoorEffect.Forgot forgot:
-                _links.Remove(_guests[forgot.Guest.Node]);
-                _guests.Remove(forgot.Guest.Node);
-                Tell(new VoterInput.NodeForgotten(forgot.Guest.Node));
-                break;
-            case DoorEffect.StartAbove above:
-                _world.StartAbove(_machine, above.Known);
-                break;
-            case DoorEffect.Entered when _world.IsCopy(_machine):
-                // Nobody can tell it from the original, which must be silent just now. That no disk is used twice is relied on.
-                _world.TakeAway(_machine);
-                break;
-            case DoorEffect.Noted noted when _world.Logs:
-                _world.Log($"{_machine.Address} notes: {noted.Message}");
-                break;
-        }
-    }
-
-    public bool HasMet(NodeId node) => node == _machine.Name || _guests.ContainsKey(node);
-
     /// <summary>How far a partition's log has come, for all that this node knows.</summary>
     private Position? LastHeardOf(PartitionId partition) =>
         Board.FurthestOf(partition, _voter.Voter.Sights(Now).Values);
@@ -326,31 +278,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         }
     }
 
-    private void OnMet(Caller guest)
-    {
-        var machine = _world.At(guest.Address);
-        if (
-            _guests.TryGetValue(guest.Node, out var former)
-            && former != machine
-            && former is { Process: not null, Paused: false }
-            && _voter.Voter.SightOf(guest.Node, Now) is { Verdict: Verdict.Alive }
-        )
-            throw new Violation(
-                "a name has one process",
-                $"{_machine.Name} hears {former.Address} as {guest.Node}, and now {machine.Address}"
-            );
-        if (machine.IsOutsider && !_machine.IsOutsider)
-            _world.After(TimeSpan.FromMilliseconds(200), () => _world.TakeAway(machine));
-        _world.MachineOf(guest.Node).WasReplaced |= _world.IsTwin(machine) && !_machine.IsOutsider;
-        _guests[guest.Node] = machine;
-        _links.Remove(machine);
-        Tell(new VoterInput.NodeMet(guest.Node, guest.Incarnation));
-    }
-
     private void Save(AcceptorState votes)
     {
         if (_machine.Logs.Any(l => l.Failing))
         {
+            HasLostVotes = true;
             Tell(new VoterInput.VotesLost("no space left on device"));
             return;
         }
@@ -367,36 +299,6 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                 Tell(VoterInput.VotesSaved.Instance);
             }
         );
-    }
-
-    /// <summary>Dials each node that there is no connection to. A refusal proves that no process is there, or so it seems.</summary>
-    private void Connect()
-    {
-        foreach (var other in _guests.Values.ToArray())
-        {
-            var known = _links.GetValueOrDefault(other);
-            if (known.Open || _world.Refuses(_machine, other) is not { } refused)
-                continue;
-            if (!refused)
-                _links[other] = (other.Run, Open: true);
-            Tell(
-                new VoterInput.LinkChanged(
-                    other.Name,
-                    new Incarnation(refused ? known.Run : other.Run),
-                    refused ? ProbeState.Refused : ProbeState.Connected
-                )
-            );
-        }
-    }
-
-    /// <summary>The kernel of the peer's host closed the connection, as it does when the process ends.</summary>
-    public void OnConnectionClosed(Machine other, long run)
-    {
-        if (_links.GetValueOrDefault(other) is not { Open: true } link || link.Run != run)
-            return;
-        _links[other] = (run, Open: false);
-        Tell(new VoterInput.LinkChanged(other.Name, new Incarnation(run), ProbeState.Lost));
-        Connect();
     }
 
     public void OnReplicaMessage(PartitionId partition, ReplicaInput.Received received) =>

@@ -101,6 +101,15 @@ internal enum FaultKind
 
     /// <summary>All nodes but one die, and an operator rebuilds the formation from that one.</summary>
     Recover,
+
+    /// <summary>The same, after the survivor has been cut off and has missed some changes of primary.</summary>
+    RecoverStale,
+
+    /// <summary>A primary acknowledges alone and dies. An operator accepts the loss, and its copy is rebuilt before it returns.</summary>
+    StrandedCopy,
+
+    /// <summary>A node is removed while the standbys that are to replace it fall out of sync.</summary>
+    RemoveAmidCrashes,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

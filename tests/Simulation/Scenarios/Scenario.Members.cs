@@ -26,6 +26,8 @@ internal sealed partial record Scenario
         FaultKind.RemoveAndAdd,
         FaultKind.ChangeCopies,
         FaultKind.ZoneOutage,
+        FaultKind.StrandedCopy,
+        FaultKind.RemoveAmidCrashes,
     ];
 
     /// <summary>Data nodes that run, and wait to be added.</summary>
@@ -45,7 +47,7 @@ internal sealed partial record Scenario
     private static Scenario WithMembers(Scenario scenario)
     {
         var random = new SeededRandom(scenario.Seed * 0xC4CEB9FE1A85EC53);
-        if (random.Below(3) != 0 || scenario.HasLongLease || scenario.Faults is [{ Kind: FaultKind.WipeMajority }])
+        if (random.Below(3) != 0 || scenario.HasLongLease || scenario.Faults.Any(f => f.Kind == FaultKind.WipeMajority))
             return scenario;
 
         var spares = random.Below(3);
@@ -58,7 +60,7 @@ internal sealed partial record Scenario
         ];
         var recovers = scenario is { Durable: true, MixesSettings: false, IsUpgrade: false } && random.Below(3) == 0;
         if (recovers)
-            faults.AddRange(PlanFaults(scenario, [FaultKind.Recover], 1, random));
+            faults.AddRange(PlanFaults(scenario, [FaultKind.Recover, FaultKind.RecoverStale], 1, random));
 
         var copies = random.Pick([0, 1, 2, 2, 3]);
         return scenario with

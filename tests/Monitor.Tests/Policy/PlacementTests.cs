@@ -1,0 +1,220 @@
+using Failover.Core.Membership;
+using static Failover.Core.Tests.Cast;
+
+namespace Failover.Monitor.Tests.Policy;
+
+/// <summary>Plans are executed on a model in which every live replica catches up at once.</summary>
+public sealed class PlacementTests
+{
+    private readonly HashSet<NodeId> _down = [];
+    private FormationState _state = null!;
+    private int _added;
+
+    [Theory]
+    [InlineData(2, 6, 16, 2)]
+    [InlineData(3, 7, 64, 3)]
+    [InlineData(1, 5, 33, 1)]
+    public void Added_nodes_get_an_even_share_and_no_replica_moves_twice(int first, int all, int partitions, int copies)
+    {
+        Given(first, partitions, copies);
+        for (var n = first; n < all; n++)
+            Apply(new Change.ChangeMembers((Node(n), Profile(n, zones: 1)), null));
+
+        Settle();
+
+        Assert.Equal(all, Loads.Count);
+        Assert.InRange(Loads.Values.Max() - Loads.Values.Min(), 0, 1);
+        Assert.Equal(Enumerable.Range(first, all - first).Sum(n => Loads[Node(n)]), _added);
+    }
+
+    [Fact]
+    public void Copies_of_a_lost_zone_are_rebuilt_in_the_others_and_spread_again_when_it_returns()
+    {
+        Given(nodes: 6, partitions: 12, copies: 3, zones: 3);
+        _down.UnionWith([Node(2), Node(5)]);
+
+        Settle(isLost: false);
+        Assert.Equal(0, _added);
+        Settle();
+        Assert.All(_state.Views.Values, v => Assert.Equal((3, 2), (v.InSync.Length, Zones(v))));
+
+        _down.Clear();
+        Settle();
+        Assert.All(_state.Views.Values, v => Assert.Equal((3, 3), (v.InSync.Length, Zones(v))));
+    }
+
+    [Fact]
+    public void A_node_receives_only_so_many_replicas_at_a_time()
+    {
+        Given(nodes: 2, partitions: 16, copies: 2);
+        Apply(new Change.ChangeMembers((Node(2), Profile(2, 1)), null));
+
+        var plan = new PlacementPlan(Roster, _ => false, concurrentMoves: 3);
+        Apply(new Change.Place([.. plan.Steps], ""));
+
+        Assert.Equal((3, 10), (plan.Added, plan.Moving.Count));
+        Assert.Empty(new PlacementPlan(Roster, _ => false, concurrentMoves: 3).Steps);
+    }
+
+    [Fact]
+    public void A_leaving_node_keeps_its_replicas_until_another_node_can_take_them()
+    {
+        Given(nodes: 2, partitions: 4, copies: 2);
+        Apply(new Change.ChangeMembers(null, Node(0)));
+
+        Settle();
+        Assert.Equal(4, Loads[Node(0)]);
+        Assert.IsType<ChangeResult.Refused>(new Change.FinishRemoval(Node(0)).ApplyTo(_state, SignedByM));
+
+        Apply(new Change.ChangeMembers((Node(2), Profile(2, 1)), null));
+        Settle();
+        Assert.Equal([Node(1), Node(2)], Loads.Keys.Order());
+    }
+
+    [Fact]
+    public void A_drop_is_void_once_a_replica_that_justified_it_has_left_the_in_sync_set()
+    {
+        Given(nodes: 3, partitions: 1, copies: 3);
+        var view = _state.Views[P0];
+        var drop = new PlacementStep(P0, view.PlacedAt, [Node(0), Node(1)], [Replica(Node(0)), Replica(Node(1))]);
+        Assert.Equal(2, drop.Apply(view, _state)!.InSync.Length);
+
+        Apply(new Change.RemoveInSync(P0, view.Epoch, Replica(Node(1)), "gone"));
+
+        Assert.Null(drop.Apply(_state.Views[P0], _state));
+    }
+
+    [Fact]
+    public void The_only_copy_is_not_removed_with_its_dead_node()
+    {
+        Given(nodes: 4, partitions: 4, copies: 1);
+        _down.Add(Node(3));
+        Apply(new Change.ChangeMembers(null, Node(3)));
+
+        Assert.Contains(
+            "only copy of 1 of 4 partitions",
+            Roster.WhyNotRemove(Node(3), allowFewVoters: true),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(4, 3)]
+    [InlineData(5, 5)]
+    [InlineData(9, 5)]
+    public void The_voters_are_odd_and_no_zone_has_a_majority_of_them(int nodes, int voters)
+    {
+        Given(nodes, partitions: 1, copies: 2, zones: 3);
+        _state = _state with { Voters = [Node(0), Node(3)] };
+
+        var wanted = Roster.WantedVoters();
+
+        Assert.Equal(voters, wanted.Length);
+        Assert.All(wanted.CountBy(Roster.ZoneOf), zone => Assert.True(zone.Value <= voters / 2));
+    }
+
+    private Roster Roster => new(_state, ReportOf);
+
+    private Dictionary<NodeId, int> Loads =>
+        _state.Views.Values.SelectMany(v => v.InSync).CountBy(r => r.Node).ToDictionary();
+
+    private static NodeId Node(int number) => new($"n{number}");
+
+    private static ReplicaId Replica(NodeId node) => ReplicaOn(node, 1);
+
+    private static NodeProfile Profile(int number, int zones) =>
+        new($"z{number % zones}", HasData: true, MayMonitor: true);
+
+    private int Zones(View view) => view.InSync.DistinctBy(r => Roster.ZoneOf(r.Node)).Count();
+
+    private void Given(int nodes, int partitions, int copies, int zones = 1)
+    {
+        var members = Enumerable
+            .Range(0, nodes)
+            .ToImmutableSortedDictionary(Node, n => Profile(n, zones).As(MemberStage.Active));
+        var everywhere = new View(new Epoch(1), Replica(Node(0)), [.. members.Keys.Select(Replica)]);
+        var state = State(1, [.. Enumerable.Repeat(everywhere, partitions)]);
+        _state = state with
+        {
+            Level = Level.Newest,
+            Voters = [.. members.Keys.Take(3)],
+            Members = members,
+            Copies = copies,
+            Views = PlacementPlan.Initial(state.Views, copies, node => members[node].Zone),
+        };
+    }
+
+    private NodeReport? ReportOf(NodeId node) =>
+        _down.Contains(node)
+            ? null
+            : new(
+                node,
+                new(1),
+                Formation,
+                _state.Version,
+                false,
+                [
+                    .. _state
+                        .Views.Where(v => v.Value.On(node) is not null)
+                        .Select(v => new ReplicaReport(
+                            v.Key,
+                            Replica(node),
+                            ReplicaRole.Standby,
+                            v.Value.Epoch,
+                            default,
+                            0,
+                            false,
+                            default,
+                            null
+                        )),
+                ]
+            );
+
+    private void Apply(Change change) =>
+        _state = change.ApplyTo(_state, SignedByM) is ChangeResult.Next next ? next.State : _state;
+
+    private void Promote(PartitionId partition, NodeId to) =>
+        Apply(
+            new Change.Promote(
+                partition,
+                _state.Views[partition].Epoch,
+                Replica(to),
+                DecisionKind.Switchover,
+                [],
+                "",
+                []
+            )
+        );
+
+    private void Settle(bool isLost = true)
+    {
+        for (var (rounds, version) = (0, 0L); version != _state.Version; rounds++)
+        {
+            Assert.InRange(rounds, 0, 200);
+            version = _state.Version;
+            foreach (var (partition, view) in _state.Views)
+                CatchUp(partition, view);
+
+            var plan = new PlacementPlan(Roster, node => isLost && _down.Contains(node), concurrentMoves: 2);
+            _added += plan.Added;
+            Apply(new Change.Place([.. plan.Steps], ""));
+            foreach (var move in plan.HandOvers)
+                Promote(move.Partition, move.To);
+        }
+    }
+
+    private void CatchUp(PartitionId partition, View view)
+    {
+        if (_down.Contains(view.Primary.Node))
+            Promote(partition, view.InSync.First(r => !_down.Contains(r.Node)).Node);
+        var epoch = _state.Views[partition].Epoch;
+        foreach (var node in view.Placement)
+        {
+            Apply(
+                _down.Contains(node)
+                    ? new Change.RemoveInSync(partition, epoch, Replica(node), "gone")
+                    : new Change.AddInSync(partition, epoch, Replica(node)) { PlacedAt = view.PlacedAt }
+            );
+        }
+    }
+}
