@@ -7,7 +7,7 @@ using Failover.Node;
 
 namespace Failover.Client;
 
-/// <summary>The formation's map for a program that is no node. It asks each key's primary or any live node, and waits while there is no primary.</summary>
+/// <summary>The formation's map for an external application. It asks each key's primary or any live node, and waits while there is no primary.</summary>
 /// <remarks>
 /// Make one for a program and keep it. A write that is sent again, because its node died or fell silent, is carried out once. When
 /// nothing could be reached within <see cref="FailoverClientOptions.Timeout"/>, the reason is <c>no-primary</c>.

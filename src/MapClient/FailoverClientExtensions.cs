@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.Client;
 
-/// <summary>Gives a program that is no node the formation's map.</summary>
+/// <summary>Registers the formation's map in an external application.</summary>
 public static class FailoverClientExtensions
 {
     /// <summary>Adds <see cref="IReplicatedMap"/>, <see cref="IDistributedCache"/> and <see cref="MapLocks"/>.</summary>

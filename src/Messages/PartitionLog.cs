@@ -26,7 +26,7 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
     public static PartitionLog Of(ActorSystem system) => system.WithExtension<PartitionLog, Provider>();
 
     /// <summary>Logs the line and publishes it as a <see cref="Happening"/>, or only counts it.</summary>
-    /// <param name="summary">What happened, to be followed by "200 more partitions". Lines with equal summaries are counted together.</param>
+    /// <param name="summary">The event, to be followed by "200 more partitions". Lines with equal summaries are counted together.</param>
     public void Announce(ILoggingAdapter log, string kind, PartitionId partition, string summary, string line) =>
         Write(
             partition,

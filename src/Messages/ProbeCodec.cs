@@ -94,7 +94,7 @@ public static class ProbeCodec
     /// <exception cref="InvalidDataException">The bytes are not a frame.</exception>
     public static object Decode(ReadOnlySpan<byte> body) => Decode(body, new ProbeBase());
 
-    /// <param name="known">What has arrived on the connection so far.</param>
+    /// <param name="known">The state received on the connection so far.</param>
     internal static object Decode(ReadOnlySpan<byte> body, ProbeBase known)
     {
         try

@@ -159,8 +159,8 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
                 _log,
                 "decision",
                 partition,
-                $"{reason}: {target} shall lead",
-                $"{reason}{evidence}: {target} shall lead partition {partition}{when}"
+                $"{reason}: promoting {target}",
+                $"{reason}{evidence}: promoting {target} to lead partition {partition}{when}"
             );
 
     private static void AnswerOperator(OperatorToken token, FailoverForced answer) =>

@@ -18,7 +18,7 @@ internal enum ReplicaKind : byte
     Shared = 3,
 }
 
-/// <summary>What the catalog says about one partition.</summary>
+/// <summary>One partition's entry in the catalog.</summary>
 /// <param name="Snapshot">The number of a shared replica's snapshot; 0 if it has none.</param>
 /// <param name="FirstFrame">The replica's sections in earlier frames of the shared log are obsolete.</param>
 /// <param name="PrivateEnd">

@@ -230,7 +230,7 @@ internal sealed partial class NodeFiles : IDisposable
 
         public PartitionFiles? Private { get; set; }
 
-        /// <summary>What recovery found, until the replica is opened.</summary>
+        /// <summary>The recovered state, kept until the replica is opened.</summary>
         public Recovered? Found { get; set; }
 
         /// <summary>The replica needs no earlier frame of the shared log. Null if it needs none at all.</summary>

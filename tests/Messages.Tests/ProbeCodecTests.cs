@@ -64,8 +64,8 @@ public sealed class ProbeCodecTests
         Gen.OneOf(
             Arbitrary.Heartbeat.Select(h => (object)h),
             Arbitrary.Votes.Select(v => (object)v),
-            from node in Arbitrary.Node
-            from message in Arbitrary.ToRegister
+            from node in ArbitraryValues.Node
+            from message in ArbitraryRegister.ToRegister
             select (object)new RegisterEnvelope(node, message)
         );
 

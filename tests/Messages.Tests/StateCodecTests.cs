@@ -9,7 +9,7 @@ public sealed class StateCodecTests
     [Fact]
     public void An_acceptors_memory_is_read_as_it_was_written() =>
         Prop.ForAll(
-                Arb.From(Arbitrary.Memory),
+                Arb.From(ArbitraryRegister.Memory),
                 memory => Spelled.Same(memory, StateCodec.Decode(StateCodec.Encode(memory)))
             )
             .Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));

@@ -17,7 +17,7 @@ public sealed class HealthTests : MonitorStories
         Assert.Equal((App2, "app1 is unhealthy", true), (asked.To!.Value, asked.Reason, asked.IsAutomatic));
         Assert.Equal(["exit 1: 'disk on fire'"], asked.Evidence.AsEnumerable());
         Happenings.FishForMessage(m =>
-            m is Happening { Message: "app1 is unhealthy (exit 1: 'disk on fire'): app2 shall lead partition 0" }
+            m is Happening { Message: "app1 is unhealthy (exit 1: 'disk on fire'): promoting app2 to lead partition 0" }
         );
     }
 

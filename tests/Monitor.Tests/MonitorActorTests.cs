@@ -73,7 +73,7 @@ public sealed class MonitorActorTests : MonitorStories
         Assert.Equal(
             new Happening(
                 "decision",
-                "the process of app1 is gone (its port refuses): app2 shall lead partition 0 in epoch 2"
+                "the process of app1 is gone (its port refuses): promoting app2 to lead partition 0 in epoch 2"
             ),
             Happenings.ExpectMsg<Happening>()
         );

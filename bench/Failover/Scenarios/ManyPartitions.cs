@@ -7,7 +7,7 @@ using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
 
-/// <summary>What the largest number of partitions costs: at start-up, when idle, and when a node fails and returns.</summary>
+/// <summary>Measures the cost of the largest number of partitions: at start-up, when idle, and when a node fails and returns.</summary>
 internal static class ManyPartitions
 {
     private const int Count = 1024;

@@ -5,7 +5,7 @@ using Failover.Formation;
 namespace Failover.Bench.Failover.Scenarios;
 
 /// <summary>
-/// What partitions cost: <c>SET</c>s per second and disk use with 1 partition and with 16. Both formations run at once and
+/// Measures <c>SET</c>s per second and disk use with 1 partition and with 16. Both formations run at once and
 /// take turns, so they meet the same machine. All clients connect to the primary of partition 0. Needs redis-benchmark.
 /// </summary>
 internal static class PartitionCost

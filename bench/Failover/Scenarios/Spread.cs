@@ -5,7 +5,7 @@ using Failover.Formation;
 namespace Failover.Bench.Failover.Scenarios;
 
 /// <summary>
-/// What more nodes add: six data nodes with two copies of 16 partitions, against two that hold everything. Each gets the same
+/// Compares six data nodes with two copies of 16 partitions to two that hold everything. Each gets the same
 /// writes, and the row shows the busiest of the six as a share of one of the two. Needs redis-benchmark.
 /// </summary>
 internal static class Spread

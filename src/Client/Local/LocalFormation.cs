@@ -142,7 +142,7 @@ internal sealed class LocalFormation(string directory)
         return node;
     }
 
-    /// <summary>Stops the nodes that are no members any more, and drops them from the formation. Their directories stay.</summary>
+    /// <summary>Stops the removed nodes and drops them from the formation. Their directories stay.</summary>
     public async Task ForgetAsync(IReadOnlyCollection<string> names, CancellationToken cancel)
     {
         using var held = await LockAsync(cancel);

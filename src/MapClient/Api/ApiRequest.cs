@@ -47,7 +47,7 @@ internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> 
 {
     public bool IsSuccess => Status is >= 200 and < 300;
 
-    /// <summary>Whether an earlier attempt at the same write may have been carried out, even if this answer denies it.</summary>
+    /// <summary>Whether an earlier attempt at the same write may have been applied, even if this answer denies it.</summary>
     public bool IsUncertain { get; init; }
 
     /// <summary>A 404 that is not the interface's own (a proxy in between, a wrong address) must not read as "no such key".</summary>
@@ -75,7 +75,7 @@ internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> 
             : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
 }
 
-/// <summary>One client's writes, numbered, so that a repeated one is answered and not carried out again. One request at a time.</summary>
+/// <summary>One client's writes, numbered, so that a repeated one is answered but not applied again. One request at a time.</summary>
 internal sealed class ClientSession
 {
     private long _request;

@@ -45,7 +45,7 @@ internal sealed class ProbeConnection
         loop.Watch(socket, OnReadable);
     }
 
-    /// <summary>What the peer has been sent. Only the voter uses it.</summary>
+    /// <summary>The state sent to the peer so far. Only the voter uses it.</summary>
     public ProbeBase Sent { get; } = new();
 
     /// <param name="frame">As <c>ProbeCodec.Encode</c> gives it.</param>

@@ -2,7 +2,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>What a client needs to send each request to its key's primary: <c>GET /routes</c> and two headers. See docs/client.md.</summary>
+/// <summary>Tells clients where each key's primary is, through <c>GET /routes</c> and two headers. See docs/client.md.</summary>
 internal static class ClientRoutes
 {
     private const string FormationHeader = "Failover-Formation";

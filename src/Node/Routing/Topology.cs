@@ -1,6 +1,6 @@
 namespace Failover.Node.Routing;
 
-/// <summary>What a client needs to send each request to its partition's primary.</summary>
+/// <summary>The addresses of the nodes and the primary of each partition, for clients that route by key.</summary>
 /// <param name="Version">Of the formation's state.</param>
 /// <param name="Primaries">By partition, alive or not.</param>
 /// <param name="Live">Ordered by name, and including this node.</param>

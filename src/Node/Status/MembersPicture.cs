@@ -7,7 +7,7 @@ namespace Failover.Node.Status;
 /// <summary>The members, their share of the partitions, and the progress of changes.</summary>
 /// <param name="Copies">Null: one on every data node.</param>
 /// <param name="Moving">The partitions that still have a replica to gain, to catch up or to drop.</param>
-/// <param name="Obstacles">What a change of the members may be waiting for.</param>
+/// <param name="Obstacles">Conditions that may block a membership change.</param>
 internal sealed record MembersDocument(
     long Version,
     int Partitions,

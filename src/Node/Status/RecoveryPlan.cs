@@ -3,7 +3,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
 
-/// <summary>What a recovery from this node would keep and lose.</summary>
+/// <summary>The data that a recovery from this node would keep and lose.</summary>
 /// <param name="State">The newest state that this node knows.</param>
 /// <param name="InSync">The partitions in which it was in sync in that state.</param>
 /// <param name="Behind">Those of which it has a copy that was not.</param>

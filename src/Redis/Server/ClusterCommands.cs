@@ -4,7 +4,7 @@ using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
 
-/// <summary>What a node says to Redis Cluster clients. Every node is a master without replicas.</summary>
+/// <summary>Answers the <c>CLUSTER</c> commands. Every node is a master without replicas.</summary>
 /// <remarks>Outside cluster mode these commands do not exist, so they are not in the command table.</remarks>
 internal sealed class ClusterCommands(IFormation formation)
 {

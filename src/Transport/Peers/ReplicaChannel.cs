@@ -8,7 +8,7 @@ using Failover.Core.Replication;
 
 namespace Failover.Transport.Peers;
 
-/// <summary>What a message on a <see cref="LoopConnection"/> is. The numbers are part of the protocol.</summary>
+/// <summary>The kind of a message on a <see cref="LoopConnection"/>. The numbers are part of the protocol.</summary>
 internal enum FrameKind
 {
     Akka = 0,

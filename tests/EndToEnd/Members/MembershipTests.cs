@@ -205,7 +205,7 @@ public sealed class MembershipTests
                 .EnumerateArray(),
         ];
 
-    /// <summary>What the dashboard needs to show no finding.</summary>
+    /// <summary>Checks the conditions under which the dashboard shows no finding.</summary>
     private static bool IsGreen(JsonElement cluster) =>
         cluster.AllAreMembers()
         && cluster.Problems() is []

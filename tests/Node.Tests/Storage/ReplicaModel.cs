@@ -2,7 +2,7 @@ using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;
 
-/// <summary>What a replica must hold: the position of an installed snapshot, and the entries since.</summary>
+/// <summary>A replica's expected content: the position of an installed snapshot, and the entries since.</summary>
 /// <param name="Id">Null after a deletion, until the next replica is opened.</param>
 internal sealed record ReplicaModel(DataId? Id, Position Base, ImmutableList<LogEntry> Entries)
 {

@@ -1,6 +1,6 @@
 namespace Failover.Simulation.Scenarios;
 
-/// <summary>What is lost for good once the formation has healed.</summary>
+/// <summary>The machines that are lost permanently once the formation has healed.</summary>
 internal enum LastLoss
 {
     None,
