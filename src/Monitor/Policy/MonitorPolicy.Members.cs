@@ -12,26 +12,29 @@ public sealed partial class MonitorPolicy
 {
     /// <summary>A plan takes time in proportion to the partitions, and must leave time for failovers.</summary>
     private static readonly TimeSpan BusyPlanEvery = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>A move also waits for reports, which arrive without a new version of the state.</summary>
+    private static readonly TimeSpan MovingPlanEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdlePlanEvery = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<NodeId, Instant> _lastUp = [];
     private readonly Dictionary<NodeId, Instant> _ledAt = [];
     private readonly Dictionary<PartitionId, Move> _handOvers = [];
     private Change? _arranging;
-    private (Instant At, long Version)? _planned;
+    private (Instant At, long Version, TimeSpan Every)? _planned;
 
     private void Arrange(FormationState state, Instant now, ICollection<PolicyEffect> effects)
     {
         if (state.Level < Level.Executed || _arranging is not null || !MayArrange(state, now))
             return;
-        var due = _planned?.At + (_planned?.Version == state.Version ? IdlePlanEvery : BusyPlanEvery);
+        var due = _planned?.At + (_planned?.Version == state.Version ? _planned.Value.Every : BusyPlanEvery);
         if (now < due)
         {
             LookAgainAt(due.Value);
             return;
         }
 
-        _planned = (now, state.Version);
+        _planned = (now, state.Version, IdlePlanEvery);
         _arranging = NextRecord(state) ?? NextStep(new Roster(state, ReportOf), now, effects);
         if (_arranging is not null)
             effects.Add(new PolicyEffect.Propose(_arranging));
@@ -96,7 +99,7 @@ public sealed partial class MonitorPolicy
         foreach (var move in plan.HandOvers.Take(options.ConcurrentMoves))
             HandOver(move, now, effects);
         if (plan.Moving.Count > 0)
-            _planned = (now - IdlePlanEvery + (BusyPlanEvery * 4), state.Version);
+            _planned = (now, state.Version, MovingPlanEvery);
         if (plan.Steps is not [])
             return new Change.Place([.. plan.Steps], $"replicas to add: {plan.Added}, to drop: {plan.Dropped}");
 

@@ -20,6 +20,7 @@ internal sealed class PlacementPlan
 
     /// <summary>Replicas per node once all surplus ones are dropped.</summary>
     private readonly Dictionary<NodeId, int> _load = [];
+    private readonly Dictionary<NodeId, int> _surplus = [];
     private readonly Dictionary<NodeId, int> _incoming = [];
     private readonly Dictionary<NodeId, int> _leads;
 
@@ -137,6 +138,7 @@ internal sealed class PlacementPlan
             var surplus = row.Kept.MaxBy(n => (!_roster.IsUp(n), Neighbors(row.Kept, n), LoadOf(n), IsSound(row, n)));
             row.Kept.Remove(surplus);
             Add(_load, surplus, -1);
+            Add(_surplus, surplus, 1);
         }
     }
 
@@ -216,15 +218,19 @@ internal sealed class PlacementPlan
             .MinBy(node => (Neighbors(beside, node!.Value), LoadOf(node.Value)));
 
     /// <summary>A move must spread the copies over more zones, or keep that spread and make the load more even.</summary>
+    /// <remarks>
+    /// The target's surplus replicas count until they are dropped. The next plan may count them when it chooses this partition's
+    /// surplus, and would then drop the new replica again, and so on for as long as they stay.
+    /// </remarks>
     private (NodeId? To, NodeId? From) BestMove(Row row)
     {
         foreach (var from in row.Kept.OrderByDescending(node => (Neighbors(row.Kept, node), LoadOf(node))))
         {
             NodeId[] others = [.. row.Kept.Where(node => node != from)];
-            if (
-                BestTarget(row, others) is { } to
-                && (Neighbors(others, to), LoadOf(to) + 1).CompareTo((Neighbors(others, from), LoadOf(from))) < 0
-            )
+            if (BestTarget(row, others) is not { } to)
+                continue;
+            var loadAfter = LoadOf(to) + _surplus.GetValueOrDefault(to) + 1;
+            if ((Neighbors(others, to), loadAfter).CompareTo((Neighbors(others, from), LoadOf(from))) < 0)
                 return (to, from);
         }
 

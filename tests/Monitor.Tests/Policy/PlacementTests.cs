@@ -43,6 +43,37 @@ public sealed class PlacementTests
         Assert.All(_state.Views.Values, v => Assert.Equal((3, 3), (v.InSync.Length, Zones(v))));
     }
 
+    /// <summary>Maintenance blocks every hand-over, so a primary's surplus replica cannot be dropped.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Moves_come_to_an_end_while_surplus_replicas_wait_to_be_dropped(int zones)
+    {
+        var random = new Random(zones);
+        for (var run = 0; run < 300; run++)
+        {
+            Given(nodes: 6, partitions: 2 + random.Next(6), copies: 3, zones);
+            _state = _state with
+            {
+                Maintenance = [.. _state.Members.Keys],
+                Views = _state.Views.ToImmutableSortedDictionary(v => v.Key, _ => AnyView()),
+            };
+
+            Settle();
+
+            Assert.All(_state.Views.Values, v => Assert.InRange(v.InSync.Length, 3, 4));
+        }
+
+        View AnyView()
+        {
+            var nodes = _state.Members.Keys.OrderBy(_ => random.Next()).Take(3 + random.Next(2)).ToArray();
+            return new(new Epoch(1), Replica(nodes[0]), [.. nodes.Order().Select(Replica)])
+            {
+                Placement = [.. nodes.Order()],
+            };
+        }
+    }
+
     [Fact]
     public void A_node_receives_only_so_many_replicas_at_a_time()
     {
