@@ -156,7 +156,7 @@ internal sealed partial class World
             ChangeMembers(null, dead);
     }
 
-    /// <returns>False if the formation could not do without these machines.</returns>
+    /// <returns>False if the formation could not do without these machines, now or after a change that is in flight.</returns>
     private bool LoseForGood()
     {
         var state = Register.Newest!;
@@ -166,6 +166,8 @@ internal sealed partial class World
         bool IsLeft(NodeId node) => !lost.Contains(MachineOf(node));
         if (
             Scenario.LastLoss == LastLoss.None
+            || IsChangingVoters
+            || (Copies == 1 && lost.Any(m => m.HasData))
             || !state.Electorate.IsMajority(v =>
                 IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
             )
@@ -192,8 +194,13 @@ internal sealed partial class World
         if (Scenario.LastLoss != LastLoss.None && holders.Any(m => state.StageOf(m.Name) is null))
             return "not all nodes are recorded as members";
         var isShort = holders.Length < Math.Max(state.Copies, Scenario.MinInSync);
-        if (state.Members.FirstOrDefault(m => m.Value.IsChanging && !isShort) is { Value: { } changing } entry)
-            return $"{entry.Key} is still {changing.Stage}";
+        foreach (var (node, member) in state.Members.Where(m => m.Value.IsChanging && !isShort))
+        {
+            // A dead node can be removed, but cannot finish joining.
+            if (!member.Stays || (MachineOf(node) is var machine && machine != _dead && !_lost.Contains(machine)))
+                return $"{node} is still {member.Stage}";
+        }
+
         if (Scenario.LastLoss == LastLoss.RemovedNode && _lost.Any(Stays))
             return "the lost node is still a member";
 

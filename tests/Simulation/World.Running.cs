@@ -192,7 +192,7 @@ internal sealed partial class World
         string.Join(
             "; ",
             Machines.Select(m =>
-                $"{m.Name} has promised {m.Acceptor.Promised} and {(m.Acceptor.Forgetful ? "is empty" : $"accepted {m.Acceptor.AcceptedAt}")}"
+                $"{m.Name} has promised {m.Acceptor.Promised} and {(m.Acceptor.Forgetful ? "is empty" : $"accepted {m.Acceptor.AcceptedAt} for [{string.Join(", ", m.Acceptor.State?.Voters ?? [])}]")}{(m.Process is null ? " (down)" : "")}"
             )
         );
 

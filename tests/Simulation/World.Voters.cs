@@ -11,6 +11,11 @@ internal sealed partial class World
     /// <summary>Whose votes operators have asked to be taken away; nobody knows which of the commands get through.</summary>
     private readonly HashSet<Machine> _removals = [];
 
+    /// <summary>One entry for each step of an operator's command that has not ended.</summary>
+    private readonly List<Process> _commanding = [];
+
+    private bool IsChangingVoters => _commanding.Any(p => p.Machine.Process == p);
+
     /// <summary>One node stays dead at the end: what is left must be a majority of any list.</summary>
     private int FewestVoters => Scenario.OneStaysDead ? 3 : 1;
 
@@ -126,12 +131,15 @@ internal sealed partial class World
             return;
         Step(change);
 
-        void Step(Change next) =>
+        void Step(Change next)
+        {
+            _commanding.Add(process);
             process.Propose(
                 next,
                 _commandPatience,
                 outcome =>
                 {
+                    _commanding.Remove(process);
                     var isHalf = outcome is ProposalOutcome.Done { State.Former.IsEmpty: false };
                     if (isHalf && dies)
                         After(TimeSpan.Zero, () => CrashThenStart(at, _commandPatience * Random.Unit(), wipe: false));
@@ -141,5 +149,6 @@ internal sealed partial class World
                         then?.Invoke();
                 }
             );
+        }
     }
 }

@@ -60,10 +60,13 @@ internal sealed partial class World
         [
             .. scenario.Outsiders.Select(
                 (o, i) =>
-                    new Machine(this, Machines[o.Index % scenario.Nodes].Name, Machines.Count + i, hasData: true, 1)
+                {
+                    var original = Machines[o.Index % scenario.Nodes];
+                    return new Machine(this, original.Name, Machines.Count + i, original.HasData, 1)
                     {
                         IsOutsider = true,
-                    }
+                    };
+                }
             ),
         ];
         ExecutionRandom = random.Fork();
