@@ -191,6 +191,7 @@ internal sealed partial class FormationClient : IDisposable
         CancellationToken cancel
     )
     {
+        message.Headers.Add("Failover-Position-Scope", "partition");
         if (route is not null)
             message.Headers.Add(FormationHeader, route.Formation);
         using var patience = new CancellationTokenSource(limit, _time);

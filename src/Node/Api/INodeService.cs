@@ -15,7 +15,7 @@ internal interface INodeService
     /// <summary>How far each partition's log is known to have come, spelled for <c>Failover-Position</c>.</summary>
     string Reached { get; }
 
-    /// <summary>Replaces <see cref="Reached"/> in a response about this partition; null if that covers all partitions.</summary>
+    /// <summary>The position of one partition, for clients that ask for it; null if <see cref="Reached"/> is short enough.</summary>
     string? ReachedIn(PartitionId partition) => null;
 
     /// <summary>Null until the node has joined. Cheap enough for every request.</summary>

@@ -19,7 +19,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     public NodeSnapshot Current => NodePicture.Of(parts);
 
-    public string Reached => ReachedIn(new PartitionId(0)) ?? parts.Positions.Mark(parts.Board.Count);
+    public string Reached => parts.Positions.Mark(parts.Board.Count);
 
     public string? ReachedIn(PartitionId partition) =>
         parts.Board.Count > LogPositions.MostInOneMark && Executes

@@ -2,7 +2,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>Tells clients where each key's primary is, through <c>GET /routes</c> and two headers. See docs/client.md.</summary>
+/// <summary>Tells clients where each key's primary is, through <c>GET /routes</c> and headers. See docs/client.md.</summary>
 internal static class ClientRoutes
 {
     private const string FormationHeader = "Failover-Formation";
@@ -17,9 +17,13 @@ internal static class ClientRoutes
             return;
         var partition = HashSlot.PartitionOf(key, topology.Primaries.Length);
         response.Headers["Failover-Primary"] = Uri.EscapeDataString(topology.Primaries[partition.Value].Value);
-        if (node.ReachedIn(partition) is { } position)
+        if (ScopedPosition(response.HttpContext.Request, node, partition) is { } position)
             response.Headers[RequestMiddleware.PositionHeader] = position;
     }
+
+    /// <summary>Null unless the client asks for it: other clients expect every response to cover all partitions.</summary>
+    public static string? ScopedPosition(HttpRequest request, INodeService node, PartitionId partition) =>
+        request.Headers["Failover-Position-Scope"] == "partition" ? node.ReachedIn(partition) : null;
 
     /// <summary>From a client's network, an announced address may lead to another formation, now or later.</summary>
     /// <exception cref="ProblemException">The request names a formation, and it is not this one.</exception>

@@ -42,7 +42,8 @@ internal sealed partial class RequestMiddleware(
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
         headers["Failover-Node"] = _name;
-        headers[PositionHeader] = node.Reached;
+        headers[PositionHeader] =
+            ClientRoutes.ScopedPosition(context.Request, node, new PartitionId(0)) ?? node.Reached;
         try
         {
             ClientRoutes.CheckFormation(context, node);

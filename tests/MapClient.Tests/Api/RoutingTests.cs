@@ -164,7 +164,7 @@ public sealed class RoutingTests : IAsyncLifetime
             );
         headers["Failover-Node"] = name;
         headers["Failover-Primary"] = _primaries[partition];
-        if (_hasManyPartitions)
+        if (_hasManyPartitions && request.Headers["Failover-Position-Scope"] == "partition")
             headers["Failover-Position"] = $"{partition}/2=3:{40 + partition}";
         if (request.Headers["Failover-Formation"] == _formation)
             headers["Failover-Formation"] = _formation;

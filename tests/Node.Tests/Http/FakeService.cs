@@ -42,6 +42,8 @@ internal sealed class FakeService : INodeService
 
     public string Reached { get; set; } = "0:0";
 
+    public string? ReachedIn(PartitionId partition) => $"{partition}/2=9:9";
+
     /// <summary>When set, what every request is refused with.</summary>
     public Refusal? Refusal { get; set; }
 

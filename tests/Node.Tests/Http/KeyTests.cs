@@ -274,6 +274,19 @@ public sealed class KeyTests : HttpTests
         );
     }
 
+    [Theory]
+    [InlineData("partition", "1/2=9:9")]
+    [InlineData("", "3:41,2:17")]
+    public async Task The_position_covers_only_the_keys_partition_if_the_client_asks(string scope, string position)
+    {
+        Service.Reached = "3:41,2:17";
+        Service.Topology = new(new(Guid.NewGuid()), 1, [new("app1"), new("app2")], []);
+
+        var response = await Put(Root + "a", """{"value":1}""", ("Failover-Position-Scope", scope));
+
+        Assert.Equal(position, Assert.Single(response.Headers.GetValues("Failover-Position")));
+    }
+
     [Fact]
     public async Task The_position_of_one_partition_says_nothing_about_the_others()
     {
