@@ -99,7 +99,9 @@ public sealed class ManyPartitionsTests : VoterStories
         Post(P7, ReplicaRole.Promoting);
 
         Assert.Equal([P7], Told(Step(VoterInput.ReplicaChanged.Instance)));
-        Assert.Empty(Told(After(25)));
+
+        Post(P0, ReplicaRole.Promoting);
+        Assert.Equal([P0], Told(After(25)));
     }
 
     [Fact]

@@ -27,10 +27,13 @@ public sealed class PlacementTests
         Assert.Equal(Enumerable.Range(first, all - first).Sum(n => Loads[Node(n)]), _added);
     }
 
-    [Fact]
-    public void Copies_of_a_lost_zone_are_rebuilt_in_the_others_and_spread_again_when_it_returns()
+    /// <summary>With five nodes one zone has a single node, which an even load alone would not give every partition.</summary>
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void Copies_of_a_lost_zone_are_rebuilt_in_the_others_and_spread_again_when_it_returns(int nodes)
     {
-        Given(nodes: 6, partitions: 12, copies: 3, zones: 3);
+        Given(nodes, partitions: 12, copies: 3, zones: 3);
         _down.UnionWith([Node(2), Node(5)]);
 
         Settle(isLost: false);

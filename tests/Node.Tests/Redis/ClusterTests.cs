@@ -101,7 +101,17 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_live_node_stands_in_for_a_dead_primary_and_nobody_redirects_until_the_map_has_settled()
+    public void A_node_serves_the_key_of_another_primary_while_the_map_is_settling()
+    {
+        Assert.StartsWith("-MOVED", _server.Run("SET c 1"), StringComparison.Ordinal);
+
+        Lead(["app2", "app2", "app1"], "app1", "app2", "monitor1");
+
+        Assert.Equal("+OK", _server.Run("SET c 1"));
+    }
+
+    [Fact]
+    public void A_live_node_stands_in_for_a_dead_primary_and_the_map_settles_after_a_while()
     {
         var time = new FakeTimeProvider();
         var maps = new SlotMaps(_server.Node, time);
