@@ -29,6 +29,7 @@ internal static class Mutant
         "confirm-early",
         "any-log-wins",
         "promote-any-run",
+        "promote-uncompared",
         "discard-contradicted",
         "empty-majority",
         "ack-before-standby",
@@ -111,6 +112,7 @@ internal static class Mutant
     public static bool ConfirmEarly => Is("confirm-early");
     public static bool AnyLogWins => Is("any-log-wins");
     public static bool PromoteAnyRun => Is("promote-any-run");
+    public static bool PromoteUncompared => Is("promote-uncompared");
     public static bool DiscardContradicted => Is("discard-contradicted");
     public static bool EmptyMajority => Is("empty-majority");
     public static bool AckBeforeStandby => Is("ack-before-standby");

@@ -21,6 +21,7 @@ public sealed class MutantTests
     [InlineData("confirm-early", 47)]
     [InlineData("any-log-wins", 114)]
     [InlineData("promote-any-run", 1771)]
+    [InlineData("promote-uncompared", 11006016)]
     [InlineData("discard-contradicted", 434)]
     [InlineData("trust-commit-mark", 5725)]
     [InlineData("empty-majority", 49)]

@@ -19,6 +19,11 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
         new("confirm-early", "a restarted replica counts as confirmed before a primary has replied", "1, 4"),
         new("any-log-wins", "the logs of restarted replicas are not compared", "1"),
         new("promote-any-run", "a process leads on a promotion that was meant for its predecessor", "1, 4"),
+        new(
+            "promote-uncompared",
+            "a restarted replica leads although another has come in sync since the decision",
+            "1, 4"
+        ),
         new("discard-contradicted", "entries that a primary contradicts go to no tail file", "7"),
         new("trust-commit-mark", "only entries known to be committed go to a tail file", "7"),
         new("empty-majority", "empty voters confirm the first state of an existing formation", "1, 2"),

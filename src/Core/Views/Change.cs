@@ -146,8 +146,11 @@ public abstract partial record Change
         /// <inheritdoc cref="View.PrimaryRun"/>
         internal Incarnation TargetRun { get; init; }
 
-        /// <summary>The target has restarted, and no primary has confirmed its log since.</summary>
-        internal bool IsUnconfirmed { get; init; }
+        /// <summary>
+        /// Set if the target has restarted, and no primary has confirmed its log since: the in-sync set that the decider knew. A
+        /// replica that has been added since may have writes that the target has lost.
+        /// </summary>
+        internal ImmutableArray<ReplicaId>? UnconfirmedAmong { get; init; }
 
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature)
         {
@@ -164,10 +167,17 @@ public abstract partial record Change
                 && Kind is not (DecisionKind.Forced or DecisionKind.ForcedInSync)
             )
                 return new ChangeResult.Refused($"{Target.Node} is in maintenance");
-            // A replica that was not in sync shares no history with the others: they must all join anew.
+            if (
+                inSync
+                && UnconfirmedAmong is { } known
+                && !view.InSync.All(known.Contains)
+                && !Mutant.PromoteUncompared
+            )
+                return new ChangeResult.Refused("another replica has come in sync meanwhile");
+            // A replica that was not in sync shares no history with the others: they must all resynchronize.
             var survivors = inSync ? view.InSync.Where(r => r == Target || !Lost.Contains(r)) : [Target];
             var next = state.After(view, Target, [.. survivors]) with { PrimaryRun = TargetRun };
-            if ((!inSync || IsUnconfirmed) && !Mutant.TrustCommitMark)
+            if ((!inSync || UnconfirmedAmong is not null) && !Mutant.TrustCommitMark)
                 next = next.AsUnclean();
             return Committed(state, next, signature, Kind, view.Primary.Node, Target.Node, Reason, Evidence);
         }

@@ -55,7 +55,7 @@ public sealed partial class MonitorPolicy
         return change with
         {
             TargetRun = ReportOf(change.Target.Node)!.Incarnation,
-            IsUnconfirmed = ReportOf(change.Partition, change.Target)!.IsUnconfirmed,
+            UnconfirmedAmong = ReportOf(change.Partition, change.Target)!.IsUnconfirmed ? view.InSync : null,
             Lost = [.. change.Lost.Union(skipped)],
             Evidence = skipped.IsEmpty
                 ? change.Evidence

@@ -49,6 +49,20 @@ public sealed class RecoveryTests : PolicyStories
         Assert.Equal(ReplicaA, Promotion(Forced(acceptDataLoss: false)).Target);
     }
 
+    [Fact]
+    public void The_promotion_is_refused_if_a_replica_that_was_not_compared_is_in_sync()
+    {
+        var promotion = Promotion(After(30_000));
+        var unknown = ReplicaOn(new NodeId("d"), 1);
+
+        Assert.IsType<ChangeResult.Next>(
+            promotion.ApplyTo(State(2, ViewOf(1, ReplicaA, ReplicaB, ReplicaC)), SignedByM)
+        );
+        Assert.IsType<ChangeResult.Refused>(
+            promotion.ApplyTo(State(2, ViewOf(1, ReplicaA, ReplicaB, ReplicaC, unknown)), SignedByM)
+        );
+    }
+
     private ImmutableArray<PolicyEffect> Restarts(ReplicaId replica, ReplicaRole role, long last) =>
         Hears(With(Report(replica, role, last: last), report => report with { IsUnconfirmed = true }));
 
