@@ -36,7 +36,9 @@ internal sealed partial class World
             case FaultKind.VotersRestart when Ledgers[partition].NewestView is { } view:
                 RestartVoters(MachineOf(view.Primary.Node), new PartitionId(partition), fault.For);
                 break;
-            case FaultKind.WipeMajority when machine.Formation is not null && !machine.Acceptor.Forgetful:
+            // A survivor that is down already may stay so for longer than empty voters wait before they bootstrap.
+            case FaultKind.WipeMajority
+                when machine is { Formation: not null, Process: not null, Acceptor.Forgetful: false }:
                 CrashThenStart(machine, fault.For * 1.1, wipe: false);
                 After(fault.For, () => WipeAllBut(machine, fault.For));
                 break;

@@ -37,13 +37,15 @@ internal sealed partial class PartitionLedger
     private void OrphansAreKept(ReplicaDriver shell, List<ReplicaEffect> effects)
     {
         var tail = (effects.Find(e => e is ReplicaEffect.KeepTail) as ReplicaEffect.KeepTail)?.Tail;
-        if (tail is not null && _forced == default && shell.Replica.View!.Unclean.IsEmpty)
+        var isDeleted = effects.Contains(ReplicaEffect.Delete.Instance);
+
+        // A failed replica follows no views, and is retired by one that it has not adopted.
+        if (tail is not null && _forced == default && (isDeleted ? NewestView : shell.Replica.View)!.Unclean.IsEmpty)
             throw new Violation("no false alarm", $"{shell.Self} keeps a tail after {tail.Shared}");
         if (_orphans.Count == 0)
             return;
 
         var log = shell.Replica.InspectedLog;
-        var isDeleted = effects.Contains(ReplicaEffect.Delete.Instance);
         foreach (var orphan in shell.Orphans)
         {
             if ((isDeleted || !log.Agrees(orphan)) && tail?.Entries.Any(e => e.Position == orphan) != true)
