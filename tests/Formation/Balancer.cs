@@ -19,23 +19,24 @@ public sealed partial class Balancer : IAsyncDisposable
     private static partial Regex Address { get; }
 
     /// <exception cref="InvalidOperationException">It is not installed, or refuses the file.</exception>
-    public static async Task<Balancer> Before(LocalFormation formation, string kind)
+    public static Task<Balancer> Before(LocalFormation formation, string kind) =>
+        Before([.. formation.Nodes.Select(n => n.Http)], formation.Directory, kind);
+
+    /// <inheritdoc cref="Before(LocalFormation, string)"/>
+    public static async Task<Balancer> Before(IReadOnlyList<string> nodes, string directory, string kind)
     {
         var program = $"/usr/sbin/{kind}";
         if (!File.Exists(program))
             throw new InvalidOperationException($"there is no {program}; apt-get install {kind}");
         var name = kind == "nginx" ? "nginx.conf" : "haproxy.cfg";
         var shipped = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "deploy", name));
-        var addresses = formation
-            .Nodes.Index()
-            .ToDictionary(n => $"{8080 + n.Index}", n => new Uri(n.Item.Http).Authority);
+        var addresses = nodes.Index().ToDictionary(n => $"{8080 + n.Index}", n => new Uri(n.Item).Authority);
         foreach (Match found in Address.Matches(shipped))
             addresses.TryAdd(found.Groups[1].Value, $"127.0.0.1:{FreePort.Take()}");
-        var file = Path.Combine(formation.Directory, name);
+        var file = Path.Combine(directory, name);
         await File.WriteAllTextAsync(file, Address.Replace(shipped, found => addresses[found.Groups[1].Value]));
 
-        string[] arguments =
-            kind == "nginx" ? ["-p", formation.Directory, "-c", file, "-g", "daemon off;"] : ["-f", file];
+        string[] arguments = kind == "nginx" ? ["-p", directory, "-c", file, "-g", "daemon off;"] : ["-f", file];
         var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
         var said = process.StandardError.ReadToEndAsync();
         var balancer = new Balancer(process, addresses["5000"]);
