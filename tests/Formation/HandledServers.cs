@@ -38,10 +38,11 @@ public abstract class HandledServers : IAsyncDisposable
 
     public abstract Task<IReadOnlyCollection<int>> NumbersAt(string node);
 
-    /// <summary>SIGKILL for the node and its server.</summary>
+    /// <summary>SIGKILL for the node, its handlers and its server, as when their machine fails.</summary>
     public void Kill(string node)
     {
         Formation.Kill(node);
+        KillHandlers(node);
         ProcessSignal.Kill(ServerOf(node));
     }
 
@@ -70,8 +71,7 @@ public abstract class HandledServers : IAsyncDisposable
     {
         if (_formation is not null)
             await _formation.DisposeAsync();
-        // A killed node leaves its handler behind, and that may be about to start a server.
-        foreach (var process in Process.GetProcesses().Where(p => IsOurs(CommandLineOf(p))))
+        foreach (var process in Process.GetProcesses().Where(p => IsOurs(Read(p, "cmdline"))))
         {
             process.Kill();
             await process.WaitForExitAsync();
@@ -162,18 +162,29 @@ public abstract class HandledServers : IAsyncDisposable
         }
     }
 
+    /// <summary>A killed node leaves its handlers behind, and one of them could start the server again.</summary>
+    private void KillHandlers(string node)
+    {
+        while (Process.GetProcesses().Where(IsHandler).ToArray() is [_, ..] handlers)
+            Array.ForEach(handlers, handler => handler.Kill());
+
+        bool IsHandler(Process process) =>
+            Read(process, "cmdline").Contains($"{Folder}/handlers/", StringComparison.Ordinal)
+            && Read(process, "environ").Split('\0').Contains($"FAILOVER_NODE={node}");
+    }
+
     private bool IsOurs(string commandLine) =>
         commandLine.Contains(Folder, StringComparison.Ordinal)
         && !commandLine.Contains("bin/postgres", StringComparison.Ordinal);
 
     /// <returns>Empty when it has ended.</returns>
-    private static string CommandLineOf(Process process)
+    private static string Read(Process process, string file)
     {
         try
         {
-            return File.ReadAllText($"/proc/{process.Id}/cmdline");
+            return File.ReadAllText($"/proc/{process.Id}/{file}");
         }
-        catch (IOException)
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {
             return "";
         }
