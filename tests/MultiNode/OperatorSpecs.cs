@@ -108,6 +108,7 @@ public sealed class OperatorSpecs
 
         var switched = await formation.Operate("monitor1", new Operation.Switchover(null, null));
         Assert.Null(switched.Refusal);
+        await formation.UntilLedAfter(new Epoch(1));
         await formation.UntilAllInSync();
         var (primary, standby) = (formation.Primary, formation.Standby);
         await formation.Kill(primary);

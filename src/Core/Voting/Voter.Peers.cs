@@ -174,15 +174,16 @@ public sealed partial class Voter
 
         var assessment = peer.Health.Assess(_now);
         // A process that was gone and has been replaced is not heard yet, which is no news.
-        if (
+        var isNews =
             peer.ToldVerdict == Verdict.Unknown
                 ? assessment.IsDown
-                : !(peer.ToldVerdict == Verdict.Dead && assessment.IsDown)
-        )
-            Announce(peer, assessment);
+                : !(peer.ToldVerdict == Verdict.Dead && assessment.IsDown);
         if (assessment.IsDown)
             TellOfTheOthers(peer);
         Tell(peer, assessment);
+        // Last, so that a command given in response to the event finds the deciders informed.
+        if (isNews)
+            Announce(peer, assessment);
     }
 
     /// <summary>The decision after a death depends on what the survivors hold now.</summary>
