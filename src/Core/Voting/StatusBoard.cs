@@ -56,6 +56,7 @@ public sealed class StatusBoard(int partitions)
     private volatile bool _signs;
     private volatile bool _isInCluster;
     private volatile bool _isStopping;
+    private volatile bool _applicationHasStarted;
     private volatile NodeFigures? _figures;
     private volatile string? _health;
     private volatile string? _handler;
@@ -189,6 +190,13 @@ public sealed class StatusBoard(int partitions)
     {
         get => _application;
         set => _application = value;
+    }
+
+    /// <summary>The handler has had its first chance to start the application, as primary or as standby of a known primary.</summary>
+    internal bool ApplicationHasStarted
+    {
+        get => _applicationHasStarted;
+        set => _applicationHasStarted = value;
     }
 
     /// <summary>How far a partition's log has come, for all that this node knows of it; null if it has heard nothing.</summary>

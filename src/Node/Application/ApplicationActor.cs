@@ -222,6 +222,9 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         {
             _setup.Metrics.ApplicationRun(Name(wish.Role), failure is null, took);
             _setup.Metrics.ApplicationRole(_keeper.Is?.Role);
+            // A passive site names no primary to its handlers.
+            if (wish.Primary is not null || _setup.Knowledge.State?.Site is { IsActive: false })
+                _setup.Board.ApplicationHasStarted = true;
         }
 
         if (wish.Role == ApplicationRole.Standby)

@@ -19,9 +19,11 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <param name="check">Null if all is well, else what is wrong; see <see cref="OperatorProgram.Run"/>.</param>
+    /// <param name="hasHandler">A handler starts the application, so checks that fail before it has run do not count.</param>
     public HealthActor(
         HealthSettings settings,
         Func<Task<string?>> check,
+        bool hasHandler,
         StatusBoard board,
         IActorRef voter,
         FailoverMetrics metrics
@@ -34,7 +36,11 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         _metrics = metrics;
         _health = new ApplicationHealth(settings.Failures, settings.Recoveries);
 
-        Receive<Due>(_ => _check().PipeTo(Self, success: f => new Checked(f), failure: e => new Checked(e.Message)));
+        Receive<Due>(_ =>
+        {
+            var counts = !hasHandler || _board.ApplicationHasStarted;
+            _check().PipeTo(Self, success: f => new Checked(f, counts), failure: e => new Checked(e.Message, counts));
+        });
         Receive<Checked>(OnChecked);
     }
 
@@ -45,7 +51,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         public static readonly Due Instance = new();
     }
 
-    private sealed record Checked(string? Failure);
+    private sealed record Checked(string? Failure, bool Counts);
 
     protected override void PreStart()
     {
@@ -56,10 +62,10 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private void OnChecked(Checked result)
     {
         var before = _health.Trouble;
-        if (result.Failure is { } reason)
-            _health.Failed(reason);
-        else
+        if (result.Failure is not { } reason)
             _health.Passed();
+        else if (result.Counts)
+            _health.Failed(reason);
         _metrics.HealthChecked(result.Failure is null);
         if (_health.Trouble != before)
             Tell(_health.Trouble);

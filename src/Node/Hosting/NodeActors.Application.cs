@@ -61,7 +61,11 @@ internal sealed partial class NodeActors
             settings.Timeout
         );
         Func<Task<string?>> check = () => program.Run(CancellationToken.None);
-        StartVital(Props.Create(() => new HealthActor(settings, check, _board, _voter, _metrics)), "health");
+        var hasHandler = _settings.HasData && _settings.Handler is not null;
+        StartVital(
+            Props.Create(() => new HealthActor(settings, check, hasHandler, _board, _voter, _metrics)),
+            "health"
+        );
     }
 
     /// <summary>

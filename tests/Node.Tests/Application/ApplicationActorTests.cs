@@ -79,9 +79,9 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit2.TestKit
 
         var second = Take();
         Assert.Equal(new RoleWish(ApplicationRole.Primary, new Epoch(2), App1), second.Wish);
-        Assert.Equal("changing", _board.Application);
+        Assert.Equal(("changing", false), (_board.Application, _board.ApplicationHasStarted));
         second.Ended.SetResult(null);
-        AwaitAssert(() => Assert.Equal("primary", _board.Application));
+        AwaitAssert(() => Assert.Equal(("primary", true), (_board.Application, _board.ApplicationHasStarted)));
     }
 
     [Fact]

@@ -24,15 +24,12 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit2.TestKit
         _happenings = CreateTestProbe();
         Sys.EventStream.Subscribe(_happenings, typeof(Happening));
         _board.Post(ApplicationActorTests.Line(ReplicaRole.Primary, epoch: 1));
-        var settings = new HealthSettings(["check"], TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1), 3, 2);
-        var (board, heartbeat, metrics) = (_board, _heartbeat.Ref, new FailoverMetrics(new MetricsRegistry()));
-        Func<Task<string?>> check = Asked;
-        Sys.ActorOf(Props.Create(() => new HealthActor(settings, check, board, heartbeat, metrics)));
     }
 
     [Fact]
     public void Trouble_is_on_the_board_and_told_at_once_after_so_many_failures_and_ends_after_so_many_good_checks()
     {
+        Start();
         Answers("exit 1", "exit 1");
         Assert.Null(Trouble);
 
@@ -54,6 +51,7 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void A_replicas_own_trouble_is_told_rather_than_the_applications()
     {
+        Start();
         _board.Post(_board.Of(new PartitionId(0))! with { Trouble = "no space left" });
         Answers("exit 1", "exit 1", "exit 1");
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
@@ -61,7 +59,31 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal("no space left", Trouble);
     }
 
+    [Fact]
+    public void Checks_that_fail_before_the_handler_has_started_the_application_do_not_count()
+    {
+        Start(hasHandler: true);
+        Answers("stopped", "stopped", "stopped");
+        var overlapping = _checks.Take();
+        Assert.Null(Trouble);
+
+        _board.ApplicationHasStarted = true;
+        overlapping.SetResult("stopped");
+        Answers("first", "second", "third");
+
+        _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
+        Assert.Equal("the application's health check failed 3 times: third", Trouble);
+    }
+
     private string? Trouble => Assert.Single(_board.Report(Instant.Zero)).Trouble;
+
+    private void Start(bool hasHandler = false)
+    {
+        var settings = new HealthSettings(["check"], TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1), 3, 2);
+        var (board, heartbeat, metrics) = (_board, _heartbeat.Ref, new FailoverMetrics(new MetricsRegistry()));
+        Func<Task<string?>> check = Asked;
+        Sys.ActorOf(Props.Create(() => new HealthActor(settings, check, hasHandler, board, heartbeat, metrics)));
+    }
 
     private Task<string?> Asked()
     {
