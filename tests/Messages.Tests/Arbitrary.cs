@@ -196,7 +196,7 @@ internal static class Arbitrary
             Figures = figures,
             Timing = signs ? new NodeTiming(TimeSpan.FromSeconds(1), 7, time) : null,
             HasNoVotes = !stops,
-            IsInCluster = monitoring,
+            HasCluster = monitoring,
             Profile = stops
                 ? null
                 : new(node.Value, signs, monitoring)

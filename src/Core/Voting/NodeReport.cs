@@ -38,8 +38,8 @@ public sealed record NodeReport(
     /// <summary>Null from a release that does not send it.</summary>
     internal Views.NodeProfile? Profile { get; init; }
 
-    /// <summary>It has joined an Akka.NET cluster, so a peer that has not must not start another one.</summary>
-    internal bool IsInCluster { get; init; }
+    /// <summary>It has joined an Akka.NET cluster, or is the first seed and about to start one. Its peers must not start another.</summary>
+    internal bool HasCluster { get; init; }
 
     /// <summary>It cannot vote: it has not recovered its votes since it started with an empty data directory, or it cannot store them.</summary>
     internal bool HasNoVotes { get; init; }

@@ -54,7 +54,7 @@ public sealed class StatusBoard(int partitions)
     private volatile bool _limitsArePending;
     private volatile string[] _alarms = [];
     private volatile bool _signs;
-    private volatile bool _isInCluster;
+    private volatile bool _hasCluster;
     private volatile bool _isStopping;
     private volatile bool _applicationHasStarted;
     private volatile NodeFigures? _figures;
@@ -75,11 +75,11 @@ public sealed class StatusBoard(int partitions)
 
     internal void Remove(PartitionId partition) => Volatile.Write(ref _replicas[partition.Value], null);
 
-    /// <inheritdoc cref="NodeReport.IsInCluster"/>
-    internal bool IsInCluster
+    /// <inheritdoc cref="NodeReport.HasCluster"/>
+    internal bool HasCluster
     {
-        get => _isInCluster;
-        set => _isInCluster = value;
+        get => _hasCluster;
+        set => _hasCluster = value;
     }
 
     /// <returns>Null if this node has no replica of the partition.</returns>

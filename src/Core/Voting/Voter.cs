@@ -257,7 +257,7 @@ public sealed partial class Voter
             HasNoVotes = _acceptor.State.Forgetful || _votesLost,
             Settings = _options.Settings,
             Profile = _options.Profile,
-            IsInCluster = _board.IsInCluster,
+            HasCluster = _board.HasCluster,
             Alarms = _board.Alarms,
             Warnings = _warnings,
         };

@@ -31,7 +31,7 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
         var live = setup.Directory.Nodes.Values.Where(n => Lives(n.Node)).OrderBy(n => n.Node).ToArray();
         Address[] joined =
         [
-            .. live.Where(n => setup.SightOf(n.Node)?.Report is { IsInCluster: true })
+            .. live.Where(n => n.Node != setup.Self.Node && setup.SightOf(n.Node)?.Report is { HasCluster: true })
                 .Select(n => Address.Parse(n.Address)),
         ];
         var isFirst =

@@ -92,8 +92,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
         if (member.UniqueAddress == _cluster.SelfUniqueAddress)
         {
             Timers.Cancel(nameof(ClusterEntry));
-            _setup.Board.IsInCluster =
-                member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
+            _setup.Board.HasCluster = member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
         }
 
         // A member that joins is a new process, even at a known address.
@@ -188,6 +187,9 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
             .ToImmutableList();
         if (!own.IsEmpty)
             _cluster.JoinSeedNodes(own);
+        // Akka.NET starts a cluster on the first seed when its timeout ends, even if a peer has just started one.
+        if (own.FirstOrDefault() == _cluster.SelfAddress)
+            _setup.Board.HasCluster = true;
         var entry = new ClusterEntry(_cluster, _setup, own);
         Timers.StartPeriodicTimer(nameof(ClusterEntry), entry, ClusterEntry.StepEvery);
     }
