@@ -20,11 +20,19 @@ public abstract partial record Change
 
         protected abstract (FormationState Next, string? Refusal) Applied(FormationState state, Signature signature);
 
-        protected static FormationState With(FormationState state, NodeId node, MemberRecord member) =>
-            state with
-            {
-                Members = state.Members.SetItem(node, member),
-            };
+        /// <summary>
+        /// "Every data node" depends on the stages, so a stage that brings a node back in changes those placements. The node may
+        /// have deleted its replicas meanwhile, and their earlier acknowledgements must not count.
+        /// </summary>
+        protected static FormationState With(FormationState state, NodeId node, MemberRecord member)
+        {
+            var next = state with { Members = state.Members.SetItem(node, member) };
+            var replaced =
+                from view in state.Views
+                where !state.Places(node, view.Value) && next.Places(node, view.Value)
+                select KeyValuePair.Create(view.Key, view.Value with { PlacedAt = state.Version + 1 });
+            return next with { Views = state.Views.SetItems(replaced) };
+        }
     }
 
     /// <summary>Admits a running node, or updates its zone and roles. This is routine, so the history omits it.</summary>

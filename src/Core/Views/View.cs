@@ -32,7 +32,7 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
     /// <summary>The nodes that keep a replica, in order. Empty: every data node.</summary>
     internal ImmutableArray<NodeId> Placement { get; init; } = [];
 
-    /// <summary>The version of the state that last changed <see cref="Placement"/>.</summary>
+    /// <summary>The version of the state that last changed <see cref="Placement"/>, or added a node to an empty one.</summary>
     internal long PlacedAt { get; init; }
 
     internal bool Allows(NodeId node) => Placement.IsEmpty || Placement.Contains(node);

@@ -160,6 +160,19 @@ public sealed class ChangeTests
             new Change.RecordPhases(P0, new(1), new(1, 2, 3)).ApplyTo(State(9, FirstView), SignedByM)
         );
 
+    [Fact]
+    public void A_node_that_joins_again_is_not_brought_in_sync_by_a_replica_that_it_may_have_deleted()
+    {
+        var joining = State(9, FirstView) with { Level = Core.Membership.Level.Executed };
+        joining = joining with { Members = joining.Members.Add(C, new(MemberStage.Joining, "", true, false)) };
+
+        var joined = Assert.IsType<ChangeResult.Next>(new Change.FinishJoin(C).ApplyTo(joining, SignedByM)).State;
+
+        var add = new Change.AddInSync(P0, new(1), ReplicaC);
+        Refuses("the placement has changed meanwhile", add.ApplyTo(joined, SignedByM));
+        Assert.IsType<ChangeResult.Next>((add with { PlacedAt = joined.Version }).ApplyTo(joined, SignedByM));
+    }
+
     private static HistoryEvent Asked(long version, DecisionKind kind, NodeId? to) =>
         new(version, new(1_000), M, kind, null, Epoch.None, null, to, "an operator asked for it", []);
 
