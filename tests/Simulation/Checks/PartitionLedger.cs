@@ -74,7 +74,12 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             return;
         foreach (var entry in replica.InspectedApplied)
             _everCommitted.TryAdd(entry.Position, entry);
-        if (!_reconciled && replica.Epoch >= _forced && replica.Role is ReplicaRole.Promoting or ReplicaRole.Primary)
+        // After a restore, a new primary may begin its next handover in the step of its promotion.
+        if (
+            !_reconciled
+            && replica.Epoch >= _forced
+            && replica.Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining
+        )
             Reconcile(replica);
         OrphansAreKept(shell, effects);
         if (replica.Epoch < _forced)
