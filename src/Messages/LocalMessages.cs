@@ -40,7 +40,11 @@ public sealed record ObserveNodes
 public sealed record AddDecider(DeciderStation Decider);
 
 /// <summary>An operator forces a failover; answered with <see cref="FailoverForced"/>.</summary>
-public sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss);
+public sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
+{
+    /// <summary>The operator, for the history.</summary>
+    internal string? By { get; init; }
+}
 
 /// <summary>How a forced failover ended.</summary>
 public abstract record FailoverForced

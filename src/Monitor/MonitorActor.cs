@@ -33,7 +33,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
         Receive<PolicyInput.ProposalEnded>(OnProposalEnded);
         Receive<PolicyInput>(_decider.Tell);
         Receive<ForceFailover>(m =>
-            _decider.Tell(new PolicyInput.FailoverForced(new(Sender), m.Partition, m.AcceptDataLoss))
+            _decider.Tell(new PolicyInput.FailoverForced(new(Sender), m.Partition, m.AcceptDataLoss) { By = m.By })
         );
         Receive<Answer>(OnAnswer);
     }

@@ -135,10 +135,28 @@ public static class FailoverExtensions
     /// <param name="path">The same on all nodes. Clients write it behind the address of a node.</param>
     public static WebApplication MapFailover(this WebApplication app, string path)
     {
+        MapInterface(app, path);
+        return app;
+    }
+
+    /// <summary>
+    /// As <see cref="MapFailover(WebApplication, string)"/>, but returns the endpoints, for conventions such as
+    /// <c>RequireAuthorization()</c>. It adds routing, authentication and authorization to the pipeline at this point.
+    /// </summary>
+    /// <param name="app">The application.</param>
+    /// <param name="path">The same on all nodes.</param>
+    public static IEndpointConventionBuilder MapFailoverEndpoints(this WebApplication app, string path = "")
+    {
+        var endpoints = MapInterface(app, path);
+        app.UseApplicationPolicies();
+        return endpoints;
+    }
+
+    private static RouteGroupBuilder MapInterface(WebApplication app, string path)
+    {
         var begins = path.TrimEnd('/');
         if (begins is not ("" or ['/', ..]))
             throw new ArgumentException($"a path begins with a slash, not as '{path}'", nameof(path));
-        app.MapHttpInterface(begins, app.Services.GetRequiredService<NodeSettings>().Http.BodyBytes);
-        return app;
+        return app.MapHttpInterface(begins, app.Services.GetRequiredService<NodeSettings>().Http.BodyBytes);
     }
 }

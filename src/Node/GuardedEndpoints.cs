@@ -6,15 +6,15 @@ namespace Failover.Node;
 public static class GuardedEndpoints
 {
     /// <summary>
-    /// Maps a group behind the node's own door, after <see cref="FailoverExtensions.MapFailover"/>: it asks for the token of
-    /// <c>failover.http.auth-token</c>, refuses pages of other sites and bodies larger than <c>failover.limits.body</c>, and
-    /// answers errors with problem documents.
+    /// Maps a group with the node's access control; call it after <see cref="FailoverExtensions.MapFailover"/>. If the node has tokens,
+    /// GET and HEAD require the role <c>read</c> and other methods <c>write</c>. The group refuses pages of other sites and bodies
+    /// larger than <c>failover.limits.body</c>, and answers errors with problem documents.
     /// </summary>
     public static RouteGroupBuilder MapGuardedGroup(this WebApplication app, string prefix)
     {
         var settings = app.Services.GetRequiredService<NodeSettings>();
         var group = app.MapGroup(prefix);
-        group.WithMetadata(new NodeEndpoint(settings.Http.BodyBytes));
+        group.WithMetadata(new NodeEndpoint(settings.Http.BodyBytes, IsApplications: true), RequiredRole.Data);
         return group;
     }
 }

@@ -58,4 +58,58 @@ public sealed class TokenTests
             return answer.StatusCode;
         }
     }
+
+    [Fact]
+    public async Task Named_tokens_are_reloaded_and_the_history_names_who_gave_each_command()
+    {
+        const string alice = "alice-0123456789abcdef";
+        const string shop = "shop-0123456789abcdef";
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, $"alice admin {alice}\nshop write {shop}\n");
+        await using var formation = await LocalFormation.Start(
+            "--set",
+            "failover.http.auth-token=root",
+            "--set",
+            $"failover.http.token-file={file}"
+        );
+        var node = formation.Node("monitor1");
+
+        (await As(shop, "put", "k", "v")).Succeeded();
+        Assert.Contains("requires the role admin", (await As(shop, "failover")).Error, StringComparison.Ordinal);
+        foreach (var command in (string[])["pause", "resume", "switchover"])
+            (await As(alice, command)).Succeeded();
+        await Until(() => Shows("history", "requested by alice at 127.0.0.1", 3), "three commands are signed");
+
+        // A subscriber sends no request that could be refused.
+        using var subscriber = new System.Net.Sockets.TcpClient();
+        await subscriber.ConnectAsync(IPEndPoint.Parse(node.Redis));
+        await subscriber.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"AUTH {shop}\r\nSUBSCRIBE news\r\n"));
+        using var replies = new StreamReader(subscriber.GetStream());
+        Assert.Equal("+OK", await replies.ReadLineAsync());
+        await File.WriteAllTextAsync(file, $"alice admin {alice}\n");
+        Assert.EndsWith(
+            "the token was revoked\r\n",
+            await replies.ReadToEndAsync().WaitAsync(Patience),
+            StringComparison.Ordinal
+        );
+
+        File.Delete(file);
+        await Until(() => Shows("status", "failover.http.token-file cannot be read", 3), "every node raises an alarm");
+
+        Task<CommandResult> As(string token, params string[] command) =>
+            CommandLine.Run(
+                "env",
+                [
+                    $"FAILOVER_TOKEN={token}",
+                    $"FAILOVER_ENDPOINTS={node.Http}",
+                    "dotnet",
+                    CommandLine.Assembly,
+                    .. command,
+                ],
+                Patience
+            );
+
+        async Task<bool> Shows(string command, string text, int times) =>
+            (await As(alice, command, "--json")).Output.Split(text).Length > times;
+    }
 }

@@ -58,7 +58,7 @@ public sealed class ServiceSpecs
             await journal.Until("b follows", () => Task.FromResult(b.Service.Sites!.Describe().Lag == 0));
             Assert.False(b.Service.Current.Partitions.Single().Serving);
 
-            Assert.Null((await a.Service.Sites!.HandOver("b", Journal.Patience, CancellationToken.None)).Refusal);
+            Assert.Null((await a.Service.Sites!.HandOver("b", null, Journal.Patience, CancellationToken.None)).Refusal);
             await journal.Until("it runs there", () => Task.FromResult(diary.Contains("b begins in 2000001")));
 
             Assert.Equal(["a begins in 1000001", "a ends in 1000001", "b begins in 2000001"], diary);

@@ -20,7 +20,11 @@ public abstract record PolicyInput
     public sealed record ProposalEnded(Change Change, ProposalOutcome Outcome) : PolicyInput;
 
     /// <summary>An operator forces a failover.</summary>
-    public sealed record FailoverForced(OperatorToken Token, PartitionId Partition, bool AcceptDataLoss) : PolicyInput;
+    public sealed record FailoverForced(OperatorToken Token, PartitionId Partition, bool AcceptDataLoss) : PolicyInput
+    {
+        /// <inheritdoc cref="Change.By"/>
+        internal string? By { get; init; }
+    }
 
     /// <summary>The switchover that <see cref="PolicyEffect.MoveAway"/> asked for has ended.</summary>
     /// <param name="Refusal">Why the primary did not hand over; null if it did.</param>

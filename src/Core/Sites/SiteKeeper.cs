@@ -37,6 +37,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private bool _sawBeginning;
     private Instant? _orderedUntil;
     private bool _isForced;
+    private string? _orderedBy;
     private Instant? _proposeAgainAt;
     private Instant _nextAsk = startedAt;
 
@@ -91,7 +92,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
                 break;
             case SiteInput.TakeoverOrdered order:
                 _orderedUntil = now + (Silence * 2);
-                _isForced = order.IsForced;
+                (_isForced, _orderedBy) = (order.IsForced, order.By);
                 break;
             default:
                 throw new UnreachableException($"Unhandled input: {input}");
@@ -204,7 +205,9 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private void Propose(Change change)
     {
         _proposeAgainAt = _now + options.AskEvery;
-        _effects.Add(new SiteEffect.Propose(change));
+        _effects.Add(
+            new SiteEffect.Propose(IsOrdered && change is Change.TakeSite ? change with { By = _orderedBy } : change)
+        );
     }
 
     private void Decide()

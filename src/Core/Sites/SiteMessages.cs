@@ -47,6 +47,9 @@ public abstract record SiteInput
 
         /// <summary>Even without the pair's witness: the operator vouches that the other site is down.</summary>
         internal bool IsForced { get; init; }
+
+        /// <inheritdoc cref="Views.Change.By"/>
+        internal string? By { get; init; }
     }
 }
 

@@ -11,6 +11,9 @@ public abstract partial record Change
 {
     private Change() { }
 
+    /// <summary>The operator who has asked for it, if any.</summary>
+    internal string? By { get; init; }
+
     /// <summary>The partition whose view or history it changes, if it changes nothing else.</summary>
     public PartitionId? OnlyPartition =>
         this switch
@@ -23,7 +26,21 @@ public abstract partial record Change
     /// <summary>Applies this change to <paramref name="current"/>; pure.</summary>
     /// <param name="current">Null before a formation exists.</param>
     /// <param name="signature">Goes into the history.</param>
-    public ChangeResult ApplyTo(FormationState? current, Signature signature) =>
+    public ChangeResult ApplyTo(FormationState? current, Signature signature)
+    {
+        var result = Decide(current, signature);
+        if (By is null || result is not ChangeResult.Next { State: { History: [.., var last] } next })
+            return result;
+        var signed = last with { Evidence = last.Evidence.AddRange(EvidenceOf(By)) };
+        return last.Version == next.Version
+            ? new ChangeResult.Next(next with { History = next.History.SetItem(next.History.Length - 1, signed) })
+            : result;
+    }
+
+    /// <summary>The line by which the history names the operator.</summary>
+    internal static ImmutableArray<string> EvidenceOf(string? by) => by is null ? [] : [$"requested by {by}"];
+
+    private ChangeResult Decide(FormationState? current, Signature signature) =>
         (this, current) switch
         {
             (Confirm, _) => new ChangeResult.Unchanged(current),

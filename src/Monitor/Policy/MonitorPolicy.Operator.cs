@@ -38,6 +38,7 @@ public sealed partial class MonitorPolicy
         [
             .. down?.Evidence ?? [],
             forced.AcceptDataLoss ? "the operator accepted data loss" : "the operator did not accept data loss",
+            .. Change.EvidenceOf(forced.By),
         ];
         var change = new Change.Promote(
             forced.Partition,

@@ -51,7 +51,7 @@ internal sealed partial class NodeService
             added = (node, profile);
         }
 
-        var change = new Change.ChangeMembers(added, asked.Remove);
+        var change = new Change.ChangeMembers(added, asked.Remove) { By = asked.By };
         if (
             asked.Remove is { } leaving
             && state.Members.GetValueOrDefault(leaving) is not { Stays: false }

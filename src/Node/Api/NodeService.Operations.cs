@@ -21,6 +21,7 @@ internal sealed partial class NodeService
                 m.Partition ?? new(0),
                 m.To,
                 "an operator asked for it",
+                m.By,
                 timeout,
                 cancellation
             ),
@@ -29,21 +30,21 @@ internal sealed partial class NodeService
                 new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
             ),
             Operation.SetMaintenance m => Propose(
-                new Change.SetMaintenance(m.Node, m.Enabled),
+                new Change.SetMaintenance(m.Node, m.Enabled) { By = m.By },
                 m.Enabled ? $"{m.Node} is in maintenance" : $"{m.Node} is back from maintenance",
                 timeout
             ),
-            Operation.Rebalance => Rebalance(timeout, cancellation),
-            Operation.Restore m => Restore(m.HighestVersion, timeout, cancellation),
+            Operation.Rebalance => Rebalance(operation.By, timeout, cancellation),
+            Operation.Restore m => Restore(m.HighestVersion, m.By, timeout, cancellation),
             Operation.ChangeMembers m => ChangeMembers(m, timeout),
             Operation.Recover m => Recover(m, timeout),
-            Operation.Upgrade => Upgrade(timeout),
+            Operation.Upgrade => Upgrade(operation.By, timeout),
             Operation.SetVoter m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
                 new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
             ),
             Operation.SetVoter m => ChangeVoters(m, timeout),
             Operation.SetPaused m => Propose(
-                new Change.SetPaused(m.Paused),
+                new Change.SetPaused(m.Paused) { By = m.By },
                 m.Paused ? "automatic failover is paused" : "automatic failover is on again",
                 timeout
             ),
@@ -58,7 +59,7 @@ internal sealed partial class NodeService
         var switchovers =
             from view in state.Views
             where view.Value.Primary.Node == Self && view.Value.InSync.Any(r => r.Node != Self && IsAlive(r.Node))
-            select SwitchOver(view.Key, null, $"{Self} is stopping", timeout, CancellationToken.None);
+            select SwitchOver(view.Key, null, $"{Self} is stopping", null, timeout, CancellationToken.None);
         await Task.WhenAll(switchovers).ConfigureAwait(false);
     }
 
@@ -76,6 +77,7 @@ internal sealed partial class NodeService
         PartitionId partition,
         NodeId? to,
         string reason,
+        string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
@@ -87,7 +89,7 @@ internal sealed partial class NodeService
                     ErrandKind.Switchover,
                     partition,
                     timeout,
-                    e => new Request.Switchover(e.Id, partition, e.Node, reason)
+                    e => new Request.Switchover(e.Id, partition, e.Node, reason) { Evidence = Change.EvidenceOf(by) }
                 )
                 {
                     Node = to ?? Choose(partition),
@@ -149,7 +151,11 @@ internal sealed partial class NodeService
         try
         {
             ended = await parts
-                .StandIn.Ask<FailoverForced>(new ForceFailover(partition, force.AcceptDataLoss), timeout, cancellation)
+                .StandIn.Ask<FailoverForced>(
+                    new ForceFailover(partition, force.AcceptDataLoss) { By = force.By },
+                    timeout,
+                    cancellation
+                )
                 .ConfigureAwait(false);
         }
         catch (AskTimeoutException)
@@ -168,6 +174,7 @@ internal sealed partial class NodeService
                     partition,
                     null,
                     "an operator asked for a failover",
+                    force.By,
                     timeout,
                     cancellation
                 )
@@ -185,7 +192,7 @@ internal sealed partial class NodeService
         return new OperationDone(state?.Version ?? 0, view?.Epoch ?? default, view?.Primary.Node, message);
     }
 
-    private async Task<ServiceAnswer<OperationDone>> Upgrade(TimeSpan timeout)
+    private async Task<ServiceAnswer<OperationDone>> Upgrade(string? by, TimeSpan timeout)
     {
         if (parts.Knowledge.State is not { } state)
             return new Refusal(RefusalReason.NoPrimary, "the formation's state is not known yet");
@@ -201,7 +208,7 @@ internal sealed partial class NodeService
                 $"these nodes run an older release, or do not answer: {string.Join(", ", all.Holding)}"
             );
         return await Propose(
-                new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince },
+                new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince, By = by },
                 $"the protocol level is {all.Level}: older releases cannot join any more",
                 timeout
             )
@@ -218,7 +225,7 @@ internal sealed partial class NodeService
         var message = operation.Votes ? $"{operation.Node} votes" : $"{operation.Node} votes no more";
         while (true)
         {
-            var ended = await ProposeChange(change, timeout).ConfigureAwait(false);
+            var ended = await ProposeChange(change with { By = operation.By }, timeout).ConfigureAwait(false);
             if (ended is not { Outcome: ProposalOutcome.Done { State.Former.IsEmpty: false } })
                 return Answer(ended, message);
             change = new Change.SettleVoters();

@@ -9,7 +9,11 @@ internal sealed partial class NodeService
     /// <summary>A rebalance takes at most so many steps, so only a part of the partitions waits at any time.</summary>
     private const int RebalanceSteps = 8;
 
-    private async Task<ServiceAnswer<OperationDone>> Rebalance(TimeSpan timeout, CancellationToken cancellation)
+    private async Task<ServiceAnswer<OperationDone>> Rebalance(
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
         if (parts.Knowledge.State is not { } state)
             return new Refusal(RefusalReason.NoPrimary, "the formation's state is not known yet");
@@ -28,7 +32,8 @@ internal sealed partial class NodeService
             ServiceAnswer<OperationDone>[] answers =
                 left <= TimeSpan.Zero
                     ? [new Refusal(RefusalReason.NoPrimary, $"{timeout.TotalSeconds:0.#} s are over")]
-                    : await Task.WhenAll(step.Select(move => Carry(move, left, cancellation))).ConfigureAwait(false);
+                    : await Task.WhenAll(step.Select(move => Carry(move, by, left, cancellation)))
+                        .ConfigureAwait(false);
             if (Collect(answers, done, plan.Moves.Length, "primaries were moved") is { } refusal)
                 return refusal;
         }
@@ -73,11 +78,12 @@ internal sealed partial class NodeService
     /// <summary>Refuses if the view has moved on since the plan was made.</summary>
     private async Task<ServiceAnswer<OperationDone>> Carry(
         PrimaryMove move,
+        string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     ) =>
         parts.Knowledge.State?.ViewOf(move.Partition)?.Epoch == move.Epoch
-            ? await SwitchOver(move.Partition, move.To, "an operator asked for a rebalance", timeout, cancellation)
+            ? await SwitchOver(move.Partition, move.To, "an operator asked for a rebalance", by, timeout, cancellation)
                 .ConfigureAwait(false)
             : new Refusal(
                 RefusalReason.Conflict,

@@ -15,6 +15,7 @@ internal sealed partial class NodeService
     /// <returns>The floor that all partitions have reached; no epoch if an older release prevents it.</returns>
     private async Task<ServiceAnswer<OperationDone>> Restore(
         long highestVersion,
+        string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
@@ -40,7 +41,7 @@ internal sealed partial class NodeService
             );
         floor = new Epoch(Math.Max(floor.Value, highestVersion));
         var message = $"epochs and versions continue from {floor}";
-        var raised = await Propose(new Change.RaiseEpochs(floor), message, timeout).ConfigureAwait(false);
+        var raised = await Propose(new Change.RaiseEpochs(floor) { By = by }, message, timeout).ConfigureAwait(false);
         if (raised.Value is not { } done)
             return raised;
         // failover.site was removed, so no keeper begins the term.

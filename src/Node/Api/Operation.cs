@@ -5,6 +5,9 @@ internal abstract record Operation
 {
     private Operation() { }
 
+    /// <summary>Who has asked, for the history.</summary>
+    public string? By { get; init; }
+
     public sealed record Switchover(PartitionId? Partition, NodeId? To) : Operation;
 
     public sealed record ForceFailover(PartitionId? Partition, bool AcceptDataLoss) : Operation;

@@ -129,13 +129,20 @@ internal sealed record NodeSettings
                 Host: isOpen ? failover.Required("http.host") : OwnMachine,
                 AnnouncedHost: isOpen ? Announced(failover, "http.host", _ => true) : OwnMachine,
                 Port: isOpen ? failover.Int("http.port", 0, 65_535) : 0,
-                AuthToken: AccessToken.Bare(failover.Text("http.auth-token")),
+                AuthToken: AccessTokens.Bare(failover.Text("http.auth-token")),
                 RequestTimeout: failover.Duration("http.request-timeout"),
                 KeyBytes: failover.Bytes("limits.key", "1 B", "1 MiB"),
                 ValueBytes: failover.Bytes("limits.value", "1 B", "1 GiB"),
                 UpdateEntries: failover.Int("limits.update-entries", 1, 1_000_000),
                 BodyBytes: failover.Bytes("limits.body", "1 B", "1 GiB")
-            ),
+            )
+            {
+                TokenFile = failover.Text("http.token-file"),
+                AllowedHosts = [.. failover.Texts("http.allowed-hosts")],
+                ClosesApplicationPorts =
+                    (!isOpen || failover.Int("http.port", 0, 65_535) > 0)
+                    && !failover.Bool("http.open-application-ports"),
+            },
             PbmHost = failover.Required("pbm.host"),
             PbmPort = failover.Int("pbm.port", 0, 65_535),
             Redis = new RedisSettings(
@@ -296,4 +303,18 @@ internal sealed record RedisSettings(string Host, string AnnouncedHost, int Port
 /// <param name="AnnouncedHost">The host that the others are told.</param>
 internal sealed record HttpSettings(
     string Host, string AnnouncedHost, int Port, string AuthToken, TimeSpan RequestTimeout,
-    long KeyBytes, long ValueBytes, int UpdateEntries, long BodyBytes);
+    long KeyBytes, long ValueBytes, int UpdateEntries, long BodyBytes)
+{
+    private readonly string _generatedToken = System.Security.Cryptography.RandomNumberGenerator.GetHexString(32);
+
+    public string TokenFile { get; init; } = "";
+    public ImmutableArray<string> AllowedHosts { get; init; } = [];
+
+    /// <summary>The application's ports are not the node's address, so without a token they serve only local callers.</summary>
+    public bool ClosesApplicationPorts { get; init; }
+
+    public bool RequiresToken => AuthToken.Length > 0 || TokenFile.Length > 0;
+
+    /// <summary>For this node's handlers. With a token file alone, it is one that only this process knows.</summary>
+    public string HandlerToken => AuthToken is "" && RequiresToken ? _generatedToken : AuthToken;
+}

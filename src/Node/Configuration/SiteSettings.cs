@@ -35,7 +35,7 @@ internal sealed record SiteSettings(SiteOptions Options, ImmutableArray<Uri> Fol
             : new SiteSettings(
                 options,
                 follow,
-                AccessToken.Bare(failover.Text("site.auth-token")),
+                AccessTokens.Bare(failover.Text("site.auth-token")),
                 witness.Length > 0 ? Path.GetFullPath(witness) : null
             );
     }

@@ -11,6 +11,7 @@ namespace Failover.Node.Hosting;
 internal sealed partial class FormationWatch(
     NodeHost host,
     NodeSettings settings,
+    AccessTokens tokens,
     FailoverMetrics metrics,
     LastHour hour,
     IHostApplicationLifetime lifetime,
@@ -19,7 +20,7 @@ internal sealed partial class FormationWatch(
 ) : BackgroundService
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ListTailsEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UpdateAlarmsEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>An outage that returns within this time is not logged again, such as a store that hovers at its limit.</summary>
     private static readonly TimeSpan RecoveredAfter = TimeSpan.FromSeconds(5);
@@ -34,7 +35,7 @@ internal sealed partial class FormationWatch(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         await Task.WhenAll(
             Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
-            Repeat("Listing tail files", ListTailsEvery, ListTails, stop.Token),
+            Repeat("Listing tail files", UpdateAlarmsEvery, UpdateAlarms, stop.Token),
             Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
         );
     }
@@ -115,11 +116,15 @@ internal sealed partial class FormationWatch(
                 : null
         );
 
-    private void ListTails()
+    private void UpdateAlarms()
     {
         var files = host.Actors.Tails.Kept;
         metrics.TailFiles(files.Count);
-        host.Actors.Parts.Board.Alarms = NodeAlarms.OfTailFiles(files);
+        host.Actors.Parts.Board.Alarms =
+        [
+            .. NodeAlarms.OfTailFiles(files),
+            .. new[] { tokens.Problem, host.Actors.Secrets.Problem }.OfType<string>(),
+        ];
     }
 
     private void Sample()

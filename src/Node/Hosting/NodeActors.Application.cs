@@ -98,7 +98,7 @@ internal sealed partial class NodeActors
 
         var handler = settings is null
             ? null
-            : new ApplicationHandler(_settings.Node, settings, _settings.Http.AuthToken, _directory);
+            : new ApplicationHandler(_settings.Node, settings, _settings.Http.HandlerToken, _directory);
         var terms = new ServiceTerms(
             new ServiceSetup(
                 _board.LeaseOf(partition),

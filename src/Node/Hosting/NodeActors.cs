@@ -143,6 +143,8 @@ internal sealed partial class NodeActors : IDisposable
 
     public TailFiles Tails => _tails;
 
+    public SecretSource Secrets => _secrets;
+
     public NodeParts Parts =>
         new(
             _settings.Node,

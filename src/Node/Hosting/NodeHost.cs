@@ -83,6 +83,7 @@ internal sealed partial class NodeHost(
         Redis = new RedisConnections(
             _service,
             settings,
+            services.GetRequiredService<AccessTokens>(),
             NodeVersion.Text,
             _actors.PubSub,
             LoopDispatcher.LoopOf(_system, LoopDispatcher.Data)

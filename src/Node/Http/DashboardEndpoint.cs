@@ -30,7 +30,7 @@ internal static partial class DashboardEndpoint
                     response.Headers.CacheControl = "no-cache";
                     response.Headers["Referrer-Policy"] = "no-referrer";
                     // Without these the page would have to try, and the browser would note each refusal as an error.
-                    var token = settings.Http.AuthToken.Length > 0 ? " data-token" : "";
+                    var token = settings.Http.RequiresToken ? " data-token" : "";
                     var logs = endpoints.Endpoints.Any(IsOfLogs) ? " data-logs" : "";
                     return TypedResults.Text(
                         Page.Value.Replace("<body>", $"<body{token}{logs}>", StringComparison.Ordinal),

@@ -1,11 +1,18 @@
 using Failover.Node.Metrics;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Failover.Node.Http;
 
 /// <summary>Marks an endpoint of the node's interface.</summary>
 /// <param name="MaxRequestBodySize">The server refuses more.</param>
-internal sealed record NodeEndpoint(long? MaxRequestBodySize) : IRequestSizeLimitMetadata;
+/// <param name="IsApplications">The application has mapped it, with <see cref="GuardedEndpoints.MapGuardedGroup"/>.</param>
+internal sealed record NodeEndpoint(long? MaxRequestBodySize, bool IsApplications = false) : IRequestSizeLimitMetadata;
+
+/// <summary>Marks an operator's command, which is logged with its caller.</summary>
+internal sealed record Audited;
 
 /// <param name="Operation">The word by which an endpoint's requests are counted.</param>
 internal sealed record CountedAs(string Operation);
@@ -24,7 +31,8 @@ internal static class HttpInterface
 
     public static IServiceCollection AddHttpInterface(this IServiceCollection services)
     {
-        services.AddSingleton<InterfacePath>();
+        services.TryAddSingleton(TimeProvider.System);
+        services.AddSingleton<InterfacePath>().AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<LastHour>().AddSingleton<KeyStream>();
         // With it the program adds figures of its own to /metrics.
@@ -35,7 +43,7 @@ internal static class HttpInterface
         return services.AddOpenApi();
     }
 
-    public static void MapHttpInterface(this WebApplication app, string path, long maxBody)
+    public static RouteGroupBuilder MapHttpInterface(this WebApplication app, string path, long maxBody)
     {
         app.Services.GetRequiredService<InterfacePath>().Value = path;
         // Routing sees the same plain path for every key.
@@ -50,14 +58,18 @@ internal static class HttpInterface
         );
         app.UseRouting();
         app.UseMiddleware<RequestMiddleware>();
-        var api = app.MapGroup(path).WithMetadata(new NodeEndpoint(maxBody));
+        var api = app.MapGroup(path).WithMetadata(new NodeEndpoint(maxBody), RequiredRole.Operations);
         ((IEndpointConventionBuilder)api).Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = LastInOrder);
-        api.MapGroup("").WithTags("Keys").MapKeys();
-        api.MapGroup("").WithTags("Keys").MapKeyList();
-        api.MapGroup("").WithTags("State").MapState();
-        api.MapGroup("").WithTags("State").MapExport();
-        api.MapGroup("").WithTags("State").MapImport();
-        api.MapGroup("").WithTags("Roles").MapRoles();
+        var (data, open) = (
+            api.MapGroup("").WithMetadata(RequiredRole.Data),
+            api.MapGroup("").WithMetadata(RequiredRole.Open)
+        );
+        data.MapGroup("").WithTags("Keys").MapKeys();
+        data.MapGroup("").WithTags("Keys").MapKeyList();
+        data.MapGroup("").WithTags("State").MapState();
+        data.MapGroup("").WithTags("State").MapExport();
+        data.MapGroup("").WithTags("State").MapImport();
+        open.MapGroup("").WithTags("Roles").MapRoles();
         api.MapGroup("").WithTags("Views").MapViews();
         api.MapGroup("").WithTags("Views").MapRoutes();
         api.MapGroup("").WithTags("Operations").MapOperations();
@@ -65,9 +77,24 @@ internal static class HttpInterface
         api.MapGroup("").WithTags("Members").MapNodes();
         api.MapGroup("").WithTags("Sites").MapSites();
         api.MapGet("/events", (HttpContext context, EventStream events) => events.Follow(context)).WithTags("Events");
-        api.MapDashboard();
+        open.MapDashboard();
         api.MapOpenApi();
+        return api;
     }
+
+    /// <summary>The middleware that <see cref="WebApplication"/> adds by itself runs before this interface's routing, and sees no policy.</summary>
+    public static void UseApplicationPolicies(this WebApplication app)
+    {
+        var services = app.Services.GetRequiredService<IServiceProviderIsService>();
+        if (services.IsService(typeof(IAuthenticationSchemeProvider)))
+            app.UseAuthentication();
+        if (services.IsService(typeof(IAuthorizationHandlerProvider)))
+            app.UseAuthorization();
+    }
+
+    /// <summary>Counts and logs them as operators' commands.</summary>
+    public static T AsCommands<T>(this T endpoints)
+        where T : IEndpointConventionBuilder => endpoints.CountAs("operate").WithMetadata(new Audited());
 
     public static T CountAs<T>(this T endpoints, string operation)
         where T : IEndpointConventionBuilder => endpoints.WithMetadata(new CountedAs(operation));

@@ -9,7 +9,7 @@ internal static class MemberEndpoints
 {
     public static void MapMembers(this IEndpointRouteBuilder api)
     {
-        var members = api.MapGroup("/members").CountAs("operate").ProducesProblem(404);
+        var members = api.MapGroup("/members").AsCommands().ProducesProblem(404);
         members.MapPost(
             "/{node}/leave",
             (string node, INodeService service, [FromServices] ActorSystem system) =>

@@ -24,7 +24,7 @@ internal static class NodeEndpoints
         api.MapGet("/recovery", (INodeService node) => Document(node.Self, node.Recovery.OrProblem()))
             .ProducesProblem(409);
 
-        var changes = api.MapGroup("").CountAs("operate").ProducesProblem(404).ProducesProblem(409);
+        var changes = api.MapGroup("").AsCommands().ProducesProblem(404).ProducesProblem(409);
         changes.MapPut(
             "/nodes/{node}",
             (HttpRequest request, string node, string? replaces, bool? allowFewVoters) =>

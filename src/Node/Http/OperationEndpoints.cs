@@ -5,7 +5,7 @@ internal static class OperationEndpoints
 {
     public static void MapOperations(this IEndpointRouteBuilder api)
     {
-        var operations = api.MapGroup("").CountAs("operate").ProducesProblem(404).ProducesProblem(409);
+        var operations = api.MapGroup("").AsCommands().ProducesProblem(404).ProducesProblem(409);
         operations.MapPost("/switchover", Switchover).Accepts<SwitchoverRequest>("application/json");
         operations.MapPost("/failover", ForceFailover).Accepts<FailoverRequest>("application/json");
         operations.MapPost("/rebalance", (HttpRequest request) => Ask(request, new Operation.Rebalance()));
@@ -54,7 +54,9 @@ internal static class OperationEndpoints
         var settings = services.GetRequiredService<NodeSettings>();
         var node = services.GetRequiredService<INodeService>();
         var timeout = RequestHeaders.Timeout(request, settings.Http.RequestTimeout);
-        var done = (await node.Operate(operation, timeout, aborted)).OrProblem();
+        var done = (
+            await node.Operate(operation with { By = AccessGuard.Caller(request.HttpContext) }, timeout, aborted)
+        ).OrProblem();
         return new OperationAnswer(done.Version, done.Epoch.Value, done.Primary?.Value, done.Message);
     }
 

@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
-using Microsoft.AspNetCore.Authorization;
 
 namespace Failover.Node.Http;
 
-/// <summary>Every request to the node passes here: it checks the token, sets common headers, and gives errors their form.</summary>
+/// <summary>Every request to the node passes here: it checks access, sets common headers, and gives errors their form.</summary>
 /// <remarks>Endpoints that the program around the node has added are left alone.</remarks>
 internal sealed partial class RequestMiddleware(
     RequestDelegate next,
     NodeSettings settings,
     INodeService node,
+    AccessGuard guard,
     RequestMetrics metrics,
     EndpointDataSource endpoints,
     InterfacePath path,
@@ -23,7 +23,6 @@ internal sealed partial class RequestMiddleware(
     private const int ClientClosedRequest = 499;
 
     private readonly string _name = Uri.EscapeDataString(node.Self.Value);
-    private readonly AccessToken _token = new(settings.Http.AuthToken);
     private bool? _isGuest;
 
     public async Task Invoke(HttpContext context)
@@ -47,7 +46,10 @@ internal sealed partial class RequestMiddleware(
         try
         {
             ClientRoutes.CheckFormation(context, node);
-            CheckAccess(context.Request, endpoint);
+            // A watch or an export ends with its token.
+            using var revocation = guard
+                .Admit(context, endpoint)
+                .Revoked.UnsafeRegister(static state => ((HttpContext)state!).Abort(), context);
             await next(context);
             if (!context.Response.HasStarted && Explain(context) is { } problem)
                 await problem.ExecuteAsync(context);
@@ -59,6 +61,11 @@ internal sealed partial class RequestMiddleware(
 
         if (endpoint?.Metadata.GetMetadata<CountedAs>() is { } counted)
             metrics.Answered(counted.Operation, context.Response.StatusCode, startedAt);
+        if (endpoint?.Metadata.GetMetadata<Audited>() is not null && context.Features.Get<Credential>() is not null)
+        {
+            var (caller, target) = (AccessGuard.Caller(context), KeyPath.TargetOf(context));
+            LogCommand(caller, context.Request.Method, target, context.Response.StatusCode);
+        }
     }
 
     /// <summary>Whether an address that leads nowhere is the business of the program around the node.</summary>
@@ -67,41 +74,6 @@ internal sealed partial class RequestMiddleware(
 
     /// <summary>The program has endpoints of its own.</summary>
     private bool IsGuest => _isGuest ??= endpoints.Endpoints.Any(e => e.Metadata.GetMetadata<NodeEndpoint>() is null);
-
-    private void CheckAccess(HttpRequest request, Endpoint? endpoint)
-    {
-        if (
-            settings.Http.AuthToken.Length > 0
-            && endpoint?.Metadata.GetMetadata<IAllowAnonymous>() is null
-            && !HasToken(request)
-        )
-        {
-            request.HttpContext.Response.Headers.WWWAuthenticate = "Bearer";
-            const string how = "send the token of failover.http.auth-token as Authorization: Bearer";
-            throw new ProblemException(new Problem(401, "unauthorized", how));
-        }
-
-        if (IsCrossSite(request))
-            throw new ProblemException(
-                new Problem(403, "cross-site", "a page of another site may not change anything here")
-            );
-    }
-
-    private bool HasToken(HttpRequest request) =>
-        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
-            is [var scheme, var token]
-        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
-        && _token.Matches(token);
-
-    /// <summary>A browser names the page a change comes from; a page of elsewhere must not reach a node on localhost.</summary>
-    private static bool IsCrossSite(HttpRequest request) =>
-        !HttpMethods.IsGet(request.Method)
-        && !HttpMethods.IsHead(request.Method)
-        && request.Headers.Origin.ToString() is { Length: > 0 } origin
-        && !(
-            Uri.TryCreate(origin, UriKind.Absolute, out var from)
-            && from.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase)
-        );
 
     /// <summary>ASP.NET refuses with a status alone what it cannot route or bind.</summary>
     private static Problem? Explain(HttpContext context) =>
@@ -153,4 +125,7 @@ internal sealed partial class RequestMiddleware(
 
     [LoggerMessage(1, LogLevel.Error, "Request failed [{Reference}] {Method} {Path}")]
     private partial void LogUnhandled(string reference, string method, string path, Exception error);
+
+    [LoggerMessage(2, LogLevel.Information, "{Caller} sent {Method} {Path}: {Status}")]
+    private partial void LogCommand(string caller, string method, string path, int status);
 }

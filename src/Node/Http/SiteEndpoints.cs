@@ -22,10 +22,11 @@ internal static class SiteEndpoints
             )
             .Produces<SiteDocument>();
         site.MapPost("/grant", Grant).Accepts<GrantRequest>("application/json").Produces<SiteDocument>();
-        site.MapPost("/takeover", TakeOver);
-        site.MapPost("/handover", HandOver).Accepts<HandOverRequest>("application/json");
-        site.MapGet("/log/{partition:int}", Log).Produces(200, contentType: "application/octet-stream");
-        site.MapGet("/snapshot/{partition:int}", Snapshot).Produces(200, contentType: "application/octet-stream");
+        site.MapPost("/takeover", TakeOver).WithMetadata(new Audited());
+        site.MapPost("/handover", HandOver).WithMetadata(new Audited()).Accepts<HandOverRequest>("application/json");
+        var feed = site.MapGroup("").WithMetadata(RequiredRole.Admin);
+        feed.MapGet("/log/{partition:int}", Log).Produces(200, contentType: "application/octet-stream");
+        feed.MapGet("/snapshot/{partition:int}", Snapshot).Produces(200, contentType: "application/octet-stream");
     }
 
     private static SiteService Sites(INodeService node) =>
@@ -53,14 +54,26 @@ internal static class SiteEndpoints
         bool? force
     ) =>
         Answer(
-            await Sites(node).TakeOver(force is true, TimeoutOf(request, settings), request.HttpContext.RequestAborted)
+            await Sites(node)
+                .TakeOver(
+                    force is true,
+                    AccessGuard.Caller(request.HttpContext),
+                    TimeoutOf(request, settings),
+                    request.HttpContext.RequestAborted
+                )
         );
 
     private static async Task<OperationAnswer> HandOver(HttpRequest request, INodeService node, NodeSettings settings)
     {
         var asked = await RequestBody.Read(request, SiteDocuments.Default.HandOverRequest);
         return Answer(
-            await Sites(node).HandOver(asked?.To, TimeoutOf(request, settings), request.HttpContext.RequestAborted)
+            await Sites(node)
+                .HandOver(
+                    asked?.To,
+                    AccessGuard.Caller(request.HttpContext),
+                    TimeoutOf(request, settings),
+                    request.HttpContext.RequestAborted
+                )
         );
     }
 

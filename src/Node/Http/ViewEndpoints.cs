@@ -30,7 +30,9 @@ internal static class ViewEndpoints
         views.MapGet("/history", (INodeService node) => Views.History(node.Current));
         views.MapGet("/samples", (LastHour hour) => Views.Samples(hour));
         views.MapGet("/voters", (INodeService node) => Views.Voters(node.Current));
-        views.MapGet("/config", (NodeSettings settings) => EffectiveConfiguration.Show(settings.Config));
+        views
+            .MapGet("/config", (NodeSettings settings) => EffectiveConfiguration.Show(settings.Config))
+            .WithMetadata(RequiredRole.Admin);
         views.MapGet("/api/system/status", (INodeService node) => Views.System(node.Current));
         views.MapGet(
             "/api/failover/status",

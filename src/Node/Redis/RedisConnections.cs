@@ -7,37 +7,38 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Failover.Node.Redis;
 
 /// <summary>Hosts the Redis server (<c>failover.redis</c>) on Kestrel's connections.</summary>
-internal sealed class RedisConnections(
-    INodeService node,
-    NodeSettings settings,
-    string version,
-    PubSub pubSub,
-    ActorLoop loop
-)
+internal sealed class RedisConnections
 {
-    public RedisServer Server { get; } =
-        new(
-            new RedisOptions(
-                LimitsOf(settings),
-                settings.Node.Value,
-                version,
-                settings.Redis.Port,
-                settings.Replication.Durable
-            )
-            {
-                IsPassword =
-                    settings.Http.AuthToken.Length == 0 ? null : new AccessToken(settings.Http.AuthToken).Matches,
-                Extension = new SentinelCommands(node, settings.Service.Name, pubSub).Run,
-            },
-            new RedisFormation(
-                node,
-                settings.Http.RequestTimeout,
-                settings.Redis.IsCluster ? new(node, TimeProvider.System) : null
-            ),
-            pubSub,
-            loop,
-            TimeProvider.System
+    public RedisConnections(
+        INodeService node,
+        NodeSettings settings,
+        AccessTokens tokens,
+        string version,
+        PubSub pubSub,
+        ActorLoop loop
+    )
+    {
+        var options = new RedisOptions(
+            LimitsOf(settings),
+            settings.Node.Value,
+            version,
+            settings.Redis.Port,
+            settings.Replication.Durable
+        )
+        {
+            Authenticate = tokens.AreRequired ? tokens.Find : null,
+            Extension = new SentinelCommands(node, settings.Service.Name, pubSub).Run,
+        };
+        var formation = new RedisFormation(
+            node,
+            settings.Http.RequestTimeout,
+            settings.Redis.IsCluster ? new(node, TimeProvider.System) : null
         );
+        Server = new RedisServer(options, formation, pubSub, loop, TimeProvider.System);
+        tokens.Revoked += () => loop.Post(Server.Clients.DismissRevoked);
+    }
+
+    public RedisServer Server { get; }
 
     public static RedisLimits LimitsOf(NodeSettings settings) =>
         new(
@@ -50,13 +51,13 @@ internal sealed class RedisConnections(
     /// <summary>Serves one client until it disconnects or the node stops.</summary>
     public async Task Serve(ConnectionContext context)
     {
-        var link = context as IClientLink ?? new PipeLink(context.Transport, loop);
+        var link = context as IClientLink ?? new PipeLink(context.Transport, Server.Loop);
         var connection = new RedisConnection(Server, link, context.RemoteEndPoint, context.LocalEndPoint);
         var served = link.Run(connection);
         var stopping = context
             .Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
             .ConnectionClosedRequested;
-        await using (stopping.Register(() => loop.Post(() => connection.Dismiss())))
+        await using (stopping.Register(() => Server.Loop.Post(() => connection.Dismiss())))
             await served;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
         Receive<SiteInput>(OnInput);
         Receive<StateLearned>(_ => Observe());
         Receive<Unanswered>(OnUnanswered);
-        Receive<TakeOver>(m => OnTakeOver(m.IsForced));
+        Receive<TakeOver>(OnTakeOver);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -38,7 +38,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     public TimeSpan Patience => _setup.Settings.Options.AskEvery;
 
     /// <summary>An operator's order; answered with <see cref="Ordered"/>.</summary>
-    internal sealed record TakeOver(bool IsForced);
+    internal sealed record TakeOver(bool IsForced, string? By);
 
     /// <param name="Refusal">Null if this site takes over as soon as it may.</param>
     internal sealed record Ordered(string? Refusal);
@@ -161,11 +161,11 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
         _troubles[unanswered.By] = unanswered.Why;
     }
 
-    private void OnTakeOver(bool isForced)
+    private void OnTakeOver(TakeOver order)
     {
-        var refusal = _keeper.Keeper.WhyNotTakeOver(_setup.Clock.Now, isForced);
+        var refusal = _keeper.Keeper.WhyNotTakeOver(_setup.Clock.Now, order.IsForced);
         if (refusal is null)
-            _keeper.Tell(new SiteInput.TakeoverOrdered { IsForced = isForced });
+            _keeper.Tell(new SiteInput.TakeoverOrdered { IsForced = order.IsForced, By = order.By });
         Sender.Tell(new Ordered(refusal));
     }
 }

@@ -143,11 +143,12 @@ internal sealed class SiteService(
 
     public async Task<ServiceAnswer<OperationDone>> TakeOver(
         bool isForced,
+        string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        var ordered = await actor.Ask<SiteActor.Ordered>(new SiteActor.TakeOver(isForced), timeout, cancellation);
+        var ordered = await actor.Ask<SiteActor.Ordered>(new SiteActor.TakeOver(isForced, by), timeout, cancellation);
         if (ordered.Refusal is { } refusal)
             return new Refusal(RefusalReason.Conflict, refusal);
         return await Until(Serves, timeout, cancellation)
@@ -161,6 +162,7 @@ internal sealed class SiteService(
     /// <summary>Only when the other site is close behind: until it serves, nobody does.</summary>
     public async Task<ServiceAnswer<OperationDone>> HandOver(
         string? to,
+        string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
@@ -184,7 +186,7 @@ internal sealed class SiteService(
             return new Refusal(RefusalReason.Conflict, mismatch);
         if (other.Witness is { } theirs && site.Witness is { } agreed && theirs != agreed.Id)
             return new Refusal(RefusalReason.Conflict, $"failover.site.witness differs at site {other.Name}");
-        var ended = await Propose(new Change.CedeSite(other.Name), timeout);
+        var ended = await Propose(new Change.CedeSite(other.Name) { By = by }, timeout);
         if (ended is not ProposalOutcome.Done)
             return new Refusal(RefusalReason.Conflict, $"the register did not agree: {ended}");
         return await Until(() => parts.Knowledge.State?.Site?.Term > site.Term, timeout, cancellation)

@@ -20,6 +20,15 @@ internal sealed class ClientRegistry(long maxBytes)
         Accepted++;
     }
 
+    /// <summary>Disconnects those whose token was revoked. A subscriber would otherwise go on receiving messages.</summary>
+    public void DismissRevoked()
+    {
+        foreach (
+            var connection in All.Where(c => c.Client is { Credential: not null, IsAuthenticated: false }).ToArray()
+        )
+            connection.Dismiss("NOAUTH the token was revoked");
+    }
+
     public void Remove(RedisConnection connection)
     {
         if (_connections.Remove(connection))

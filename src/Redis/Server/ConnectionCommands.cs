@@ -1,5 +1,6 @@
 using Failover.Redis.Execution;
 using Failover.Redis.Routing;
+using Failover.Transport.Clients;
 
 namespace Failover.Redis.Server;
 
@@ -24,10 +25,10 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
             case ("RESET", []):
                 client.Transaction.Reset();
                 (client.Name, client.Database, client.SpeaksResp3) = ("", 0, false);
-                client.IsAuthenticated = options.IsPassword is null;
+                client.Credential = options.InitialCredential;
                 return Reply.Simple("RESET");
             case ("AUTH", [var password]):
-                return options.IsPassword is not null
+                return options.Authenticate is not null
                     ? Authenticate(client, password)
                     : Reply.Error(
                         "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
@@ -111,8 +112,10 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
     /// <summary>Without a token any password is accepted, as for a Redis user with <c>nopass</c>.</summary>
     private Reply Authenticate(RedisClient client, byte[] password)
     {
-        var isRight = options.IsPassword is null || options.IsPassword(Encoding.UTF8.GetString(password));
-        client.IsAuthenticated |= isRight;
-        return isRight ? Reply.Ok : Reply.Error("WRONGPASS invalid username-password pair or user is disabled.");
+        var found = options.Authenticate is { } find ? find(Encoding.UTF8.GetString(password)) : Credential.Anonymous;
+        client.Credential = found ?? client.Credential;
+        return found is not null
+            ? Reply.Ok
+            : Reply.Error("WRONGPASS invalid username-password pair or user is disabled.");
     }
 }

@@ -47,6 +47,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
     /// <returns>Null if it has added the slot itself.</returns>
     private Reply? Route(CommandSpec spec, ReadOnlySpan<Bytes> request)
     {
+        Permissions.Check(client.Credential, spec, request);
         client.LastCommand = spec.Name;
         if (client.SeesSentinel is null && spec.Name is not ("AUTH" or "HELLO" or "PING" or "INFO"))
             client.SeesSentinel = spec.Name == "SENTINEL";

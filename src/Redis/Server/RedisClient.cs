@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Failover.Transport.Clients;
 
 namespace Failover.Redis.Server;
 
@@ -22,7 +23,8 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     public string LastCommand { get; set; } = "NULL";
     public long ConnectedAt { get; } = Environment.TickCount64;
     public long ActiveAt { get; set; } = Environment.TickCount64;
-    public bool IsAuthenticated { get; set; }
+    public Credential? Credential { get; set; }
+    public bool IsAuthenticated => Credential is { Revoked.IsCancellationRequested: false };
 
     /// <summary>No further request is executed.</summary>
     public bool IsLeaving { get; set; }

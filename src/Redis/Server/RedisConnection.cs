@@ -40,7 +40,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         _client = new RedisClient(Schedule, () => link.IsEnding)
         {
             Id = server.NextClientId(),
-            IsAuthenticated = server.Options.IsPassword is null,
+            Credential = server.Options.InitialCredential,
             Address = $"{remote}",
             LocalAddress = $"{local}",
         };

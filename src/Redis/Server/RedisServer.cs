@@ -1,6 +1,7 @@
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
 using Failover.Redis.Routing;
+using Failover.Transport.Clients;
 using Failover.Transport.Loop;
 
 namespace Failover.Redis.Server;
@@ -9,8 +10,11 @@ namespace Failover.Redis.Server;
 /// <param name="Version">The product's version.</param>
 internal sealed record RedisOptions(RedisLimits Limits, string Node, string Version, int Port, bool IsDurable)
 {
-    /// <summary>Null if no password is required.</summary>
-    public Func<string, bool>? IsPassword { get; init; }
+    /// <summary>Finds the owner of a password. Null if none is required.</summary>
+    public Func<string, Credential?>? Authenticate { get; init; }
+
+    /// <summary>That of a client that has not sent <c>AUTH</c>.</summary>
+    public Credential? InitialCredential => Authenticate is null ? Credential.Anonymous : null;
 
     /// <summary>Sees each command that this node executes itself, and may reply to it.</summary>
     public Func<string, byte[][], Reply?>? Extension { get; init; }

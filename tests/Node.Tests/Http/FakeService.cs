@@ -73,6 +73,7 @@ internal sealed class FakeService : INodeService
     public string? LastReplica { get; private set; }
 
     public Operation? LastOperation { get; private set; }
+    public string? LastOperator { get; private set; }
 
     /// <summary>Told to every new observer before <see cref="Observe"/> returns.</summary>
     public ImmutableArray<NodeEvent> Backlog { get; set; } = [];
@@ -247,7 +248,7 @@ internal sealed class FakeService : INodeService
         CancellationToken cancellation
     )
     {
-        (LastOperation, LastTimeout) = (operation, timeout);
+        (LastOperation, LastOperator, LastTimeout) = (operation with { By = null }, operation.By, timeout);
         return Task.FromResult<ServiceAnswer<OperationDone>>(
             Refusal is { } refusal ? refusal : new OperationDone(13, new Epoch(4), new NodeId("app2"), "done")
         );

@@ -36,7 +36,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
             .AddHttpInterface();
         Configure(builder.Services);
         App = builder.Build();
-        App.MapFailover(Below);
+        MapNode(App);
         Map(App);
         await App.StartAsync();
         Client.BaseAddress = new Uri(App.Urls.Single());
@@ -50,6 +50,8 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
 
     /// <summary>The path below which all of it lies.</summary>
     private protected virtual string Below => "";
+
+    private protected virtual void MapNode(WebApplication app) => app.MapFailover(Below);
 
     /// <summary>The routes of the program around the node.</summary>
     private protected virtual void Map(WebApplication app) { }

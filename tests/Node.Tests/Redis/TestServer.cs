@@ -5,6 +5,7 @@ using Failover.Node.Redis;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
 using Failover.Redis.Server;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Redis;
 
@@ -16,13 +17,20 @@ internal sealed class TestServer : IDisposable
     private readonly ConcurrentQueue<Exception> _failures = new();
     private readonly ConcurrentQueue<IDisposable> _clients = new();
     private readonly LoopListener _listener;
+    private readonly AccessTokens _tokens;
 
     /// <param name="partitions">0 stands for a formation with older members, whose primaries execute nothing.</param>
-    public TestServer(int partitions = 1, string token = "", long memoryBytes = 1 << 30, bool isCluster = false)
+    public TestServer(
+        int partitions = 1,
+        string token = "",
+        long memoryBytes = 1 << 30,
+        bool isCluster = false,
+        SavedTokens? saved = null
+    )
     {
         var settings = Defaults with
         {
-            Http = Defaults.Http with { AuthToken = token },
+            Http = Defaults.Http with { AuthToken = token, TokenFile = saved?.Path ?? "" },
             Redis = Defaults.Redis with { IsCluster = isCluster },
         };
         var (pubSub, limits) = (
@@ -34,7 +42,8 @@ internal sealed class TestServer : IDisposable
         );
         Loop = new ActorLoop("clients", _failures.Enqueue);
         Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
-        Connections = new RedisConnections(Node, settings, "test", pubSub, Loop);
+        _tokens = new AccessTokens(settings, saved?.Time ?? TimeProvider.System, NullLogger<AccessTokens>.Instance);
+        Connections = new RedisConnections(Node, settings, _tokens, "test", pubSub, Loop);
         _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
         var server = new RedisServer(
             Connections.Server.Options with
@@ -46,6 +55,7 @@ internal sealed class TestServer : IDisposable
             Loop,
             TimeProvider.System
         );
+        _tokens.Revoked += () => Loop.Post(server.Clients.DismissRevoked);
         _ = Task.Run(async () =>
         {
             while (await _listener.AcceptAsync() is LoopClient client)
@@ -83,6 +93,7 @@ internal sealed class TestServer : IDisposable
             client.Dispose();
         Assert.True(_listener.UnbindAsync().AsTask().IsCompleted);
         Loop.Dispose();
+        _tokens.Dispose();
         Assert.Empty(_failures);
     }
 

@@ -1,0 +1,156 @@
+using System.Net;
+using Microsoft.AspNetCore.Authorization;
+
+namespace Failover.Node.Http;
+
+/// <summary>The roles that an endpoint requires. The innermost group's applies.</summary>
+/// <param name="ToRead">For GET and HEAD.</param>
+/// <param name="ToChange">For all other methods.</param>
+internal sealed record RequiredRole(AccessRole ToRead, AccessRole ToChange)
+{
+    public static readonly RequiredRole Open = new(AccessRole.None, AccessRole.None);
+    public static readonly RequiredRole Data = new(AccessRole.Read, AccessRole.Write);
+    public static readonly RequiredRole Operations = new(AccessRole.Read, AccessRole.Admin);
+    public static readonly RequiredRole Admin = new(AccessRole.Admin, AccessRole.Admin);
+}
+
+/// <summary>Decides who may use an endpoint. <c>SECURITY.md</c> gives the reasons.</summary>
+internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens)
+{
+    /// <summary>ASP.NET Core renames <c>X-Forwarded-For</c> to <c>X-Original-For</c> when it applies it.</summary>
+    private static readonly string[] ProxyHeaders =
+    [
+        "Forwarded",
+        "Via",
+        "X-Forwarded-For",
+        "X-Forwarded-Host",
+        "X-Forwarded-Proto",
+        "X-Original-For",
+        "X-Real-IP",
+    ];
+
+    private readonly HashSet<string> _allowedHosts = new(
+        [.. settings.Http.AllowedHosts, settings.Http.AnnouncedHost, System.Net.Dns.GetHostName()],
+        StringComparer.OrdinalIgnoreCase
+    );
+
+    /// <summary>Who has sent the request, for the history and the log.</summary>
+    public static string Caller(HttpContext context)
+    {
+        var name = context.Features.Get<Credential>() is { Name: not "" } known
+            ? known.Name
+            : context.User.Identity?.Name;
+        var address = context.Connection.RemoteIpAddress;
+        return $"{name ?? "a client"} at {(address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)?.ToString() ?? "an unknown address"}";
+    }
+
+    /// <exception cref="ProblemException">The request is refused.</exception>
+    public Credential Admit(HttpContext context, Endpoint? endpoint)
+    {
+        var needed = RoleOf(context.Request, endpoint);
+        var credential =
+            tokens.AreRequired && needed != AccessRole.None ? Authorize(context, needed) : Credential.Anonymous;
+        context.Features.Set(credential);
+        if (IsCrossSite(context.Request))
+            throw Forbidden("cross-site", "a page of another site may not change anything here");
+        if (tokens.AreRequired || needed == AccessRole.None || HasApplicationPolicy(endpoint))
+            return credential;
+
+        if (IsOnApplicationPort(context.Connection) && !IsApplications(endpoint) && !IsDirectAndLocal(context))
+            throw Forbidden(
+                "public-port",
+                "on the application's port this route serves only direct local callers; use the node's own port, set failover.http.auth-token, or set failover.http.open-application-ports = on"
+            );
+        if (IsRebound(context))
+            throw Forbidden(
+                "foreign-host",
+                $"a browser has reached this node as {context.Request.Host.Host}; if that name is yours, add it to failover.http.allowed-hosts, or set failover.http.auth-token"
+            );
+        return credential;
+    }
+
+    /// <summary>The role that a request needs. An address that leads nowhere needs any token.</summary>
+    private static AccessRole RoleOf(HttpRequest request, Endpoint? endpoint) =>
+        endpoint?.Metadata.GetMetadata<RequiredRole>() is not { } required ? AccessRole.Read
+        : IsApplications(endpoint) && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null ? AccessRole.None
+        : IsSafe(request) ? required.ToRead
+        : required.ToChange;
+
+    private static ProblemException Forbidden(string reason, string detail) => new(new Problem(403, reason, detail));
+
+    private static bool IsSafe(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+
+    private static bool IsApplications(Endpoint? endpoint) =>
+        endpoint?.Metadata.GetMetadata<NodeEndpoint>() is { IsApplications: true };
+
+    /// <summary><c>RequireAuthorization()</c> decides.</summary>
+    private static bool HasApplicationPolicy(Endpoint? endpoint) =>
+        endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null
+        && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null;
+
+    /// <summary>A browser names the page that a change comes from.</summary>
+    private static bool IsCrossSite(HttpRequest request) =>
+        !IsSafe(request)
+        && request.Headers.Origin.ToString() is { Length: > 0 } origin
+        && !(
+            Uri.TryCreate(origin, UriKind.Absolute, out var from)
+            && from.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase)
+        );
+
+    /// <summary>A Unix socket and an in-memory test server have no address.</summary>
+    private static bool IsLocal(IPAddress? address) =>
+        address is null || IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
+    private static bool IsLocalhost(string host) =>
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsDirectAndLocal(HttpContext context) =>
+        IsLocal(context.Connection.RemoteIpAddress)
+        && !ProxyHeaders.Any(context.Request.Headers.ContainsKey)
+        && context.Request.Host.Host is var host
+        && (IsLocalhost(host) || (IPAddress.TryParse(host, out var address) && IsLocal(address)));
+
+    private Credential Authorize(HttpContext context, AccessRole needed)
+    {
+        var credential =
+            context.Request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
+                is [var scheme, var token]
+            && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+                ? tokens.Find(token)
+                : null;
+        if (credential is null)
+        {
+            context.Response.Headers.WWWAuthenticate = "Bearer";
+            var which = settings.Http.TokenFile is ""
+                ? "the token of failover.http.auth-token"
+                : $"a token of {TokenFile.Setting}";
+            throw new ProblemException(new Problem(401, "unauthorized", $"send {which} as Authorization: Bearer"));
+        }
+
+        return credential.Role >= needed
+            ? credential
+            : throw Forbidden(
+                "forbidden",
+                $"this request requires the role {needed.ToString().ToLowerInvariant()}, and the token {credential.Name} has {credential.Role.ToString().ToLowerInvariant()}"
+            );
+    }
+
+    private bool IsOnApplicationPort(ConnectionInfo connection) =>
+        settings.Http.ClosesApplicationPorts
+        && connection.LocalPort is var port
+        && (port == 0 || (port != settings.Http.Port && port != settings.PbmPort));
+
+    /// <summary>
+    /// DNS rebinding: a page whose name has come to resolve to loopback is its own origin here. Other clients may use any name, as
+    /// they do through a proxy. Browsers send no origin with a read, but all of them have <c>Gecko</c> in their user agent.
+    /// </summary>
+    private bool IsRebound(HttpContext context) =>
+        context.Request.Headers is var headers
+        && (headers.Origin.Count > 0 || headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal))
+        && context.Connection.LocalIpAddress is { } local
+        && IsLocal(local)
+        && context.Request.Host.Host is var host
+        && !(IsLocalhost(host) || IPAddress.TryParse(host, out _) || _allowedHosts.Contains(host));
+}
