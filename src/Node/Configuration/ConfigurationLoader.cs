@@ -1,12 +1,11 @@
-using System.Text.RegularExpressions;
 using Akka.Configuration;
 
 namespace Failover.Node.Configuration;
 
 /// <summary>Puts a node's configuration together: the reference, then the file, then each <c>--set</c>.</summary>
-internal static partial class ConfigurationLoader
+internal static class ConfigurationLoader
 {
-    private static readonly Lazy<Config> LazyReference = new(() => Parse(ReadReference(), "reference.conf"));
+    private static readonly Lazy<Config> LazyReference = new(() => ConfigurationFactory.ParseString(ReadReference()));
 
     /// <summary>Every setting with its default, from <c>hocon/reference.conf</c>, which is part of the program.</summary>
     public static Config Reference => LazyReference.Value;
@@ -14,14 +13,17 @@ internal static partial class ConfigurationLoader
     /// <exception cref="SettingsException">The file or a setting cannot be read.</exception>
     public static Config Load(string? file, IEnumerable<string> overrides)
     {
-        var config = file is null ? Config.Empty : Parse(ReadFile(file), file);
+        var config = file is null ? Config.Empty : Parse(ReadFile(file), file, isFile: true);
         foreach (var setting in overrides)
         {
             var equals = setting.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
                 throw new SettingsException($"--set takes key=value, not '{setting}'");
-            config = Parse($"{setting[..equals].Trim()} = {Quote(setting[(equals + 1)..].Trim())}", $"--set {setting}")
-                .WithFallback(config);
+            var (key, value) = (setting[..equals].Trim(), setting[(equals + 1)..].Trim());
+            // The host reports an unrelated environment variable named FAILOVER or AKKA as the value of that section.
+            if (!ReplacesSection(setting))
+                config = Parse($"{key} = {HoconNormalizer.QuoteIfBare(value)}", $"--set {setting}")
+                    .WithFallback(config);
         }
 
         config = config.WithFallback(JoinSettings.Defaults(config)).WithFallback(Reference);
@@ -40,20 +42,15 @@ internal static partial class ConfigurationLoader
         return config;
     }
 
-    /// <summary>A bare value is meant as text; lists, objects, text in quotes and references are left alone.</summary>
-    private static string Quote(string value) => Whole.IsMatch(value) ? value : $"\"{Escape(value)}\"";
-
-    private static string Escape(string text) =>
-        text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
-
-    [GeneratedRegex("""\A(?:[\[{].*|\$\{[^}]*\}|"(?:\\.|[^"\\])*")\z""", RegexOptions.Singleline)]
-    private static partial Regex Whole { get; }
+    /// <summary>Whether a <c>key=value</c> gives a plain value to a whole top-level section.</summary>
+    public static bool ReplacesSection(string setting) =>
+        setting.Split('=', 2, StringSplitOptions.TrimEntries) is ["failover" or "akka", not ['{', ..]];
 
     private static string ReadFile(string file)
     {
         try
         {
-            return FromEnvironment(File.ReadAllText(file));
+            return File.ReadAllText(file);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -61,81 +58,17 @@ internal static partial class ConfigurationLoader
         }
     }
 
-    /// <summary>Akka.NET's HOCON does not look into the environment by itself. A variable there is text, whichever characters it has.</summary>
-    private static string FromEnvironment(string text) =>
-        Variable.Replace(
-            text,
-            found =>
-                found switch
-                {
-                    { Value: ['"', ..] } => InQuotes.Replace(
-                        found.Value,
-                        inner =>
-                            Environment.GetEnvironmentVariable(inner.Groups[1].Value) is { } value
-                                ? Escape(value)
-                                : inner.Value
-                    ),
-                    _ when found.Groups["whole"] is { Success: true } whole => Environment.GetEnvironmentVariable(
-                        whole.Value
-                    )
-                        is { } value
-                        ? Quote(value)
-                        : found.Value,
-                    _ when found.Groups["part"] is { Success: true } part => Environment.GetEnvironmentVariable(
-                        part.Value
-                    ) ?? found.Value,
-                    _ => found.Value,
-                }
-        );
-
-    [GeneratedRegex("""\$\{(FAILOVER_\w+)\}""")]
-    private static partial Regex InQuotes { get; }
-
-    [GeneratedRegex(
-        """(?s:"{3}.*?"{3})|"(?:\\.|[^"\\])*"|(?:\#|//).*|(?<=[=:][ \t]*)\$\{(?<whole>FAILOVER_\w+)\}(?=[ \t]*(?:[,}\r\n#]|//|\z))|\$\{(?<part>FAILOVER_\w+)\}"""
-    )]
-    private static partial Regex Variable { get; }
-
-    private static Config Parse(string text, string origin)
+    private static Config Parse(string text, string origin, bool isFile = false)
     {
-        CheckEncoding(text, origin);
-        CheckBrackets(text, origin);
         try
         {
-            return ConfigurationFactory.ParseString(text);
+            return ConfigurationFactory.ParseString(HoconNormalizer.Normalize(text, origin, isFile));
         }
         catch (Exception malformed) when (malformed is ConfigurationException or FormatException)
         {
-            var help = malformed.Message.Contains("escape", StringComparison.Ordinal)
-                ? @"; within quotes, write \ as \\"
-                : "";
-            throw new SettingsException($"{origin}: {malformed.Message}{help}");
+            throw new SettingsException($"{origin}: {malformed.Message}");
         }
     }
-
-    /// <summary>In files, arguments and variables, .NET turns bytes that it cannot decode into U+FFFD. In a comment that does no harm.</summary>
-    private static void CheckEncoding(string text, string origin)
-    {
-        var settings = TextOrComment.Replace(text, found => found.Value is ['"', ..] ? found.Value : "").AsSpan();
-        if (settings.IndexOfAny('\uFFFD', '\0') is >= 0 and var at)
-            throw new SettingsException(
-                $"{origin}:{1 + settings[..at].Count('\n')}: this is not UTF-8 but probably {(settings[at] == 0 ? "UTF-16" : "Windows-1252")}; save it as UTF-8"
-            );
-    }
-
-    /// <summary>Akka's parser closes what is left open at the end by itself: the node would start with half of its settings.</summary>
-    private static void CheckBrackets(string text, string origin)
-    {
-        var plain = TextOrComment.Replace(text, "");
-        foreach (var (open, close) in (ReadOnlySpan<(char, char)>)[('[', ']'), ('{', '}')])
-        {
-            if (plain.Count(c => c == open) != plain.Count(c => c == close))
-                throw new SettingsException($"{origin}: there is not a '{close}' for each '{open}'");
-        }
-    }
-
-    [GeneratedRegex(""" (?s:\"{3}.*?\"{3})|"(?:\\.|[^"\\])*"|(?:\#|//).* """, RegexOptions.IgnorePatternWhitespace)]
-    private static partial Regex TextOrComment { get; }
 
     private static string ReadReference()
     {

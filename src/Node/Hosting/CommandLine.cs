@@ -23,6 +23,8 @@ internal sealed record CommandLine(string? ConfigFile, IReadOnlyList<string> Set
                     break;
                 case "--set":
                     settings.Add(Value(arguments, ref i));
+                    if (ConfigurationLoader.ReplacesSection(settings[^1]))
+                        throw new SettingsException($"--set {settings[^1]} names a section, not a setting");
                     break;
                 case "--help" or "-h":
                     return new CommandLine(null, [], Help: true);

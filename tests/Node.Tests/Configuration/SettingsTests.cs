@@ -126,7 +126,7 @@ public sealed class SettingsTests
     [Theory]
     [InlineData("failover.voters=[app1", "--set failover.voters=[app1: there is not a ']' for each '['")]
     [InlineData("failover={node=app1", "--set failover={node=app1: there is not a '}' for each '{'")]
-    [InlineData("failover={node=app1]", "--set failover={node=app1]: there is not a ']' for each '['")]
+    [InlineData("failover={node=app1]", "--set failover={node=app1]: there is not a '}' for each '{'")]
     public void A_bracket_that_is_not_closed_is_refused(string setting, string expected) =>
         Assert.Equal(expected, Refused(setting));
 
