@@ -36,6 +36,19 @@ internal sealed class Completion(Surroundings surroundings) : PromptCallbacks
             ),
         ];
 
+    /// <summary>Within quotes Enter begins a new line, as in a shell.</summary>
+    protected override Task<KeyPress> TransformKeyPressAsync(
+        string text,
+        int caret,
+        KeyPress keyPress,
+        CancellationToken cancellationToken
+    ) =>
+        Task.FromResult(
+            keyPress.ConsoleKeyInfo.Key == ConsoleKey.Enter && ConsoleSession.HasOpenQuote(text)
+                ? new KeyPress(new('\n', ConsoleKey.Enter, shift: true, alt: false, control: false))
+                : keyPress
+        );
+
     protected override Task<IReadOnlyList<CompletionItem>> GetCompletionItemsAsync(
         string text,
         int caret,

@@ -24,6 +24,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
         surroundings.Out.WriteLine("Tab completes, ↑ recalls, `help` lists the commands, `exit` leaves");
         await using var prompt = new Prompt(
             callbacks: new Completion(surroundings),
+            console: new Keyboard(),
             // Enter runs what is typed, and not what is offered.
             configuration: new PromptConfiguration(
                 new KeyBindings(commitCompletion: new([new(ConsoleKey.Tab)])),
@@ -64,6 +65,10 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
         return true;
     }
+
+    /// <summary>Whether the command continues on the next line.</summary>
+    public static bool HasOpenQuote(string text) =>
+        Word().Matches(text).Any(word => word.Groups[3].Value is ['\'' or '"', ..]);
 
     private async Task<bool> ExecuteLineAsync(string line)
     {
