@@ -17,8 +17,8 @@ namespace Failover.Client.Api;
 /// <param name="ExpiresAt">Unix time in milliseconds. It takes precedence over the TTL.</param>
 /// <param name="Part">Numbers the lines of a large value, from 1.</param>
 internal sealed record MapLine(
-    [property: JsonRequired] string Key,
-    [property: JsonRequired] JsonElement Value,
+    string Key,
+    JsonElement Value,
     double? Ttl = null,
     long? Version = null,
     long? PartedAt = null,
@@ -30,6 +30,9 @@ internal sealed record MapLine(
     int? Part = null
 )
 {
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? UnknownFields { get; set; }
+
     /// <summary>Only <c>POST /state/import</c> restores it exactly.</summary>
     public bool IsTyped => Type is not null || ExpiresAt is not null;
 
@@ -55,6 +58,7 @@ internal sealed record MapLine(
     public static async IAsyncEnumerable<MapLine> ReadAsync(
         string file,
         string name,
+        bool ignoreUnknownFields,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
@@ -62,61 +66,99 @@ internal sealed record MapLine(
         await foreach (var (number, line, problem) in TextLines.ReadAsync(stream, cancel))
         {
             if (problem is not null)
-                throw new CommandException($"{name}:{number}: {problem}; nothing was applied");
+                throw Refused(problem);
             if (string.IsNullOrWhiteSpace(line))
                 continue;
-            if (Parse(line, out var field) is { } read)
-            {
-                yield return read;
-                continue;
-            }
+            var read = Parse(line, out var fault) ?? throw Refused(fault);
+            // It may be a misspelt "ttl", or change what the value means.
+            if (read.UnknownFields?.Keys.FirstOrDefault() is { } field && !ignoreUnknownFields)
+                throw Refused($"unknown field \"{field}\" (--ignore-unknown-fields imports the line without it)");
+            yield return read;
 
-            // The fault may lie beyond the excerpt of a long line.
-            var found =
-                line.Length <= 60 ? $"'{line}'" : $"'{line[..60]}…'{(field is null ? "" : $" (check \"{field}\")")}";
-            throw new CommandException(
-                $$"""{{name}}:{{number}}: expected {"key": …, "value": …} but found {{found}}; nothing was applied"""
-            );
+            CommandException Refused(string? why) => new($"{name}:{number}: {why}; nothing was applied");
         }
     }
 
-    /// <param name="field">The invalid field, if it is known.</param>
-    /// <returns>Null if the line is malformed.</returns>
-    public static MapLine? Parse(string line, out string? field)
+    /// <param name="fault">Why the line is malformed.</param>
+    /// <returns>Null if it is.</returns>
+    public static MapLine? Parse(string line, out string? fault)
     {
         try
         {
             var read = JsonSerializer.Deserialize(line, MapLineContext.Default.MapLine);
 
             // Backups of ae7d4e1, and plain exports, mark a hash by whitespace.
-            if (read is { Type: null } && JsonMarshal.GetRawUtf8Value(read.Value).StartsWith("{ \t \""u8))
+            if (
+                read is { Type: null, Value.ValueKind: JsonValueKind.Object }
+                && JsonMarshal.GetRawUtf8Value(read.Value).StartsWith("{ \t \""u8)
+            )
                 read = read with { Type = "hash" };
-            field = read switch
+            fault = read switch
             {
-                null or { Key: null } or { Key: "", Type: null } => "key",
-                { Type: not (null or "string" or "hash" or "list" or "set" or "zset" or "stream") } => "type",
-                { Type: "hash" or "stream", Value.ValueKind: not JsonValueKind.Object } => "value",
-                { Type: "list" or "set" or "zset", Value.ValueKind: not JsonValueKind.Array } => "value",
-                { Ttl: <= 0 } => "ttl",
-                { ExpiresAt: <= 0 } => "expiresAt",
-                { Part: <= 0 } or { Part: not null, Type: null or "string" } => "part",
+                null => NotAnObject(line),
+                { Key: null } => Missing("key", read),
+                { Value.ValueKind: JsonValueKind.Undefined } => Missing("value", read),
+                { Key: "", Type: null } => Invalid("key"),
+                { Type: not (null or "string" or "hash" or "list" or "set" or "zset" or "stream") } => Invalid("type"),
+                { Type: "hash" or "stream", Value.ValueKind: not JsonValueKind.Object } =>
+                    $"the \"value\" of a {read.Type} must be an object",
+                { Type: "list" or "set" or "zset", Value.ValueKind: not JsonValueKind.Array } =>
+                    $"the \"value\" of a {read.Type} must be an array",
+                { Ttl: <= 0 } => Invalid("ttl"),
+                { ExpiresAt: <= 0 } => Invalid("expiresAt"),
+                { Part: <= 0 } or { Part: not null, Type: null or "string" } => Invalid("part"),
                 _ => null,
             };
-            return field is null ? read : null;
+            return fault is null ? read : null;
         }
         catch (JsonException malformed)
         {
-            field = malformed.Path is ['$', '.', .. var member] ? member : null;
+            fault =
+                SyntaxFault(line) ?? (malformed.Path is ['$', '.', .. var field] ? Invalid(field) : NotAnObject(line));
             return null;
         }
     }
+
+    private static string? SyntaxFault(string line)
+    {
+        try
+        {
+            JsonDocument.Parse(line, new() { AllowDuplicateProperties = false }).Dispose();
+            return null;
+        }
+        catch (JsonException malformed)
+        {
+            return malformed.BytePositionInLine is { } at
+                ? $"{NotAnObject(line)} (invalid JSON at byte {at + 1})"
+                : "a field is given twice";
+        }
+    }
+
+    private static string NotAnObject(string line) =>
+        $$"""expected one {"key": …, "value": …} per line but found '{{TextLines.Shorten(line)}}'""";
+
+    private static string Missing(string field, MapLine line) =>
+        $"\"{field}\" is missing"
+        + (line.UnknownFields is { } others ? $" (found \"{string.Join("\", \"", others.Keys.Take(5))}\")" : "");
+
+    private static string Invalid(string field) =>
+        $"\"{field}\" must be "
+        + field switch
+        {
+            "key" => "a non-empty string",
+            "type" => "string, hash, list, set, zset or stream",
+            "ttl" => "a positive number of seconds",
+            "expiresAt" => "a Unix time in milliseconds",
+            "part" => "a positive whole number, on a line of a collection",
+            "version" => "a whole number",
+            _ => "as export wrote it",
+        };
 }
 
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web,
     PropertyNameCaseInsensitive = false,
     NumberHandling = JsonNumberHandling.Strict,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     AllowDuplicateProperties = false
 )]
 [JsonSerializable(typeof(MapLine))]

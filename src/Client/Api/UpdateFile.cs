@@ -1,13 +1,17 @@
+using System.Text.RegularExpressions;
+
 namespace Failover.Client.Api;
 
 /// <summary>The entries of an update, a <c>key=value</c> each.</summary>
-internal static class UpdateFile
+internal static partial class UpdateFile
 {
     /// <param name="path">Where the file is.</param>
     /// <param name="file">The user's name for it.</param>
+    /// <param name="warn">See <see cref="Parse"/>.</param>
     public static async Task<IReadOnlyDictionary<string, string>> ReadAsync(
         string path,
         string file,
+        Action<string> warn,
         CancellationToken cancel
     )
     {
@@ -15,37 +19,94 @@ internal static class UpdateFile
         var lines = new List<string>();
         await foreach (var line in TextLines.ReadAsync(input, cancel))
             lines.Add(line.Problem is null ? line.Text : throw Refused(file, line.Number, line.Problem));
-        return Parse(lines, file);
+        return Parse(lines, file, warn);
     }
 
     /// <param name="lines">What to read.</param>
-    /// <param name="file">Whose lines they are: then there may be blank lines and <c>#</c> comments. Null: the user typed them.</param>
+    /// <param name="file">
+    /// Whose lines they are: then there may be blank lines, <c>#</c> comments and a shell's <c>export</c>. Null: the user typed them.
+    /// </param>
+    /// <param name="warn">Receives the first line of each kind that a .env, INI or properties parser would read differently.</param>
     /// <returns>All entries; never a part of them.</returns>
-    public static IReadOnlyDictionary<string, string> Parse(IEnumerable<string> lines, string? file)
+    public static IReadOnlyDictionary<string, string> Parse(
+        IEnumerable<string> lines,
+        string? file,
+        Action<string>? warn = null
+    )
     {
         var entries = new OrderedDictionary<string, string>();
+        var doubts = new OrderedDictionary<string, int>();
         foreach (var (index, line) in lines.Index())
         {
             // A value keeps its spaces at the end.
             var text = line.TrimStart().TrimEnd('\r');
             if (file is not null && text is [] or ['#', ..])
                 continue;
-            var problem = text.Split('=', 2) switch
+            string key,
+                value;
+            if (file is not null && Export.Match(text) is { Success: true } export)
             {
-                [var key, var value] when key.Trim().Length > 0 => entries.TryAdd(key.Trim(), value)
-                    ? null
-                    : $"key '{key.Trim()}' is given twice",
-                _ => $"expected key=value but found '{TextLines.Shorten(text)}'",
-            };
-            if (problem is not null && file is null)
-                throw new CommandException(problem, ExitCode.BadUsage);
-            if (problem is not null)
-                throw Refused(file!, index + 1, problem);
+                key = export.Groups["key"].Value;
+                value =
+                    ShellValue(text[export.Length..])
+                    ?? throw Problem($"only a shell can evaluate the value of {key}; put it in single quotes");
+            }
+            else if (text.Split('=', 2) is [var name, var rest] && name.Trim().Length > 0)
+            {
+                (key, value) = (name.Trim(), rest);
+                if (Doubt(key, value) is { } doubt)
+                    doubts.TryAdd(doubt, index + 1);
+            }
+            else
+            {
+                throw Problem($"expected key=value but found '{TextLines.Shorten(text)}'");
+            }
+
+            if (!entries.TryAdd(key, value))
+                throw Problem($"key '{key}' is given twice");
+
+            CommandException Problem(string problem) =>
+                file is null ? new(problem, ExitCode.BadUsage) : Refused(file, index + 1, problem);
         }
 
+        foreach (var (doubt, line) in doubts)
+            warn?.Invoke($"{file}:{line}: {doubt}");
         return entries.Count > 0 ? entries : throw new CommandException("there is no entry to update");
     }
 
+    /// <returns>Null unless it is one word without expansions.</returns>
+    private static string? ShellValue(string text) =>
+        ShellWord.Match(text) is { Success: true } word
+            ? string.Concat(word.Groups["text"].Captures.Select(part => part.Value))
+            : null;
+
+    private static string? Doubt(string key, string value) =>
+        (key, value.TrimEnd()) switch
+        {
+            ([';' or '!', ..] or ['/', '/', ..], _) => "this line is stored as a key; only # starts a comment",
+            _ when key.Any(char.IsWhiteSpace) => "the key includes every word before '='",
+            (['"', .., '"'], _) or (_, ['"', .., '"'] or ['\'', .., '\'']) => "the quotes are stored too",
+            (_, [var first, ..]) when char.IsWhiteSpace(first) => "the space after '=' is part of the value",
+            _ when value.Contains(" # ", StringComparison.Ordinal) => "the text after '#' is part of the value",
+            _ => null,
+        };
+
     private static CommandException Refused(string file, int line, string problem) =>
         new($"{file}:{line}: {problem}; nothing was applied");
+
+    /// <summary>Bash prints its exports as <c>declare -x</c>.</summary>
+    [GeneratedRegex(@"\A(?:export|declare\s+-x)\s+(?<key>[^\s=]+)=")]
+    private static partial Regex Export { get; }
+
+    [GeneratedRegex(
+        """
+            \A (?: '(?<text>[^']*)'
+                 | " (?: \\(?<text>["\\$`]) | (?<text>\\[^"\\$`]|[^"\\$`]) )* "
+                 | \\(?<text>.)
+                 | (?<text>[^\s'"\\$`;&|<>()]) )*
+            ;? (?:\s+(?:\#.*)?)? \z
+            """,
+        RegexOptions.IgnorePatternWhitespace
+    )]
+    private static partial Regex ShellWord { get; }
 }

@@ -23,6 +23,7 @@ internal static class BackupCommands
             "--no-bump",
             "do not raise epochs and versions: the file is not from another formation"
         );
+        var ignoreUnknown = Symbols.Flag("--ignore-unknown-fields", "skip fields that export does not write");
         return
         [
             remote.Command(
@@ -56,7 +57,7 @@ internal static class BackupCommands
                     using var copy = name == Stream ? await TemporaryCopy.OfInputAsync(cancel) : null;
                     var file = copy?.Path ?? Path.Combine(surroundings.WorkingDirectory, name);
                     var check = new BackupCheck();
-                    await foreach (var line in MapLine.ReadAsync(file, name, cancel))
+                    await foreach (var line in Lines())
                         check.Add(line);
                     if (check.IsTruncated && !parsed.GetValue(partial))
                         throw new CommandException(
@@ -74,7 +75,7 @@ internal static class BackupCommands
                         );
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
                     var import = new MapImport(api, partitions);
-                    var count = await import.WriteAsync(MapLine.ReadAsync(file, name, cancel), cancel);
+                    var count = await import.WriteAsync(Lines(), cancel);
                     surroundings.Out.WriteLine($"imported {Keys(count)}");
                     if (import.Expired > 0)
                         surroundings.Error.WriteLine(
@@ -82,10 +83,14 @@ internal static class BackupCommands
                         );
                     if (import.LostTypes)
                         surroundings.Error.WriteLine($"failover: warning: {LostTypes}");
+
+                    IAsyncEnumerable<MapLine> Lines() =>
+                        MapLine.ReadAsync(file, name, parsed.GetValue(ignoreUnknown), cancel);
                 },
                 from,
                 partial,
-                noBump
+                noBump,
+                ignoreUnknown
             ),
         ];
     }

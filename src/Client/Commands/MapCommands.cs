@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Failover.Client.Api;
 
 namespace Failover.Client.Commands;
@@ -42,6 +43,7 @@ internal static class MapCommands
                 replica,
                 remote.Json
             ),
+            Keys(surroundings, remote),
             Update(surroundings, remote),
             remote.MapCommand(
                 "put",
@@ -94,9 +96,40 @@ internal static class MapCommands
         ];
     }
 
+    private static Command Keys(Surroundings surroundings, Remote remote)
+    {
+        var prefix = new Argument<string?>("PREFIX")
+        {
+            Description = "list only keys that start with this text",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return remote.Command(
+            "keys",
+            "List the keys, sorted, one per line",
+            async (api, parsed, cancel) =>
+            {
+                var start = ValueText.Typed(parsed.GetValue(prefix) ?? "");
+                var keys = await KeyNames.ReadAsync(api, start, cancel);
+                if (parsed.GetValue(remote.Json))
+                    remote.Print(JsonElement.Parse($"[{string.Join(',', keys.Select(ValueText.Quote))}]"));
+                else
+                    foreach (var key in keys)
+                        surroundings.Out.WriteLine(key.ReplaceLineEndings("\\n"));
+                if (keys.Count == 0 && start.Contains('*'))
+                    surroundings.Error.WriteLine("failover: warning: PREFIX is plain text; '*' is not a wildcard");
+            },
+            prefix,
+            remote.Json
+        );
+    }
+
     private static Command Update(Surroundings surroundings, Remote remote)
     {
-        var file = Symbols.Option<string?>("--file", "FILE", "key=value lines; # comments; - reads standard input");
+        var file = Symbols.Option<string?>(
+            "--file",
+            "FILE",
+            "key=value or export KEY=VALUE lines; # comments; - reads standard input"
+        );
         file.Aliases.Add("-f");
         var pairs = new Argument<string[]>("KEY=VALUE")
         {
@@ -114,6 +147,7 @@ internal static class MapCommands
                     : await UpdateFile.ReadAsync(
                         name == "-" ? "/dev/stdin" : Path.Combine(surroundings.WorkingDirectory, name),
                         name,
+                        doubt => surroundings.Error.WriteLine($"failover: warning: {doubt}"),
                         cancel
                     );
                 var written = await map.UpdateAsync(entries, cancel);

@@ -44,6 +44,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             "a Garnet beside each data node: a whole Redis, which fails over with it"
         );
         var fresh = Symbols.Flag("--fresh", "discard what a former formation left in DIR");
+        var empty = Symbols.Flag("--empty", "start a new formation without the demo keys, as for a restore");
         var detach = Symbols.Flag("--detach", "return when the formation is ready; `down` stops it");
         var verbose = Symbols.Flag("--verbose", "show everything that the nodes tell, not only what was decided");
         var up = Symbols.Command(
@@ -60,6 +61,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             garnet,
             settings,
             fresh,
+            empty,
             detach,
             verbose
         );
@@ -82,6 +84,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
                         Zones = (int?)parsed.GetValue(zones),
                     },
                     parsed.GetValue(fresh),
+                    parsed.GetValue(empty),
                     parsed.GetValue(detach),
                     parsed.GetValue(verbose),
                     cancel
@@ -90,7 +93,14 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         return up;
     }
 
-    private async Task<int> RunAsync(UpRequest request, bool fresh, bool detach, bool verbose, CancellationToken cancel)
+    private async Task<int> RunAsync(
+        UpRequest request,
+        bool fresh,
+        bool empty,
+        bool detach,
+        bool verbose,
+        CancellationToken cancel
+    )
     {
         var start = Stopwatch.GetTimestamp();
         var isNew = fresh || local.TryRead() is null;
@@ -103,7 +113,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             var api = new FormationApi(client);
             var clusters = await ReadyAsync();
             // Others may hold more than can be looked through here.
-            if (isNew && await SeedAsync(api, formation.Partitions, cancel))
+            if (isNew && !empty && await SeedAsync(api, clusters[0].Partitions.Count, cancel))
                 clusters = await ReadyAsync();
             if (formation.Garnet is not null)
                 await Garnet.ReadyAsync(api, formation, clusters[0].Partitions[0].Epoch, cancel);

@@ -35,7 +35,10 @@ internal static class FormationPlan
     {
         var monitors = Choose("--monitors", request.Monitors, former?.Sites.First().Count(node => node.IsMonitor), 1);
         var apps = Choose("--nodes", request.Nodes, former?.Sites.First().Count(node => !node.IsMonitor), 2);
-        var partitions = Choose("--partitions", request.Partitions, former?.Partitions, 1);
+        // The nodes apply --set last, and only when they bootstrap.
+        var partitions =
+            (former is null ? PartitionsIn(request.Settings) : null)
+            ?? Choose("--partitions", request.Partitions, former?.Partitions, 1);
         var sites = Choose("--sites", request.Sites, former?.Sites.Count(), 1);
         if (sites == 2 && request.Garnet is not null)
             throw new CommandException("--garnet is for one site", ExitCode.BadUsage);
@@ -152,6 +155,15 @@ internal static class FormationPlan
         [node.RemotePort, node.Endpoint.Port, .. new[] { node.Redis, node.Garnet }.OfType<string>().Select(PortOf)];
 
     private static int PortOf(string address) => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture);
+
+    private static int? PartitionsIn(IEnumerable<string> settings) =>
+        settings
+            .Select(setting => setting.Split('=', 2, StringSplitOptions.TrimEntries))
+            .LastOrDefault(pair => pair[0] == "failover.partitions")
+            is [_, var value]
+        && int.TryParse(value.Trim('"'), CultureInfo.InvariantCulture, out var count)
+            ? count
+            : null;
 
     private static int Choose(string option, int? asked, int? kept, int otherwise) =>
         asked is null || kept is null || asked == kept

@@ -4,6 +4,8 @@ namespace Failover.Client.Tests.Commands;
 
 public sealed class BackupCommandsTests : IDisposable
 {
+    private const string NotAnObject = """expected one {"key": …, "value": …} per line but found """;
+
     private const string Cluster = """{"nodes":[],"partitions":[{}]}""";
     private const string Lines = """
         {"key":"a/b","value":9007199254740999,"version":4}
@@ -148,21 +150,29 @@ public sealed class BackupCommandsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("nonsense")]
-    [InlineData("""{"key":"","value":1}""")]
-    [InlineData("""{"key":"a"}""")]
-    [InlineData("""{"key":"a","value":1,"ttl":0}""")]
-    [InlineData("""{"key":"a","value":1,"value":2}""")]
-    [InlineData("""{"key":"a","deleted":true,"version":3}""")]
-    [InlineData("""{"key":"a","val""")]
-    public async Task A_line_that_is_no_key_is_named_before_anything_is_applied(string line)
+    [InlineData("nonsense", NotAnObject + "'nonsense' (invalid JSON at byte 2)")]
+    [InlineData("""{"key":"a","val""", NotAnObject + """'{"key":"a","val' (invalid JSON at byte 16)""")]
+    [InlineData("[1]", NotAnObject + "'[1]'")]
+    [InlineData("""{"key":"","value":1}""", "\"key\" must be a non-empty string")]
+    [InlineData("""{"key":7,"value":1}""", "\"key\" must be a non-empty string")]
+    [InlineData("""{"Key":"a","value":1}""", """ "key" is missing (found "Key")""")]
+    [InlineData("""{"key":"a"}""", "\"value\" is missing")]
+    [InlineData("""{"key":"a","deleted":true,"version":3}""", """ "value" is missing (found "deleted")""")]
+    [InlineData("""{"key":"a","value":1,"ttl":0}""", "\"ttl\" must be a positive number of seconds")]
+    [InlineData("""{"key":"a","value":1,"expiresAt":"x"}""", "\"expiresAt\" must be a Unix time in milliseconds")]
+    [InlineData("""{"key":"a","value":1,"type":"x"}""", "\"type\" must be string, hash, list, set, zset or stream")]
+    [InlineData("""{"key":"a","value":1,"type":"set"}""", "the \"value\" of a set must be an array")]
+    [InlineData("""{"key":"a","value":1,"value":2}""", "a field is given twice")]
+    [InlineData(
+        """{"key":"a","value":1,"tll":9}""",
+        """unknown field "tll" (--ignore-unknown-fields imports the line without it)"""
+    )]
+    public async Task A_malformed_line_is_explained_before_anything_is_applied(string line, string why)
     {
         var file = _directory.Write("map.jsonl", $"{Lines}{line}\n");
         await using var node = await FakeNode.StartAsync("{}");
 
-        (await CommandRun.AgainstAsync(node, "import", file)).Fails(
-            $$"""{{file}}:3: expected {"key": …, "value": …} but found '{{line}}'; nothing was applied"""
-        );
+        (await CommandRun.AgainstAsync(node, "import", file)).Fails($"{file}:3: {why.Trim()}; nothing was applied");
 
         Assert.Empty(node.Requests);
     }
@@ -185,15 +195,15 @@ public sealed class BackupCommandsTests : IDisposable
         Assert.Equal("""{"a":{"f":"1"}}""", node.Requests[^1].Body);
     }
 
-    [Theory]
-    [InlineData("type")]
-    [InlineData("expiresAt")]
-    public async Task The_invalid_field_of_a_long_line_is_named(string field)
+    [Fact]
+    public async Task Unknown_fields_are_skipped_on_request()
     {
-        var file = _directory.Write("map.jsonl", $$"""{"key":"{{new string('k', 60)}}","value":1,"{{field}}":"x"}""");
-        await using var node = await FakeNode.StartAsync("{}");
+        var file = _directory.Write("map.jsonl", """{"key":"a","note":{"by":"me"},"value":1}""");
+        await using var node = await FakeNode.StartAsync(Cluster);
 
-        Assert.Contains($"(check \"{field}\")", (await CommandRun.AgainstAsync(node, "import", file)).Error);
+        (await CommandRun.AgainstAsync(node, "import", file, "--ignore-unknown-fields")).Succeeds("imported 1 key");
+
+        Assert.Equal("""{"a":1}""", node.Requests[^1].Body);
     }
 
     [Fact]

@@ -22,6 +22,15 @@ public sealed class FormationPlanTests
     }
 
     [Fact]
+    public void The_partitions_setting_counts_for_a_new_formation_only()
+    {
+        var sixteen = AnyPorts with { Settings = ["failover.partitions=4", "failover.partitions = 16"] };
+
+        Assert.Equal(16, FormationPlan.Make(sixteen, null).Partitions);
+        Assert.Equal(1, FormationPlan.Make(sixteen, FormationPlan.Make(AnyPorts, null)).Partitions);
+    }
+
+    [Fact]
     public void Two_sites_have_the_same_nodes_and_follow_each_other()
     {
         var plan = FormationPlan.Make(AnyPorts with { Sites = 2, Nodes = 1 }, null);

@@ -1,0 +1,29 @@
+namespace Failover.Client.Api;
+
+/// <summary>Lists keys without reading their values.</summary>
+internal static class KeyNames
+{
+    /// <returns>The keys that start with the prefix, sorted.</returns>
+    public static async Task<SortedSet<string>> ReadAsync(FormationApi api, string prefix, CancellationToken cancel)
+    {
+        var keys = new SortedSet<string>(StringComparer.Ordinal);
+        for (var after = ""; after is not null; )
+        {
+            var path = $"/kv-store/v1/kv?prefix={Uri.EscapeDataString(prefix)}{after}";
+            var answer = await api.Client.SendAsync(new(HttpMethod.Get, path), cancel);
+            // Releases before ae7d4e1 can only send the whole map.
+            if (answer.Status is 404 or 405)
+            {
+                var all = (await api.StateAsync("primary", cancel)).EnumerateObject().Select(entry => entry.Name);
+                keys.UnionWith(all.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
+                break;
+            }
+
+            var page = FormationApi.Parse(FormationApi.Accepted(answer), DocumentsContext.Default.JsonElement);
+            keys.UnionWith(page.GetProperty("keys").EnumerateArray().Select(ValueText.ToText));
+            after = page.TryGetProperty("next", out var next) ? $"&after={next.GetString()}" : null;
+        }
+
+        return keys;
+    }
+}
