@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Failover.Node;
 using Failover.Node.Application;
 using Failover.Node.Hosting;
-using Microsoft.Extensions.Logging.Console;
 
 // What comes in on a socket is handed on by the thread that waited for it: one switch of threads less for each message.
 Environment.SetEnvironmentVariable(OperatorProgram.InlineCompletions, "1");
@@ -74,12 +73,7 @@ static async Task<Ending> Run(CommandLine commandLine, CancellationToken asked)
         new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
     );
     builder.AddFailover(commandLine.ConfigFile, commandLine.Settings);
-    builder.Logging.AddSimpleConsole(line => (line.SingleLine, line.TimestampFormat) = (true, "HH:mm:ss.fff "));
-    builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
-    // Otherwise an Activity is made for each request, in case something of it is logged.
-    builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
-    // What stops a start is told on the standard error, in one line.
-    builder.Logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
+    builder.AddNodeLogging();
     await using var app = builder.Build();
     app.MapFailover();
     await app.StartAsync(asked);
