@@ -13,7 +13,8 @@ internal static class EffectiveConfiguration
         var lines =
             from leaf in config.Leaves().DistinctBy(leaf => leaf.Path)
             orderby leaf.Path
-            let value = $"{leaf.Value}"
+            // Akka.NET cannot print an empty list.
+            let value = $"{leaf.Value}".Replace("<<unknown value>>", "[]", StringComparison.Ordinal)
             let isSecret = Array.Exists(Secrets, s => leaf.Path.EndsWith(s, StringComparison.Ordinal))
             select $"{leaf.Path} = {(isSecret && value is not ("" or "\"\"") ? "\"***\"" : value)}\n";
         return string.Concat(lines);

@@ -125,6 +125,10 @@ public sealed class HoconSyntaxTests : IDisposable
         Assert.Throws<SettingsException>(() => CommandLine.Parse(["--set", $"{name.ToLowerInvariant()}=x"]));
     }
 
+    [Fact]
+    public void An_empty_list_is_shown_as_it_is_written() =>
+        Assert.Contains("a = []", EffectiveConfiguration.Show(Load("a = []")).Split('\n'));
+
     private Config Load(string text)
     {
         File.WriteAllText(_directory["node.conf"], text);
