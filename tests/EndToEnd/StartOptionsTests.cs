@@ -25,17 +25,22 @@ public sealed class StartOptionsTests
     public async Task A_node_logs_JSON_with_full_timestamps_and_ignores_a_variable_named_FAILOVER()
     {
         await using var node = new LoneNode(
-            "export FAILOVER=/usr/bin/failover Logging__Console__FormatterName=json; exec >log;"
+            """
+            export FAILOVER=/usr/bin/failover Logging__Console__FormatterName=json
+            echo failover.zone=east >node.conf; set -- --config node.conf "$@"; exec >log;
+            """
         );
         using var http = new HttpClient();
         await LoneNode.Until(http, $"http://127.0.0.1:{node.Http}/state");
 
+        Assert.Contains("failover.zone = east", await http.GetStringAsync($"http://127.0.0.1:{node.Http}/config"));
         Assert.Equal(0, await node.End());
 
         var lines = await File.ReadAllLinesAsync(Path.Combine(node.Directory.FullName, "log"));
         Assert.Contains(lines, line => line.Contains("\"Category\":\"Akka", StringComparison.Ordinal));
+        // Akka.NET prints plain text while its loggers are not running.
         Assert.All(
-            lines,
+            lines.Where(line => line.StartsWith('{')),
             line =>
                 Assert.Matches(
                     @"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00$",
