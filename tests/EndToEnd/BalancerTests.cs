@@ -1,13 +1,53 @@
 using System.Net;
+using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.EndToEnd;
 
-/// <summary>The shipped nginx.conf, in front of servers that restart much faster than nodes do.</summary>
+/// <summary>The shipped nginx.conf and haproxy.cfg.</summary>
 public sealed class BalancerTests
 {
+    [InstalledFact("nginx", "/usr/sbin/nginx")]
+    [Trait("Tier", "Slow")]
+    public async Task A_browser_can_write_through_each_balancer_from_its_own_origin_only()
+    {
+        await using var node = new LoneNode();
+        var url = $"http://127.0.0.1:{node.Http}";
+        using var http = new HttpClient();
+        await LoneNode.Until(http, $"{url}/primary");
+        foreach (var kind in Balancer.Kinds)
+        {
+            await using var balancer = await Balancer.Before([url, url, url], node.Directory.FullName, kind);
+            // nginx routes requests with and without a session differently.
+            foreach (var client in (string?[])[null, kind])
+            {
+                Assert.Equal(HttpStatusCode.Created, await Put(balancer.Http, client));
+                Assert.Equal(HttpStatusCode.Forbidden, await Put("http://127.0.0.1", client));
+            }
+
+            async Task<HttpStatusCode> Put(string origin, string? client)
+            {
+                using var request = new HttpRequestMessage(
+                    HttpMethod.Put,
+                    $"{balancer.Http}/kv-store/v1/kv/{kind}-{client}"
+                );
+                request.Content = JsonContent.Create(new { value = 1 });
+                request.Headers.Add("Origin", origin);
+                if (client is not null)
+                {
+                    request.Headers.Add("Failover-Client", client);
+                    request.Headers.Add("Failover-Request", "1");
+                }
+
+                using var response = await http.SendAsync(request);
+                return response.StatusCode;
+            }
+        }
+    }
+
+    /// <summary>The servers restart much faster than nodes do.</summary>
     [InstalledFact("nginx", "/usr/sbin/nginx")]
     public async Task Nginx_fails_no_request_when_all_nodes_restart_within_its_fail_timeout()
     {
