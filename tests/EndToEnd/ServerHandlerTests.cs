@@ -12,6 +12,40 @@ public sealed class ServerHandlerTests
     public Task Postgresql_keeps_every_commit_and_a_killed_primary_or_standby_comes_back_without_a_copy() =>
         Survives_a_kill(new PostgresServers());
 
+    [InstalledFact(PostgresServers.Package, PostgresServers.Program)]
+    public async Task A_Postgresql_primary_whose_crash_recovery_fails_comes_back_with_a_full_copy()
+    {
+        await using var servers = new PostgresServers();
+        await servers.Start();
+        var (first, second) = await servers.BothInSync();
+        await servers.Add(first, 1);
+        servers.Kill(first);
+        await Until(() => Takes(servers, second, 2), "the next primary takes writes");
+
+        servers.LoseWal(first);
+        await servers.BringBack(first);
+
+        await Until(async () => (await servers.NumbersAt(first)).Count == 2, "the standby has all");
+        Assert.True(servers.Copies == 1, servers.Logs);
+    }
+
+    /// <summary>A server that exits after <c>pg_rewind</c> is stopped before the full copy.</summary>
+    [InstalledFact(PostgresServers.Package, PostgresServers.Program)]
+    public async Task Stopping_a_Postgresql_that_has_already_exited_succeeds()
+    {
+        const string script = """
+            cd "$(mktemp -d)"
+            trap 'rm -r "$PWD"' EXIT
+            cp -r "$0/deploy/handlers" .
+            echo "data=$PWD/data" >>handlers/postgresql/handler.conf
+            FAILOVER_NODE=app1 sh -ec '. handlers/postgresql/postgresql.sh; stop' handlers/postgresql/rejoin
+            """;
+
+        var stopped = await CommandLine.Run("sh", ["-ec", script, AppContext.BaseDirectory], Patience);
+
+        Assert.True(stopped.ExitCode == 0, stopped.Error);
+    }
+
     /// <summary>A script stands in for redis-cli.</summary>
     [Theory]
     [InlineData("6.0.16", "7.0.15", "redis-cli 6.0.16 is too old: the handler needs 6.2 or newer\n")]

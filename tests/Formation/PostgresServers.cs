@@ -77,6 +77,9 @@ public sealed class PostgresServers : HandledServers
             throw new InvalidOperationException("the handler has taken another process for its server, and ended it");
     }
 
+    /// <summary>Deletes the write-ahead log of a killed server, so that crash recovery fails.</summary>
+    public void LoseWal(string node) => Array.ForEach(Directory.GetFiles($"{Folder}/{node}/pg_wal"), File.Delete);
+
     public override async Task Add(string node, int number)
     {
         try

@@ -78,4 +78,5 @@ follows() {
         "$FAILOVER_PRIMARY_HOST|$(port_of "$FAILOVER_PRIMARY")" ]
 }
 
-stop() { pg_ctl -D "$data" -s -m fast -t 10 stop || pg_ctl -D "$data" -s -m immediate stop; }
+# Also succeeds if the server has already exited.
+stop() { ! runs || pg_ctl -D "$data" -s -m fast -t 10 stop || pg_ctl -D "$data" -s -m immediate stop || ! runs; }
