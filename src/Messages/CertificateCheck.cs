@@ -7,12 +7,15 @@ namespace Failover.Messages;
 
 /// <summary>Whether the certificate that the other side of a connection shows is accepted; if not, the reason in plain words.</summary>
 /// <remarks>Any thread may use it. Nothing is asked over the network: neither lists of revoked certificates nor missing ones.</remarks>
-/// <param name="authorities">They are trusted.</param>
+/// <param name="authorities">The trust anchors: roots, intermediate CAs, or the expected certificates themselves.</param>
 /// <param name="alone">Whether the authorities that the machine trusts count for nothing.</param>
 public sealed class CertificateCheck(X509Certificate2Collection authorities, bool alone)
 {
     /// <summary>The environment variable that names the file with the authorities of servers.</summary>
     public const string VariableName = "FAILOVER_CA";
+
+    private const X509ChainStatusFlags UnknownIssuer =
+        X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
     /// <param name="file">Certificates in PEM, which are trusted alone. Null or empty: those that the machine trusts.</param>
     /// <exception cref="IOException">The file cannot be read, or has no certificate.</exception>
@@ -63,11 +66,12 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
         {
             own.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             own.ChainPolicy.CustomTrustStore.AddRange(authorities);
+            own.ChainPolicy.ExtraStore.AddRange(authorities);
             foreach (var element in chain.ChainElements)
                 own.ChainPolicy.ExtraStore.Add(element.Certificate);
             foreach (var purpose in chain.ChainPolicy.ApplicationPolicy)
                 own.ChainPolicy.ApplicationPolicy.Add(purpose);
-            isTrusted = own.Build(certificate);
+            isTrusted = own.Build(certificate) || ReachesAnchor(own);
             chain = own;
         }
 
@@ -78,9 +82,27 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
             : null;
     }
 
+    /// <summary>.NET trusts only self-signed roots. As in OpenSSL's partial chains, any anchor will do if the chain is valid up to it.</summary>
+    private bool ReachesAnchor(X509Chain chain)
+    {
+        foreach (var element in chain.ChainElements)
+        {
+            var problems = Problems(element.ChainElementStatus);
+            if (authorities.Any(anchor => anchor.RawDataMemory.Span.SequenceEqual(element.Certificate.RawData)))
+                return (problems & ~UnknownIssuer) == 0;
+            if (problems != 0)
+                return false;
+        }
+
+        return false;
+    }
+
+    private static X509ChainStatusFlags Problems(X509ChainStatus[] statuses) =>
+        statuses.Aggregate(X509ChainStatusFlags.NoError, (all, each) => all | each.Status);
+
     private static string Explain(X509Certificate2 certificate, X509Chain chain)
     {
-        var problems = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, each) => all | each.Status);
+        var problems = Problems(chain.ChainStatus);
         if (problems.HasFlag(X509ChainStatusFlags.NotTimeValid))
         {
             var now = TimeProvider.System.GetLocalNow().DateTime;
@@ -90,8 +112,7 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
                 : $"its certificate has expired on {wrong.NotAfter:yyyy-MM-dd HH:mm}";
         }
 
-        const X509ChainStatusFlags unknown = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
-        return (problems & unknown) != 0
+        return (problems & UnknownIssuer) != 0 && !problems.HasFlag(X509ChainStatusFlags.NotValidForUsage)
             ? $"its certificate was issued by '{certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true)}', who is not trusted here"
             : $"its certificate cannot be used: {string.Join(' ', chain.ChainStatus.Select(s => s.StatusInformation))}";
     }

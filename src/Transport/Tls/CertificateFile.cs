@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Failover.Transport.Tls;
 
@@ -19,7 +18,7 @@ internal sealed partial class CertificateFile
     private readonly Lock _reloading = new();
     private long _checkedAt;
     private byte[] _content;
-    private volatile Loaded _current;
+    private volatile CertificateBundle _current;
 
     /// <exception cref="SettingsException">There is no such certificate, or it cannot be used.</exception>
     public CertificateFile(CertificateSettings settings, TimeProvider time, ILogger log)
@@ -29,7 +28,7 @@ internal sealed partial class CertificateFile
         try
         {
             _content = Read();
-            _current = Load();
+            _current = CertificateBundle.Load(_settings);
         }
         catch (Exception unusable) when (IsUnusable(unusable))
         {
@@ -43,10 +42,7 @@ internal sealed partial class CertificateFile
     /// <summary>The chain presented to peers.</summary>
     public SslStreamCertificateContext Shown => Current().Shown;
 
-    /// <summary>The self-signed certificates in the file.</summary>
-    public X509Certificate2Collection Authorities => Current().Authorities;
-
-    private Loaded Current()
+    public CertificateBundle Current()
     {
         // One thread reloads; the others do not wait.
         if (_time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= CheckInterval && _reloading.TryEnter())
@@ -72,7 +68,7 @@ internal sealed partial class CertificateFile
             if (content.AsSpan().SequenceEqual(_content))
                 return;
             _content = content;
-            _current = Load();
+            _current = CertificateBundle.Load(_settings);
             LogRenewed(_settings.Key, _current.Shown.TargetCertificate.NotAfter);
         }
         catch (Exception unusable) when (IsUnusable(unusable))
@@ -89,47 +85,8 @@ internal sealed partial class CertificateFile
         }
     }
 
-    private string[] Files =>
-        Directory.Exists(_settings.Path) ? Directory.GetFiles(_settings.Path)
-        : _settings.KeyPath.Length > 0 ? [_settings.Path, _settings.KeyPath]
-        : [_settings.Path];
-
     /// <summary>Contents are compared, because a renewal may keep the timestamp or swap a symlink.</summary>
-    private byte[] Read() => [.. Files.SelectMany(File.ReadAllBytes)];
-
-    private Loaded Load()
-    {
-        if (!Directory.Exists(_settings.Path))
-            return Load(_settings.Path);
-        // Like Akka.NET, use the newest certificate in the directory.
-        return Files.Select(Load).MaxBy(c => c.Shown.TargetCertificate.NotBefore)
-            ?? throw new CryptographicException("the folder is empty");
-    }
-
-    private Loaded Load(string file)
-    {
-        var all = new X509Certificate2Collection();
-        X509Certificate2? own;
-        if (File.ReadAllText(file).Contains("-----BEGIN", StringComparison.Ordinal))
-        {
-            var key = _settings.KeyPath.Length > 0 ? _settings.KeyPath : null;
-            own =
-                _settings.Password.Length > 0
-                    ? X509Certificate2.CreateFromEncryptedPemFile(file, _settings.Password, key)
-                    : X509Certificate2.CreateFromPemFile(file, key);
-            all.ImportFromPemFile(file);
-        }
-        else
-        {
-            all = X509CertificateLoader.LoadPkcs12CollectionFromFile(file, _settings.Password);
-            own = all.FirstOrDefault(c => c.HasPrivateKey) ?? throw new CryptographicException("it has no private key");
-        }
-
-        return new Loaded(
-            SslStreamCertificateContext.Create(own, all, offline: true),
-            [.. all.Where(c => c.SubjectName.RawData.SequenceEqual(c.IssuerName.RawData))]
-        );
-    }
+    private byte[] Read() => [.. CertificateBundle.Files(_settings).SelectMany(File.ReadAllBytes)];
 
     private static bool IsUnusable(Exception error) =>
         error is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException;
@@ -146,11 +103,13 @@ internal sealed partial class CertificateFile
 
     [LoggerMessage(3, LogLevel.Error, "{Key}: the certificate has expired on {Until:yyyy-MM-dd HH:mm}")]
     private partial void LogExpired(string key, DateTime until);
-
-    private sealed record Loaded(SslStreamCertificateContext Shown, X509Certificate2Collection Authorities);
 }
 
 /// <param name="Key">The setting that names the file, for messages.</param>
-/// <param name="Path">PEM or PKCS #12; or a folder of such files, of which the newest certificate counts.</param>
+/// <param name="Path">A PEM or PKCS #12 file, a directory of such files, or a mounted Kubernetes TLS Secret.</param>
 /// <param name="KeyPath">The key in PEM; empty: it is in the same file.</param>
-internal sealed record CertificateSettings(string Key, string Path, string KeyPath, string Password);
+internal sealed record CertificateSettings(string Key, string Path, string KeyPath, string Password)
+{
+    /// <summary>The extended key usages without which the certificate is rejected.</summary>
+    public IReadOnlyList<Oid> Usages { get; init; } = [];
+}

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 
@@ -15,6 +16,9 @@ internal sealed class PeerTls
 {
     private const string PathKey = "akka.remote.dot-netty.tcp.ssl.certificate.path";
 
+    private static readonly Oid ServerAuth = new("1.3.6.1.5.5.7.3.1", "serverAuth");
+    private static readonly Oid ClientAuth = new("1.3.6.1.5.5.7.3.2", "clientAuth");
+
     private readonly CertificateFile _certificate;
     private readonly bool _isMutual;
     private readonly bool _checksHost;
@@ -26,14 +30,17 @@ internal sealed class PeerTls
         var path = ssl.GetString("certificate.path");
         if (string.IsNullOrEmpty(path))
             throw new SettingsException($"{PathKey} must be set, because enable-ssl is on");
-        _certificate = new CertificateFile(
-            new CertificateSettings(PathKey, path, KeyPath: "", ssl.GetString("certificate.password")),
-            time,
-            log
-        );
         _isMutual = ssl.GetBoolean("require-mutual-authentication", true);
         _checksHost = ssl.GetBoolean("validate-certificate-hostname");
         _acceptsAll = ssl.GetBoolean("suppress-validation");
+        var settings = new CertificateSettings(PathKey, path, KeyPath: "", ssl.GetString("certificate.password"))
+        {
+            Usages =
+                _acceptsAll ? []
+                : _isMutual ? [ServerAuth, ClientAuth]
+                : [ServerAuth],
+        };
+        _certificate = new CertificateFile(settings, time, log);
     }
 
     /// <summary>Performs the client handshake.</summary>
@@ -97,13 +104,9 @@ internal sealed class PeerTls
 
         bool Accepts(object _, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {
+            var own = _certificate.Current();
             if (!_acceptsAll)
-                refusal = new CertificateCheck(_certificate.Authorities, alone: false).Refusal(
-                    shown,
-                    chain,
-                    errors,
-                    host
-                );
+                refusal = new CertificateCheck(own.Authorities, own.IsExclusive).Refusal(shown, chain, errors, host);
             return refusal is null;
         }
     }

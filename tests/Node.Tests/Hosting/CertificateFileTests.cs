@@ -66,6 +66,30 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Equal("CN=second.example", Shown(file));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("tls.crt")]
+    public void A_mounted_Kubernetes_Secret_is_loaded_and_renewed(string name)
+    {
+        var file = Open(Path.Combine(_authority.Secret("first.example"), name));
+        Assert.Equal("CN=first.example", Shown(file));
+
+        _authority.Secret("second.example");
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Equal("CN=second.example", Shown(file));
+    }
+
+    [Fact]
+    public void An_unusable_file_in_a_folder_is_named()
+    {
+        _authority.Pem(_path);
+
+        var refused = Assert.Throws<SettingsException>(() => Open(_authority.Folder));
+
+        Assert.Contains("cannot be used: ca.pem: ", refused.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Without_a_file_the_setting_is_named()
     {

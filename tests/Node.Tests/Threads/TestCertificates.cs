@@ -12,11 +12,14 @@ internal sealed class TestCertificates : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _authority;
 
-    public TestCertificates(string name = "the authority")
+    /// <param name="issuer">Makes this one an intermediate CA.</param>
+    public TestCertificates(string name = "the authority", TestCertificates? issuer = null)
     {
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-2), DateTimeOffset.UtcNow.AddYears(2));
+        _authority = issuer?._authority is { } parent
+            ? request.Create(parent, parent.NotBefore, parent.NotAfter, [1]).CopyWithPrivateKey(_key)
+            : request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-2), DateTimeOffset.UtcNow.AddYears(2));
         AuthorityFile = Path.Combine(Folder, "ca.pem");
         File.WriteAllText(AuthorityFile, _authority.ExportCertificatePem());
     }
@@ -50,6 +53,23 @@ internal sealed class TestCertificates : IDisposable
         return path;
     }
 
+    /// <summary>Mounts or renews a TLS Secret as the kubelet does: the files are links into a directory that is swapped.</summary>
+    /// <param name="usages">The OIDs of the extended key usages.</param>
+    public string Secret(string host = "127.0.0.1", int days = 30, params string[] usages)
+    {
+        using var own = Issue(host, days, usages: usages);
+        var mount = Path.Combine(Folder, "secret");
+        var version = Directory.CreateDirectory($"{mount}/..{Guid.NewGuid():N}").FullName;
+        File.WriteAllText($"{version}/tls.crt", own.ExportCertificatePem());
+        File.WriteAllText($"{version}/tls.key", own.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
+        File.Copy(AuthorityFile, $"{version}/ca.crt");
+        File.Delete($"{mount}/..data");
+        Directory.CreateSymbolicLink($"{mount}/..data", version);
+        foreach (var file in ((string[])["tls.crt", "tls.key", "ca.crt"]).Where(f => !File.Exists($"{mount}/{f}")))
+            File.CreateSymbolicLink($"{mount}/{file}", $"..data/{file}");
+        return mount;
+    }
+
     public void Dispose()
     {
         _authority.Dispose();
@@ -57,7 +77,7 @@ internal sealed class TestCertificates : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private X509Certificate2 Issue(string host, int days, int age = 365)
+    private X509Certificate2 Issue(string host, int days, int age = 365, params string[] usages)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
@@ -67,6 +87,10 @@ internal sealed class TestCertificates : IDisposable
         else
             names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
+        if (usages.Length > 0)
+            request.CertificateExtensions.Add(
+                new X509EnhancedKeyUsageExtension([.. usages.Select(usage => new Oid(usage))], false)
+            );
         using var certificate = request.Create(
             _authority,
             DateTimeOffset.UtcNow.AddDays(-age),

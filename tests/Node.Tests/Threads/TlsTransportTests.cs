@@ -92,6 +92,19 @@ public sealed class TlsTransportTests : IDisposable
         Assert.Single(Said("its certificate was issued by 'a stranger', who is not trusted here"));
     }
 
+    [Fact]
+    public async Task Nodes_with_a_Kubernetes_Secret_trust_the_intermediate_CA_in_it()
+    {
+        using var intermediate = new TestCertificates("intermediate", _ours);
+        var (secret, noPassword) = (intermediate.Secret(), "ssl.certificate.password = \"\"");
+        var (first, second) = (Start(secret, noPassword), Start(secret, noPassword));
+
+        await EchoOn(second, first);
+        await FailToReach(first, _node);
+
+        Assert.NotEmpty(Said("its certificate was issued by 'the authority', who is not trusted here"));
+    }
+
     /// <summary>A program that answers at the port of a node that is gone.</summary>
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n")]
