@@ -8,13 +8,17 @@ fail() {
 }
 
 # The token comes on standard input, so that no other user sees it in the list of processes. The node is never behind a proxy.
-map() { printf 'Authorization: Bearer %s\n' "$FAILOVER_TOKEN" | curl -sS --noproxy "*" --max-time 5 -H @- "$@" "$FAILOVER_ENDPOINTS/kv-store/v1/kv/application-in-sync"; }
+map() {
+    if [ -r "${FAILOVER_CA:-}" ]; then set -- --cacert "$FAILOVER_CA" "$@"; fi
+    printf 'Authorization: Bearer %s\n' "$FAILOVER_TOKEN" |
+        curl -sS --noproxy "*" --max-time 5 -H @- "$@" "$FAILOVER_ENDPOINTS/kv-store/v1/kv/application-in-sync"
+}
 
 version_in() { echo "$1" | sed -n 's/.*"version":\([0-9]*\).*/\1/p'; }
 
 # Sets `in_sync` to the nodes, and `led` to the epoch in which they were remembered. Both are empty if nobody has led yet.
 recall() {
-    answer=$(map) || fail "the map does not answer"
+    answer=$(map 2>&1) || fail "the map does not answer: $(echo "$answer" | head -n 1)"
     case $answer in *'"reason":"not-found"'* | *'"value":"'*) ;; *) fail "the map cannot be read: $answer" ;; esac
     version=$(version_in "$answer")
     in_sync=$(echo "$answer" | sed -n 's/.*"value":"\([^"]*\)".*/\1/p')

@@ -22,20 +22,26 @@ internal sealed class ApplicationHandler
         _becomeStandby = new($"{Root}.become-standby", node, settings.BecomeStandby, settings.Timeout);
     }
 
+    /// <summary>Null if HTTP does not use TLS.</summary>
+    public HandlerCaFile? CaFile { get; init; }
+
     /// <returns>Null if the application is now what it was told to be, else what went wrong.</returns>
     public Task<string?> Run(RoleWish wish, CancellationToken abort)
     {
         var isPrimary = wish.Role == ApplicationRole.Primary;
-        return (isPrimary ? _becomePrimary : _becomeStandby).Run(
-            abort,
+        List<(string, string)> environment =
+        [
             ("FAILOVER_ROLE", isPrimary ? "primary" : "standby"),
             ("FAILOVER_EPOCH", wish.Epoch.ToString()),
             ("FAILOVER_PRIMARY", wish.Primary?.Value ?? ""),
             ("FAILOVER_PRIMARY_HOST", HostOf(wish.Primary)),
             ("FAILOVER_OTHERS", string.Join(' ', Others())),
             ("FAILOVER_ENDPOINTS", _directory.Find(_node)?.Http ?? ""),
-            ("FAILOVER_TOKEN", _token)
-        );
+            ("FAILOVER_TOKEN", _token),
+        ];
+        if (CaFile?.Refresh() is { } ca)
+            environment.Add((CertificateCheck.VariableName, ca));
+        return (isPrimary ? _becomePrimary : _becomeStandby).Run(abort, [.. environment]);
     }
 
     private IEnumerable<string> Others() =>

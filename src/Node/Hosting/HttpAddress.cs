@@ -18,7 +18,6 @@ internal sealed class HttpAddress
 
     /// <summary>Where the program around the node is told to serve, by <c>--urls</c> for example.</summary>
     private readonly string[] _urls;
-    private readonly CertificateFile? _certificate;
     private readonly bool _isRedisSecure;
     private readonly ConnectionLimit _httpClients;
     private readonly ConnectionLimit _redisClients;
@@ -39,7 +38,7 @@ internal sealed class HttpAddress
         var failover = new SettingsReader(settings.Config, "failover");
         const string key = "http.certificate";
         if (failover.Text($"{key}.path") is { Length: > 0 } certificate)
-            _certificate = new CertificateFile(
+            Certificate = new CertificateFile(
                 new(
                     $"failover.{key}.path",
                     certificate,
@@ -50,7 +49,7 @@ internal sealed class HttpAddress
                 log
             );
         _isRedisSecure = failover.Bool("redis.tls");
-        if (_isRedisSecure && _certificate is null)
+        if (_isRedisSecure && Certificate is null)
             throw new SettingsException($"failover.redis.tls is on, and failover.{key}.path is not set");
         var most = failover.Int("limits.connections", 0, 1_000_000);
         _httpClients = new ConnectionLimit(most, "HTTP", TooManyOverHttp(settings), log);
@@ -58,10 +57,13 @@ internal sealed class HttpAddress
         _redisClients = new ConnectionLimit(most, "Redis", "-ERR max number of clients reached\r\n", log);
     }
 
+    /// <summary>Null if HTTP does not use TLS.</summary>
+    public CertificateFile? Certificate { get; }
+
     /// <summary>The address for the other nodes; the port is the real one, also when a free one was asked for.</summary>
     public Uri Url =>
         new UriBuilder(
-            _certificate is null ? "http" : "https",
+            Certificate is null ? "http" : "https",
             _settings.Http.AnnouncedHost,
             _listening!.IPEndPoint!.Port,
             _path.Value
@@ -92,7 +94,7 @@ internal sealed class HttpAddress
                 listening =>
                 {
                     _listening = listening;
-                    if (_certificate is not null)
+                    if (Certificate is not null)
                         Secure(listening);
                     listening.Use(_httpClients.Guard);
                 }
@@ -104,7 +106,7 @@ internal sealed class HttpAddress
                 _settings.PbmPort,
                 listening =>
                 {
-                    if (_certificate is not null)
+                    if (Certificate is not null)
                         Secure(listening);
                     listening.Use(_httpClients.Guard);
                 }
@@ -173,7 +175,7 @@ internal sealed class HttpAddress
             {
                 OnConnection = _ =>
                     ValueTask.FromResult(
-                        new SslServerAuthenticationOptions { ServerCertificateContext = _certificate!.Shown }
+                        new SslServerAuthenticationOptions { ServerCertificateContext = Certificate!.Shown }
                     ),
             }
         );

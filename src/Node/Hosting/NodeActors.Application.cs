@@ -18,6 +18,9 @@ internal sealed partial class NodeActors
     /// <summary>From the decision to end a process to its end, on a busy machine.</summary>
     private static readonly TimeSpan KillTakes = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Null if HTTP does not use TLS.</summary>
+    private readonly CertificateFile? _httpCertificate;
+
     /// <summary>The node stops, and its role is gone: no service and no application of the operator's is left primary here.</summary>
     public Task TakeApplicationDown() => Task.WhenAll(_applications.Select(TakeDown));
 
@@ -85,6 +88,16 @@ internal sealed partial class NodeActors
 
     private static TimeSpan Longer(TimeSpan? one, TimeSpan other) => one > other ? one.Value : other;
 
+    private HandlerCaFile? CaFile() =>
+        _httpCertificate is null
+            ? null
+            : new(
+                _httpCertificate,
+                _settings.DataDirectory,
+                Environment.GetEnvironmentVariable(CertificateCheck.VariableName),
+                _log
+            );
+
     /// <summary>The services that follow a partition are one application, in partition 0 with the operator's handler: it leads when all do.</summary>
     private IActorRef StartApplication(PrimaryServices services, PartitionId partition)
     {
@@ -98,7 +111,10 @@ internal sealed partial class NodeActors
 
         var handler = settings is null
             ? null
-            : new ApplicationHandler(_settings.Node, settings, _settings.Http.HandlerToken, _directory);
+            : new ApplicationHandler(_settings.Node, settings, _settings.Http.HandlerToken, _directory)
+            {
+                CaFile = CaFile(),
+            };
         var terms = new ServiceTerms(
             new ServiceSetup(
                 _board.LeaseOf(partition),

@@ -72,9 +72,11 @@ internal sealed partial class NodeActors : IDisposable
         ActorSystem system,
         FailoverMetrics metrics,
         PrimaryServices services,
-        ILoggerFactory loggers
+        ILoggerFactory loggers,
+        CertificateFile? httpCertificate = null
     )
     {
+        _httpCertificate = httpCertificate;
         _services = services;
         _settings = settings;
         _disk = disk;

@@ -76,7 +76,7 @@ internal sealed partial class NodeHost(
             );
         _system = StartSystem();
         WarmUp.Run(_system);
-        _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers);
+        _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers, http.Certificate);
         foreach (var actor in services.GetServices<PrimaryActorType>())
             _actors.StartProxy(actor);
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites };
