@@ -10,10 +10,6 @@ internal static class Endpoints
 {
     public const string VariableName = "FAILOVER_ENDPOINTS";
 
-    /// <summary>Where a node is installed, this file is, and with its settings the node answers here.</summary>
-    private const string InstalledSettings = "/etc/failover/node.conf";
-    private const string InstalledNode = "http://127.0.0.1:8080";
-
     private const string TokenSetting = "failover.http.auth-token=";
 
     /// <param name="given">The values of <c>--endpoint</c>.</param>
@@ -30,13 +26,23 @@ internal static class Endpoints
     )
     {
         var token = surroundings.Variable("FAILOVER_TOKEN") ?? (partOf is null ? null : TokenOf(partOf));
+        authorities ??= surroundings.Variable(CertificateCheck.VariableName);
         if (given.Count == 0 && directory is null)
-            given =
-                surroundings.Variable(VariableName)?.Split([',', ' ', ';'], StringSplitOptions.RemoveEmptyEntries)
-                ?? [];
+            given = Split(surroundings.Variable(VariableName));
         var local = LocalFormation.In(directory, surroundings);
-        if (given.Count == 0 && directory is null && File.Exists(InstalledSettings) && local.TryRead() is null)
-            given = [InstalledNode];
+        if (
+            given.Count == 0
+            && directory is null
+            && new InstalledNode() is { Exists: true } own
+            && local.TryRead() is null
+        )
+        {
+            var installed = own.Variables();
+            given = Split(installed[VariableName]);
+            token ??= installed.GetValueOrDefault("FAILOVER_TOKEN");
+            authorities ??= installed.GetValueOrDefault(CertificateCheck.VariableName);
+        }
+
         var endpoints = given.Select(Parse).ToArray();
         if (endpoints.Length == 0)
         {
@@ -48,8 +54,7 @@ internal static class Endpoints
         }
 
         var handler = FormationClient.Handler();
-        handler.SslOptions = Authorities(authorities ?? surroundings.Variable(CertificateCheck.VariableName))
-            .ForClient();
+        handler.SslOptions = Authorities(authorities).ForClient();
         return new FormationClient(
             endpoints,
             new()
@@ -62,6 +67,9 @@ internal static class Endpoints
             }
         );
     }
+
+    private static string[] Split(string? endpoints) =>
+        endpoints?.Split([',', ' ', ';'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>As the nodes read it: in quotes it may have escapes, and any other is taken as it is.</summary>
     private static string? TokenOf(FormationDocument formation)

@@ -4,7 +4,7 @@ namespace Failover.Client.Api;
 
 /// <summary>Open while one node is primary, or its site active.</summary>
 /// <param name="check">The path that the node answers with 200 for as long.</param>
-/// <param name="error">Learns once that no node answers.</param>
+/// <param name="error">Receives each distinct reason why the node is unreachable, once per outage.</param>
 /// <remarks>
 /// What runs behind the former primary's gate goes on for a while: that gate closes <see cref="LostAfter"/> after the node was last primary,
 /// and then there is a grace. So this one waits as long, unless it knows better: see <see cref="GateRecord"/>.
@@ -19,6 +19,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
     /// <summary>A first answer may be late because this program is still being compiled.</summary>
     private const int SilencesTold = 3;
 
+    private readonly HashSet<string> _reported = [];
     private int _silences;
 
     /// <summary>A shorter lapse is none: a busy machine delays heartbeats, and answers.</summary>
@@ -77,14 +78,21 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
     /// <returns>No role while it is not primary, or does not say so. A standby has lost it for certain, and not for a moment.</returns>
     private async Task<(PrimaryDocument? Role, bool IsStandby)> LookAsync(CancellationToken cancel)
     {
-        var answer = await client.AskAsync(node, check, LostAfter / 2, cancel);
+        var (answer, failure) = await client.CheckAsync(node, check, LostAfter / 2, cancel);
+        if (answer is { IsSuccess: true } or { Status: 429 or 503 })
+        {
+            _silences = 0;
+            _reported.Clear();
+        }
+        else if (++_silences >= SilencesTold)
+        {
+            var reason = answer is null ? $"does not answer: {failure}" : $"answers {answer.Status}, as no node does";
+            if (_reported.Add(reason))
+                error.WriteLine($"failover: waiting for {node.Authority}, which {reason}");
+        }
+
         if (answer is { IsSuccess: true })
             return (FormationApi.Parse(answer, DocumentsContext.Default.PrimaryDocument), false);
-        _silences = answer is { Status: 429 or 503 } ? 0 : _silences + 1;
-        if (_silences == SilencesTold)
-            error.WriteLine(
-                $"failover: waiting for {node.Authority}, which {(answer is null ? "does not answer" : $"answers {answer.Status}, as no node does")}"
-            );
         return (null, answer is { Status: 503 } && Text(answer, "role") is "standby" or "joining");
     }
 

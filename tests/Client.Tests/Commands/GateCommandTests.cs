@@ -140,10 +140,12 @@ public sealed class GateCommandTests
 
         var run = await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}"]);
 
-        Assert.Equal(
-            (0, $"failover: waiting for {node.Endpoint.Authority}, which does not answer\n"),
-            (run.ExitCode, run.Error)
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches(
+            $@"\A(failover: waiting for {node.Endpoint.Authority}, which does not answer: .+\n)+\z",
+            run.Error
         );
+        Assert.Distinct(run.Error.Split('\n'));
     }
 
     [Fact]
