@@ -17,16 +17,16 @@ internal static class RoleEndpoints
     {
         var checks = api.MapGroup("").CountAs("check").AllowAnonymous().ProducesProblem(503);
         checks.AddEndpointFilter(StatusAlone);
-        checks.MapMethods("/health", Methods, Health);
-        checks.MapMethods("/kv-store/v1/health", Methods, StoreHealth);
-        checks.MapMethods("/liveness", Methods, Liveness);
-        checks.MapMethods("/readiness", Methods, Readiness);
+        checks.MapMethods("/health", Methods, Health).Produces<NodeHealth>();
+        checks.MapMethods("/kv-store/v1/health", Methods, StoreHealth).Produces<StoreHealth>();
+        checks.MapMethods("/liveness", Methods, Liveness).Produces<ProcessDocument>();
+        checks.MapMethods("/readiness", Methods, Readiness).Produces<ProcessDocument>();
         foreach (var path in (string[])["/primary", "/leader", "/read-write"])
-            checks.MapMethods(path, Methods, Primary);
+            checks.MapMethods(path, Methods, Primary).Produces<RoleDocument>();
         foreach (var path in (string[])["/standby", "/replica"])
-            checks.MapMethods(path, Methods, Standby);
-        checks.MapMethods("/read-only", Methods, ReadOnly);
-        checks.MapMethods("/sync", Methods, Sync);
+            checks.MapMethods(path, Methods, Standby).Produces<RoleDocument>();
+        checks.MapMethods("/read-only", Methods, ReadOnly).Produces<RoleDocument>();
+        checks.MapMethods("/sync", Methods, Sync).Produces<RoleDocument>();
     }
 
     /// <summary>As Patroni does, OPTIONS answers with the status and no body; so does HEAD, by itself.</summary>
