@@ -4,17 +4,17 @@
 
 x-node: &node
   image: failover-node:0.3.0
-  build:
-    context: ../..
-    dockerfile: deploy/containers/Dockerfile
-  # It ends with 0 only when it was told to, and with 2 when its settings are wrong.
-  restart: on-failure
+  # node-0 builds the image; it is in no registry.
+  pull_policy: never
+  # Unlike on-failure, this also starts the nodes after a reboot.
+  restart: unless-stopped
   # Longer than handing over every primary takes.
   stop_grace_period: 20s
 
 services:
   node-0:
     <<: *node
+    build: { context: ../.., dockerfile: deploy/containers/Dockerfile }
     environment: { FAILOVER_NODE: node-0, FAILOVER_ADDRESS: 172.30.83.10 }
     networks: { formation: { ipv4_address: 172.30.83.10 } }
     ports: ["127.0.0.1:8080:8080"]
