@@ -3,13 +3,11 @@ using System.Text.RegularExpressions;
 
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>Does what "Three machines" in docs/operations.md says, on three machines, with the guide's own commands.</summary>
+/// <summary>Does what "Three machines" in docs/operations.md and docs/tls.md says, on three machines, with the guide's own commands.</summary>
 [Trait("Tier", "Slow")]
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private const int Count = 3;
-
-    private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Guide");
 
     private readonly HostNetwork _network = new("failover-g", "10.79.54", Count);
     private readonly DirectoryInfo _common = Directory.CreateTempSubdirectory("failover-");
@@ -37,19 +35,56 @@ public sealed partial class GuideTests : IAsyncLifetime
     [GuideFact]
     public async Task Three_machines_are_set_up_and_survive_a_loss_as_the_guide_says()
     {
-        var commands = Commands(await File.ReadAllTextAsync(Path.Combine(Folder, "operations.md")));
+        var commands = GuidePage.Commands("operations.md");
         Assert.Equal(5, commands.Length);
         var (install, look, balance, write, work) = (commands[0], commands[1], commands[2], commands[3], commands[4]);
 
+        await Install(install, look);
+        await OnAll(machine => machine.Run(balance));
+
+        await SurviveLoss(look, write, work);
+    }
+
+    [GuideFact]
+    public async Task Three_machines_switch_to_TLS_with_a_secret_and_a_token_and_survive_a_loss()
+    {
+        var (plain, secure) = (GuidePage.Commands("operations.md"), GuidePage.Commands("tls.md"));
+        Assert.Equal(5, secure.Length);
+        var (install, look, balance, work) = (plain[0], plain[1], plain[2], plain[4]);
+        var (issue, configure, start, secureBalancer, write) = (secure[0], secure[1], secure[2], secure[3], secure[4]);
+        await Install(install, look);
+        await _machines[0].Run("failover put written before");
+
+        await _machines[0].Run($"cd /mnt\n{For(0, issue)}");
+        await OnAll(machine => machine.Run($"cp -r /mnt/node-? .\n{configure}"));
+        await OnAll(machine => machine.Run(start));
+        await SeeAll(look);
+        await _machines[0].Run(balance + secureBalancer);
+
+        await SurviveLoss(look, write, work);
+        Assert.Equal("before", await _machines[0].Run("failover get written"));
+        var anonymous = await _machines[0].Try("curl -fsS --cacert /mnt/ca.crt https://node-1:8080/state");
+        Assert.Contains("401", anonymous.Output, StringComparison.Ordinal);
+        var plaintext = await _machines[0].Try("failover status --endpoint http://node-1:8080 --timeout 1");
+        Assert.NotEqual(0, plaintext.ExitCode);
+    }
+
+    private async Task Install(string install, string look)
+    {
         // The guide takes for granted: the archive, systemd and a program that must run once.
+        var folder = Path.Combine(AppContext.BaseDirectory, "Guide");
         await OnAll(m =>
             m.Run(
-                $"cp {Release}/failover-*-linux-x64.tar.gz .; install {Folder}/systemctl {Folder}/worker /usr/local/bin"
+                $"cp {Release}/failover-*-linux-x64.tar.gz .; install {folder}/systemctl {folder}/worker /usr/local/bin"
             )
         );
         await Task.WhenAll(_machines.Select((machine, i) => machine.Run(For(i, install))));
         await SeeAll(look);
-        await OnAll(machine => machine.Run(balance));
+    }
+
+    /// <summary>Kills the node on which the worker runs, and expects writes and the worker to continue.</summary>
+    private async Task SurviveLoss(string look, string write, string work)
+    {
         await OnAll(machine => machine.Run(work));
         await Until(() => Task.FromResult(Runs.Length > 0), "a worker runs");
         await _machines[0].Run(write);
@@ -57,7 +92,9 @@ public sealed partial class GuideTests : IAsyncLifetime
         var (before, lost) = (Runs.Length, Runs[^1]);
         await _machines[int.Parse(lost["node-".Length..], CultureInfo.InvariantCulture)]
             .Run("kill -KILL $(cat /run/failover.main)");
-        await _machines[0].Run(write.Replace("green", "red", StringComparison.Ordinal));
+        // What follows the write may address the killed node.
+        var put = write[..write.IndexOf('\n', write.IndexOf("failover put", StringComparison.Ordinal))];
+        await _machines[0].Run(put.Replace("green", "red", StringComparison.Ordinal));
 
         await Until(() => Task.FromResult(Runs.Length > before && Runs[^1] != lost), "a worker runs elsewhere");
         await SeeAll(look);
@@ -74,18 +111,22 @@ public sealed partial class GuideTests : IAsyncLifetime
     private async Task SeeAll(string look)
     {
         foreach (var machine in _machines)
-            await Until(
-                async () =>
-                    await machine.Try(look) is { ExitCode: 0, Output: var status }
-                    && Primary.Count(status) == 1
-                    && Standby.Count(status) == Count - 1,
-                "a primary and two standbys in sync"
+        {
+            var status = "";
+            var failure = await Record.ExceptionAsync(() =>
+                Until(
+                    async () =>
+                    {
+                        (var exitCode, status, _) = await machine.Try(look);
+                        return exitCode == 0 && Primary.Count(status) == 1 && Standby.Count(status) == Count - 1;
+                    },
+                    "a primary and two standbys in sync"
+                )
             );
+            if (failure is not null)
+                Assert.Fail($"{failure.Message}\n{status}\n{await machine.Run("tail -n 30 /var/log/failover.log")}");
+        }
     }
-
-    /// <summary>The commands in the guide's section, one text for each block.</summary>
-    private static string[] Commands(string guide) =>
-        [.. Block.Matches(Section.Match(guide).Value).Select(block => block.Groups[1].Value)];
 
     /// <summary>The guide has the lines of the first machine, and other addresses.</summary>
     private string For(int machine, string commands)
@@ -95,12 +136,6 @@ public sealed partial class GuideTests : IAsyncLifetime
             commands = commands.Replace($"10.0.0.1{i}", _network.Address(i), StringComparison.Ordinal);
         return commands;
     }
-
-    [GeneratedRegex(@"^## Three machines$.*?^## ", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex Section { get; }
-
-    [GeneratedRegex(@"^```\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex Block { get; }
 
     [GeneratedRegex("^FAILOVER_(NODE|ADDRESS)=.*0$", RegexOptions.Multiline)]
     private static partial Regex Own { get; }
