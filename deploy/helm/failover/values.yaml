@@ -1,0 +1,35 @@
+image:
+  # deploy/containers/Dockerfile and build/release both build this image. Push it to a registry that your cluster can reach.
+  repository: failover-node
+  # Empty: the chart's appVersion.
+  tag: ""
+  # Names of Secrets.
+  pullSecrets: []
+
+# The number of nodes: 1, 3, 5 or 7. All of them vote and hold data. It cannot be changed after the installation.
+replicas: 3
+
+# Whether each node needs a machine of its own. Turn it off only for a trial on a small cluster.
+antiAffinity: true
+
+storage:
+  size: 5Gi
+  # Empty: the cluster's default.
+  className: ""
+
+# A CPU limit delays heartbeats, so there is none. The data may use a third of the memory limit.
+resources:
+  requests: { cpu: 500m, memory: 256Mi }
+  limits: { memory: 512Mi }
+
+# The name of a Secret with the keys `secret` (failover.secret-file) and `token` (failover.http.auth-token).
+credentialsSecret: ""
+
+# The name of a TLS Secret with tls.crt, tls.key and ca.crt. It enables TLS for HTTP, for Redis and between nodes.
+tlsSecret: ""
+
+# Additional settings, as KEY=VALUE: ["failover.partitions=8"].
+settings: []
+
+nodeSelector: {}
+tolerations: []
