@@ -47,7 +47,10 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
             ),
             options,
             _time
-        );
+        )
+        {
+            ExpectsBalancer = true,
+        };
     }
 
     /// <inheritdoc/>

@@ -5,7 +5,7 @@ namespace Failover.Client;
 /// <summary>Where the nodes are, and how to speak to them.</summary>
 public sealed class FailoverClientOptions
 {
-    /// <summary>Addresses of nodes. Name all of them: any one that lives is enough.</summary>
+    /// <summary>The addresses of all nodes, or of a load balancer in front of them. Any one live node is enough.</summary>
     /// <value>Such as <c>http://10.0.0.1:8080</c>, with the path below which a program serves its node, if there is one.</value>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 

@@ -5,12 +5,8 @@ namespace Failover.Client;
 /// <summary>A lock that this program has. It renews itself until it is disposed.</summary>
 public sealed class MapLock : IAsyncDisposable
 {
-    /// <summary>The value of a lock between its end and the moment when its key is deleted.</summary>
-    private const string Free = "";
-
-    private static readonly TimeSpan AtOnce = TimeSpan.FromMilliseconds(1);
-
     private readonly IReplicatedMap _map;
+    private readonly LockHolders _holders;
     private readonly string _key;
     private readonly TimeSpan _ttl;
     private readonly TimeProvider _time;
@@ -19,16 +15,17 @@ public sealed class MapLock : IAsyncDisposable
     /// <summary>Fires by itself, unless the lock is renewed before.</summary>
     private readonly CancellationTokenSource _lost;
 
-    /// <summary>For people who look at the key; no two are the same.</summary>
-    private readonly string _holder = $"{Environment.MachineName}/{Environment.ProcessId}/{Guid.NewGuid():N}";
+    private readonly string _holder;
 
     private long _version;
     private long _sentAt;
+    private bool _isUncertain;
     private Task _renewing = Task.CompletedTask;
 
-    internal MapLock(IReplicatedMap map, string key, TimeSpan ttl, TimeProvider time)
+    internal MapLock(IReplicatedMap map, LockHolders holders, string key, TimeSpan ttl, TimeProvider time)
     {
         (_map, _key, _ttl, _time) = (map, key, ttl, time);
+        (_holders, _holder) = (holders, holders.Add());
         _lost = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         Lost = _lost.Token;
     }
@@ -44,21 +41,22 @@ public sealed class MapLock : IAsyncDisposable
     /// </summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>Frees the lock. If no node can be reached, it frees itself after its time.</summary>
+    /// <summary>Releases the lock. If no node can be reached, the release is retried in the background until the lock expires.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_ending.IsCancellationRequested)
             return;
+        _holders.Retire(_holder);
         await _ending.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(false);
         try
         {
             if (!Lost.IsCancellationRequested)
-                await WriteAsync(Free, AtOnce, Lost).ConfigureAwait(false);
+                await WriteAsync(LockHolders.Free, LockHolders.FreeTtl, Lost).ConfigureAwait(false);
         }
         catch (Exception unreachable) when (unreachable is MapException or OperationCanceledException)
         {
-            // Its time runs out.
+            _holders.CleanUp(_key, _holder, _ttl);
         }
 
         _lost.Dispose();
@@ -68,11 +66,22 @@ public sealed class MapLock : IAsyncDisposable
     /// <returns>False: somebody else has it.</returns>
     internal async Task<bool> TryTakeAsync(CancellationToken cancellation)
     {
-        if (!await WriteAsync(_holder, _ttl, cancellation).ConfigureAwait(false))
+        _isUncertain = true;
+        var isTaken = await WriteAsync(_holder, _ttl, cancellation).ConfigureAwait(false);
+        _isUncertain = false;
+        if (!isTaken)
             return false;
         Token = _version;
         _renewing = RenewAsync();
         return true;
+    }
+
+    /// <summary>Ends an acquisition that did not succeed. Its last write may have been applied nevertheless.</summary>
+    internal void Abandon()
+    {
+        _holders.Retire(_holder);
+        if (_isUncertain)
+            _holders.CleanUp(_key, _holder, _ttl);
     }
 
     /// <summary>Waits until nobody has the lock.</summary>
@@ -80,7 +89,7 @@ public sealed class MapLock : IAsyncDisposable
     {
         await foreach (var now in _map.WatchAsync<string>(_key, cancellation).ConfigureAwait(false))
         {
-            if (now is null or { Value: Free })
+            if (_holders.IsFree(now))
                 return;
         }
     }
@@ -121,7 +130,7 @@ public sealed class MapLock : IAsyncDisposable
                 _version = version = written;
                 // The formation counts from when it has the write, which is later.
                 var left = (_ttl * 0.8) - _time.GetElapsedTime(sentAt);
-                if (value == Free)
+                if (value == LockHolders.Free)
                     return true;
                 // An answer that took so long is worth nothing any more.
                 if (left <= TimeSpan.Zero)
@@ -133,7 +142,7 @@ public sealed class MapLock : IAsyncDisposable
 
             // An earlier write may have been carried out though nobody said so, and so be the reason.
             var found = await _map.GetAsync<string>(_key, cancellation).ConfigureAwait(false);
-            var isOurs = found?.Value == _holder || (Token == 0 && found is null or { Value: Free });
+            var isOurs = found?.Value == _holder || (Token == 0 && _holders.IsFree(found));
             if (!isOurs)
                 return false;
             version = found?.Version ?? 0;

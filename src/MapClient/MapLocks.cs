@@ -10,36 +10,49 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
     private static readonly TimeSpan UsualTtl = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortestTtl = TimeSpan.FromSeconds(1);
 
+    private readonly LockHolders _holders = new(map, time ?? TimeProvider.System);
+
     /// <summary>Waits until the lock is free, and takes it. Nobody queues: of several that wait any one may be next.</summary>
     /// <param name="name">All programs that use this name share the lock.</param>
     /// <param name="ttl">How long the lock outlives a holder that has died. At least 1 s, usually 10 s; a holder that lives renews it.</param>
-    /// <param name="cancellation">Gives up waiting. If the lock was just being taken, it frees itself after its time.</param>
+    /// <param name="cancellation">Gives up waiting. A lock that was just being taken is released in the background.</param>
     /// <returns>The lock. Dispose it to free it.</returns>
-    public async Task<MapLock> AcquireAsync(string name, TimeSpan? ttl = null, CancellationToken cancellation = default)
-    {
-        var wanted = New(name, ttl);
-        while (!await wanted.TryTakeAsync(cancellation).ConfigureAwait(false))
-            await wanted.FreedAsync(cancellation).ConfigureAwait(false);
-        return wanted;
-    }
+    public async Task<MapLock> AcquireAsync(
+        string name,
+        TimeSpan? ttl = null,
+        CancellationToken cancellation = default
+    ) =>
+        // Null only without waiting.
+        (await TakeAsync(name, ttl, waits: true, cancellation).ConfigureAwait(false))!;
 
     /// <inheritdoc cref="AcquireAsync"/>
     /// <summary>Takes the lock if it is free.</summary>
     /// <returns>Null: somebody else has it.</returns>
-    public async Task<MapLock?> TryAcquireAsync(
+    public Task<MapLock?> TryAcquireAsync(
         string name,
         TimeSpan? ttl = null,
         CancellationToken cancellation = default
-    )
-    {
-        var wanted = New(name, ttl);
-        return await wanted.TryTakeAsync(cancellation).ConfigureAwait(false) ? wanted : null;
-    }
+    ) => TakeAsync(name, ttl, waits: false, cancellation);
 
-    private MapLock New(string name, TimeSpan? ttl)
+    private async Task<MapLock?> TakeAsync(string name, TimeSpan? ttl, bool waits, CancellationToken cancellation)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl ?? UsualTtl, ShortestTtl, nameof(ttl));
-        return new MapLock(map, $"lock:{name}", ttl ?? UsualTtl, time ?? TimeProvider.System);
+        var wanted = new MapLock(map, _holders, $"lock:{name}", ttl ?? UsualTtl, time ?? TimeProvider.System);
+        try
+        {
+            while (!await wanted.TryTakeAsync(cancellation).ConfigureAwait(false))
+            {
+                if (!waits)
+                    return null;
+                await wanted.FreedAsync(cancellation).ConfigureAwait(false);
+            }
+            return wanted;
+        }
+        finally
+        {
+            if (wanted.Token == 0)
+                wanted.Abandon();
+        }
     }
 }

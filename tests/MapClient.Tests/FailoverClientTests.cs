@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.MapClient.Tests;
 
@@ -27,7 +28,8 @@ public sealed class FailoverClientTests
         ]);
         await using var node = await FakeNode.StartAsync(_ => answers.Dequeue());
         using var client = new FailoverClient(
-            new FailoverClientOptions { Nodes = [$"{node.Endpoint}failover"], Token = "secret" }
+            new FailoverClientOptions { Nodes = [$"{node.Endpoint}failover"], Token = "secret" },
+            new FakeTimeProvider()
         );
 
         Assert.Equal(new MapEntry<Person>(new("Paola"), 7), await client.GetAsync<Person>("k"));
@@ -70,14 +72,19 @@ public sealed class FailoverClientTests
     {
         var answers = new Queue<FakeAnswer>([
             FakeAnswer.Problem(413, "the value of k is larger than 5 bytes", "limit"),
+            new(413, "<html>"),
+            new(414),
             new(404, "<html>"),
             new(200, "<html>"),
         ]);
         await using var node = await FakeNode.StartAsync(_ => answers.Dequeue());
-        using var client = new FailoverClient($"{node.Endpoint}");
+        using var client = ClientOf(node);
 
         var refused = await Assert.ThrowsAsync<MapException>(() => client.PutAsync("k", "large"));
         Assert.Equal(("limit", "the value of k is larger than 5 bytes"), (refused.Reason, refused.Message));
+        // A proxy's limits.
+        Assert.Equal("limit", (await Assert.ThrowsAsync<MapException>(() => client.PutAsync("k", "large"))).Reason);
+        Assert.Equal("limit", (await Assert.ThrowsAsync<MapException>(() => client.GetAsync<int>("long"))).Reason);
         // Another server's.
         Assert.Equal("no-node", (await Assert.ThrowsAsync<MapException>(() => client.GetAsync<int>("k"))).Reason);
         Assert.Equal("no-node", (await Assert.ThrowsAsync<MapException>(() => client.GetAsync<int>("k"))).Reason);
@@ -142,7 +149,7 @@ public sealed class FailoverClientTests
                 return """{"value":1}""";
             }
         );
-        using var client = new FailoverClient($"{node.Endpoint}");
+        using var client = ClientOf(node);
 
         for (var round = 0; round < 2; round++)
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => client.AddAsync("k")));
@@ -280,6 +287,10 @@ public sealed class FailoverClientTests
     [InlineData("")]
     public void An_address_that_is_none_is_refused(params string[] nodes) =>
         Assert.Throws<ArgumentException>(() => new FailoverClient(nodes));
+
+    /// <summary>Its clock stands still, so no attempt times out and is repeated.</summary>
+    private static FailoverClient ClientOf(FakeNode node) =>
+        new(new FailoverClientOptions { Nodes = [$"{node.Endpoint}"] }, new FakeTimeProvider());
 
     private sealed record Person(string Name);
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Time.Testing;
 
@@ -104,8 +105,109 @@ public sealed class MapCacheTests
     }
 
     [Fact]
+    public async Task Keys_that_the_nodes_refuse_have_entries_of_their_own()
+    {
+        var tooLong = new string('k', 2000);
+        string[] keys = [tooLong + "a", tooLong + "b", "\ud800", "\ud801", "\ufffd", ""];
+        foreach (var (index, key) in keys.Index())
+            await _cache.SetAsync(key, [(byte)index]);
+        var generated = _map.Keys.First()["shop:".Length..];
+        await _cache.SetAsync(generated, [99]);
+
+        Assert.Equal([0, 1, 2, 3, 4, 5], keys.Select(key => (int)_cache.Get(key)!.Single()));
+        foreach (var key in keys.Append(generated))
+            _cache.Remove(key);
+        Assert.Empty(_map.Keys);
+    }
+
+    [Fact]
+    public async Task Entries_of_earlier_releases_keep_their_key_and_format()
+    {
+        var key = new string('k', 1000);
+        await _map.PutAsync($"shop:{key}", new { Value = "AQI=" }, TimeSpan.Zero);
+        Assert.Equal([1, 2], await _cache.GetAsync(key));
+
+        await _cache.SetAsync(key, [3]);
+
+        Assert.Equal("""{"Value":"Aw=="}""", $"{(await _map.GetAsync<object>($"shop:{key}"))!.Value}");
+    }
+
+    [Fact]
+    public async Task A_key_that_holds_no_cache_entry_can_be_replaced()
+    {
+        await _map.PutAsync("shop:a", 7, TimeSpan.Zero);
+        var value = Large();
+
+        await _cache.SetAsync("a", value);
+
+        Assert.Equal(value, await _cache.GetAsync("a"));
+    }
+
+    [Fact]
+    public async Task A_large_value_leaves_no_parts_behind_when_it_is_replaced_or_removed()
+    {
+        foreach (var (value, keys) in new[] { (Large(1 << 21), 5), (Large(), 3), ([1], 1), (Large(), 3) })
+        {
+            await _cache.SetAsync("a", value);
+            Assert.Equal(value, await _cache.GetAsync("a"));
+            Assert.Equal(keys, _map.Keys.Count);
+        }
+
+        await _cache.RemoveAsync("a");
+
+        Assert.Empty(_map.Keys);
+    }
+
+    [Fact]
+    public async Task The_parts_of_a_large_value_slide_and_expire_with_it()
+    {
+        var value = Large();
+        await _cache.SetAsync("a", value, new() { SlidingExpiration = Minute });
+
+        for (var read = 0; read < 4; read++)
+        {
+            _time.Advance(Minute * 0.9);
+            Assert.Equal(value, await _cache.GetAsync("a"));
+        }
+        _time.Advance(Minute);
+        Assert.Null(await _cache.GetAsync("a"));
+        _time.Advance(Minute);
+
+        Assert.Empty(_map.Keys);
+    }
+
+    [Fact]
+    public async Task A_large_value_that_is_replaced_during_a_read_yields_the_new_one()
+    {
+        var replacement = Large();
+        await _cache.SetAsync("a", Large());
+        _map.BeforeOtherRead = ("shop:a", () => _cache.Set("a", replacement));
+
+        Assert.Equal(replacement, await _cache.GetAsync("a"));
+
+        await _map.DeleteAsync(_map.Keys.First(key => key != "shop:a"));
+        Assert.Null(await _cache.GetAsync("a"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_large_value_that_does_not_fit_leaves_the_old_entry_and_no_parts(int acceptedParts)
+    {
+        await _cache.SetAsync("a", [1]);
+        _map.MaxWrites = _map.Writes + acceptedParts;
+
+        Assert.Equal("full", (await Assert.ThrowsAsync<MapException>(() => _cache.SetAsync("a", Large()))).Reason);
+
+        Assert.Equal([1], await _cache.GetAsync("a"));
+        Assert.Equal(["shop:a"], _map.Keys);
+    }
+
+    [Fact]
     public void What_has_expired_already_is_refused() =>
         Assert.Throws<ArgumentOutOfRangeException>(() =>
             _cache.SetString("a", "1", new DistributedCacheEntryOptions { AbsoluteExpiration = _time.GetUtcNow() })
         );
+
+    private static byte[] Large(int length = 800_000) => RandomNumberGenerator.GetBytes(length);
 }

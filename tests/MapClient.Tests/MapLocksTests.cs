@@ -85,6 +85,37 @@ public sealed class MapLocksTests
         Assert.False(held.Lost.IsCancellationRequested);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lock_left_behind_by_a_failed_call_does_not_block_its_owner(bool byRelease)
+    {
+        await LeaveBehindAsync(byRelease);
+
+        await using var held = await _locks.TryAcquireAsync("bill");
+
+        Assert.NotNull(held);
+        // The cleanup must spare the new holder.
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(await _locks.TryAcquireAsync("bill"));
+        Assert.Null(await new MapLocks(_map, _time).TryAcquireAsync("bill"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lock_left_behind_by_a_failed_call_is_freed_before_it_expires(bool byRelease)
+    {
+        await LeaveBehindAsync(byRelease);
+        var others = new MapLocks(_map, _time);
+        Assert.Null(await others.TryAcquireAsync("bill"));
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        await using var next = await others.AcquireAsync("bill", cancellation: timeout.Token);
+    }
+
     [Fact]
     public async Task A_lock_that_somebody_has_deleted_is_lost()
     {
@@ -101,6 +132,20 @@ public sealed class MapLocksTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
             _locks.AcquireAsync("bill", TimeSpan.FromMilliseconds(900))
         );
+
+    private async Task LeaveBehindAsync(bool byRelease)
+    {
+        if (byRelease)
+        {
+            var held = await _locks.AcquireAsync("bill");
+            _map.IsAway = true;
+            await held.DisposeAsync();
+            _map.IsAway = false;
+            return;
+        }
+        _map.LosesAnswer = true;
+        await Assert.ThrowsAsync<MapException>(() => _locks.TryAcquireAsync("bill"));
+    }
 
     /// <summary>Lets a holder renew its lock, and returns when it waits for the next time.</summary>
     private async Task RenewalAsync(TimeSpan due, TimeSpan next)

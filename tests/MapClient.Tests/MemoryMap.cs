@@ -17,13 +17,24 @@ internal sealed class MemoryMap(TimeProvider time) : IReplicatedMap
     /// <summary>The next write is carried out, and its answer lost.</summary>
     public bool LosesAnswer { get; set; }
 
+    /// <summary>Writes are refused after this many.</summary>
+    public int MaxWrites { get; set; } = int.MaxValue;
+
+    /// <summary>Runs once, before the next read of a key other than the given one.</summary>
+    public (string Key, Action Run)? BeforeOtherRead { get; set; }
+
     public IReadOnlyCollection<string> Keys => _entries.Keys;
 
     public int Writes { get; private set; }
 
     public Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation = default)
     {
-        Check();
+        Check(key);
+        if (BeforeOtherRead is { } hook && hook.Key != key)
+        {
+            BeforeOtherRead = null;
+            hook.Run();
+        }
         lock (_gate)
             return Task.FromResult(
                 _entries.TryGetValue(key, out var found)
@@ -45,7 +56,7 @@ internal sealed class MemoryMap(TimeProvider time) : IReplicatedMap
 
     public Task<bool> DeleteAsync(string key, CancellationToken cancellation = default)
     {
-        Check();
+        Check(key);
         return Task.FromResult(Delete(key, null));
     }
 
@@ -70,13 +81,18 @@ internal sealed class MemoryMap(TimeProvider time) : IReplicatedMap
 
     private Task<long?> PutAsync<T>(string key, T value, long? expected, TimeSpan ttl)
     {
-        Check();
+        Check(key);
+        var json = JsonSerializer.Serialize(value);
+        if (json.Length > 1 << 20)
+            throw new MapException("limit", "the value is too large");
+        if (Writes >= MaxWrites)
+            throw new MapException("full", "the memory is full");
         lock (_gate)
         {
             if (expected is not null && expected != _entries.GetValueOrDefault(key).Version)
                 return Task.FromResult<long?>(null);
             var version = ++_version;
-            _entries[key] = (JsonSerializer.Serialize(value), version);
+            _entries[key] = (json, version);
             Writes++;
             if (ttl > TimeSpan.Zero)
                 time.CreateTimer(_ => Delete(key, version), null, ttl, Timeout.InfiniteTimeSpan);
@@ -107,8 +123,10 @@ internal sealed class MemoryMap(TimeProvider time) : IReplicatedMap
         changed.SetResult();
     }
 
-    private void Check()
+    private void Check(string key)
     {
+        if (key.Length > 1024)
+            throw new MapException("limit", "the key is too long");
         if (IsAway)
             throw new MapException("no-primary", "no node answers");
     }

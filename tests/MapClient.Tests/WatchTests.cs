@@ -96,6 +96,18 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
+    public async Task Rereads_a_key_when_the_stream_of_an_older_node_is_silent_but_its_address_responds()
+    {
+        const string absent = """{"reason":"not-found"}""";
+        _nodes.StaysSilent(after: Key("k", 0));
+        _nodes.Responds(HttpStatusCode.NotFound, absent);
+        _nodes.Responds(HttpStatusCode.NotFound, absent);
+        _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
+
+        Assert.Equal([null, 1], await Values(2));
+    }
+
+    [Fact]
     public async Task Polls_a_key_if_every_node_refuses_the_stream()
     {
         for (var node = 0; node < 3; node++)
@@ -133,16 +145,21 @@ public sealed class WatchTests : IDisposable
                 );
         }
 
-        public void StaysSilent() =>
+        public void StaysSilent(string after = "")
+        {
+            var body = new Pipe();
+            Encoding.UTF8.GetBytes(after, body.Writer);
+            _ = body.Writer.FlushAsync().AsTask();
             _responses.Writer.TryWrite(
                 new()
                 {
-                    Content = new StreamContent(new Pipe().Reader.AsStream())
+                    Content = new StreamContent(body.Reader.AsStream())
                     {
                         Headers = { ContentType = new("text/event-stream") },
                     },
                 }
             );
+        }
 
         public void Responds(HttpStatusCode status, string body) =>
             _responses.Writer.TryWrite(new(status) { Content = new StringContent(body) });

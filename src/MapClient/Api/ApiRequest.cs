@@ -9,6 +9,9 @@ namespace Failover.Client.Api;
 /// <summary>One request of the HTTP interface. A read, or a write under a session, may be sent again; an operation would happen twice.</summary>
 internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json = null, ClientSession? Session = null)
 {
+    /// <summary>Followed by base64, this names a key by its bytes.</summary>
+    private const string Marker = "\u001fbase64 ";
+
     /// <summary>Compare and set: the version the key must have; 0: only if it is absent.</summary>
     public long? IfVersion { get; init; }
 
@@ -27,20 +30,19 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json =
     public bool IsRepeatable => IsIdempotent || Session is not null;
 
     /// <summary>Where a key is. Dots are escaped, too: "." and ".." would be path segments of their own.</summary>
-    public static string PathOf(string key) =>
-        "/kv-store/v1/kv/" + Uri.EscapeDataString(key).Replace(".", "%2E", StringComparison.Ordinal);
-
-    /// <summary>A non-UTF-8 key is named by a marker and its bytes in base64.</summary>
-    private static byte[] BytesOf(string key)
+    public static string PathOf(string key)
     {
-        const string marker = "\u001fbase64 ";
-        return
-            key.Length > marker.Length
-            && key.StartsWith(marker, StringComparison.Ordinal)
-            && System.Buffers.Text.Base64.IsValid(key.AsSpan(marker.Length))
-            ? Convert.FromBase64String(key[marker.Length..])
-            : Encoding.UTF8.GetBytes(key);
+        // Web servers reject %00 in a path.
+        var name = key.Contains('\0', StringComparison.Ordinal) ? Marker + Convert.ToBase64String(BytesOf(key)) : key;
+        return "/kv-store/v1/kv/" + Uri.EscapeDataString(name).Replace(".", "%2E", StringComparison.Ordinal);
     }
+
+    private static byte[] BytesOf(string key) =>
+        key.Length > Marker.Length
+        && key.StartsWith(Marker, StringComparison.Ordinal)
+        && System.Buffers.Text.Base64.IsValid(key.AsSpan(Marker.Length))
+            ? Convert.FromBase64String(key[Marker.Length..])
+            : Encoding.UTF8.GetBytes(key);
 }
 
 internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> Body)
@@ -70,9 +72,14 @@ internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> 
     }
 
     public MapException ToException() =>
-        Problem is { Reason: { } reason } problem
-            ? new(IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
-            : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
+        Problem is { Reason: { } reason } problem ? new(IsUncertain ? "no-primary" : reason, problem.Detail ?? reason)
+        // The web server or a proxy rejects these before the node sees them.
+        : Status is 413 or 414
+            ? new(
+                "limit",
+                $"the {(Status == 414 ? "key" : "value")} is too large for {Endpoint.Authority} (HTTP {Status})"
+            )
+        : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
 }
 
 /// <summary>One client's writes, numbered, so that a repeated one is answered but not applied again. One request at a time.</summary>

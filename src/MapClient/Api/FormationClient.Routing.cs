@@ -27,7 +27,8 @@ internal sealed partial class FormationClient
         CancellationToken cancel
     )
     {
-        var attempt = await TryAsync(Message(request, target.Endpoint, stamp, limit), target.Route, limit, cancel)
+        var attempt = await _sweep
+            .TrackAsync(TryAsync(Message(request, target.Endpoint, stamp, limit), target.Route, limit, cancel))
             .ConfigureAwait(false);
         if (target.Route is { } route && (attempt.Answer is not { } answer || IsPassing(answer, request)))
             Routes!.Fail(route);
@@ -42,7 +43,11 @@ internal sealed partial class FormationClient
         foreach (var endpoint in _endpoints)
         {
             if (
-                await InBackground(Message(new(HttpMethod.Get, "/routes"), endpoint, null, DiscoveryTimeout), null)
+                await InBackground(
+                        Message(new(HttpMethod.Get, "/routes"), endpoint, null, DiscoveryTimeout),
+                        null,
+                        DiscoveryTimeout
+                    )
                     .ConfigureAwait(false) is
                 { IsSuccess: true } answer
             )
@@ -54,13 +59,13 @@ internal sealed partial class FormationClient
     private async Task<bool> ProbeAsync(Route route)
     {
         using var message = new HttpRequestMessage(HttpMethod.Get, Name(route.Address) + "/liveness");
-        return await InBackground(message, route).ConfigureAwait(false) is { IsSuccess: true };
+        return await InBackground(message, route, DiscoveryTimeout).ConfigureAwait(false) is { IsSuccess: true };
     }
 
-    private async Task<ApiAnswer?> InBackground(HttpRequestMessage message, Route? route)
+    private async Task<ApiAnswer?> InBackground(HttpRequestMessage message, Route? route, TimeSpan limit)
     {
         // The client may be disposed meanwhile, and the application's own handler may throw anything.
-        var attempt = TryAsync(message, route, DiscoveryTimeout, CancellationToken.None);
+        var attempt = TryAsync(message, route, limit, CancellationToken.None);
         await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return attempt.IsCompletedSuccessfully ? (await attempt.ConfigureAwait(false)).Answer : null;
     }

@@ -34,6 +34,7 @@ internal sealed partial class FormationClient : IDisposable
         if (_options.Token?.Trim('\uFEFF', '\r', '\n') is { } token)
             _authorization = new AuthenticationHeaderValue("Bearer", token);
         var requiresTls = _endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
+        _sweep = new(ReachesPrimaryAsync);
         Routes = _options.RouteByKey ? new(FetchRoutesAsync, ProbeAsync, requiresTls, _time) : null;
     }
 
@@ -98,9 +99,9 @@ internal sealed partial class FormationClient : IDisposable
         ApiAnswer? unavailable = null;
         var (isUncertain, pause) = (false, ShortestPause);
         // Nodes that refuse at once are asked many times.
-        for (var patience = _options.AttemptTimeout; ; patience = patience < _options.Timeout ? patience * 2 : patience)
+        for (var round = 0; ; round++)
         {
-            var isReached = false;
+            var (isReached, haveAllStalled) = (false, true);
             var targets = TargetsOf(request);
             foreach (var (endpoint, route) in targets)
             {
@@ -112,9 +113,11 @@ internal sealed partial class FormationClient : IDisposable
                         {
                             IsUncertain = isUncertain,
                         };
-                var limit = request.IsRepeatable && targets.Length > 1 && patience < left ? patience : left;
+                var (limit, sentAt) = (LimitOf(request, targets.Length, round, left), _time.GetTimestamp());
                 var attempt = await TryAsync(request, (endpoint, route), stamp, limit, cancel).ConfigureAwait(false);
                 isReached |= attempt.MayHaveHappened;
+                // An isolated node responds with 503 shortly before the limit.
+                haveAllStalled &= route is not null || _time.GetElapsedTime(sentAt) > _options.AttemptTimeout / 2;
                 if (attempt.Answer is { } answer && !IsPassing(answer, request))
                 {
                     if (route is null)
@@ -145,7 +148,11 @@ internal sealed partial class FormationClient : IDisposable
 
             if (!isReached && !_options.AwaitsNodes)
                 throw NobodyAnswers(failures);
-            await Task.Delay(pause, _time, cancel).ConfigureAwait(false);
+            var sweeps =
+                ExpectsBalancer
+                && haveAllStalled
+                && _options.Timeout - _time.GetElapsedTime(start) > _options.AttemptTimeout;
+            await (sweeps ? SweepAsync(cancel) : Task.Delay(pause, _time, cancel)).ConfigureAwait(false);
             pause = pause < LongestPause ? pause * 2 : pause;
         }
     }
@@ -176,6 +183,8 @@ internal sealed partial class FormationClient : IDisposable
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, Name(endpoint) + path);
         request.Headers.Authorization = _authorization;
+        // After a refusal, a load balancer can choose another node only for a new connection.
+        request.Headers.ConnectionClose = true;
         if (lastEventId is not null)
             request.Headers.Add("Last-Event-ID", lastEventId);
         return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);

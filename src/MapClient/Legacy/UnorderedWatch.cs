@@ -62,6 +62,9 @@ internal sealed class UnorderedWatch(
                     next = events.MoveNextAsync().AsTask();
                 }
                 await tick.ConfigureAwait(false);
+                // Behind a load balancer the probe may reach another node than the stream, which could be frozen.
+                if (!target.IsPrefix && _unsettled.Count == 0 && (round + 1) % RereadsPerProbe == 0)
+                    await PollAsync(cancel).ConfigureAwait(false);
                 foreach (var (key, (reported, _)) in _unsettled.ToArray())
                     await SettleAsync(key, reported, cancel).ConfigureAwait(false);
             }

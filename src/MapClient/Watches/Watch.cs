@@ -25,6 +25,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
     private bool _hasDelivered = after is not null;
     private bool _isUnavailable;
     private int _failures;
+    private int _silences;
     private long _receivedAt = time.GetTimestamp();
 
     /// <summary>If set, the consumer receives only differences to these keys, and no notices.</summary>
@@ -60,12 +61,15 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             while (true)
             {
                 var (nodes, isRefused) = (client.Endpoints, false);
+                _silences = 0;
                 foreach (var node in nodes)
                 {
                     isRefused |= !await TryFollowAsync(node, cancel).ConfigureAwait(false);
                     _failures++;
                 }
 
+                if (_silences == nodes.Count)
+                    await client.SweepAsync(cancel).ConfigureAwait(false);
                 // A failover fails one round at most.
                 if (_failures > 2 * nodes.Count && !_isUnavailable)
                     await DeliverAsync(new(MapChangeKind.Unavailable, Position: _position), cancel)
@@ -125,6 +129,8 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             )
         {
             cancel.ThrowIfCancellationRequested();
+            if (silence.IsCancellationRequested)
+                _silences++;
         }
         return true;
     }
