@@ -1,7 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Coordination;
+using Akka.Event;
 using Failover.Client;
 using Failover.Node;
 
@@ -22,119 +23,146 @@ namespace Failover.AkkaLease;
 )]
 public sealed class FailoverLease : Lease
 {
+    private readonly LeaseClients _clients;
     private readonly MapLocks _locks;
     private readonly SemaphoreSlim _one = new(1);
-    private MapLock? _held;
-    private CancellationTokenRegistration _watching;
+    private readonly ILoggingAdapter _log;
+    private volatile Term? _term;
+    private Task _releasing = Task.CompletedTask;
 
     /// <param name="settings">Given by Akka.NET.</param>
     /// <param name="system">Given by Akka.NET. Its leases share their connections.</param>
     public FailoverLease(LeaseSettings settings, ExtendedActorSystem system)
-        : base(settings) => _locks = new MapLocks(LeaseClients.Of(system).For(settings.LeaseConfig));
-
-    /// <inheritdoc/>
-    public override bool CheckLease() => Volatile.Read(ref _held) is { Lost.IsCancellationRequested: false };
-
-    /// <inheritdoc/>
-    public override Task<bool> Acquire() => Acquire(_ => { });
-
-    /// <param name="leaseLostCallback">Called once, before another owner can have the lease, unless it is released.</param>
-    /// <returns>False: another owner has it.</returns>
-    /// <exception cref="LeaseTimeoutException">The formation did not answer within <c>lease-operation-timeout</c>.</exception>
-    /// <exception cref="LeaseException">It refused.</exception>
-    public override async Task<bool> Acquire(Action<Exception?> leaseLostCallback)
+        : base(settings)
     {
-        using var patience = new CancellationTokenSource(Settings.TimeoutSettings.OperationTimeout);
-        await _one.WaitAsync().ConfigureAwait(false);
+        (_clients, _log) = (LeaseClients.Of(system), system.Log);
+        _locks = new MapLocks(_clients.For(settings));
+    }
+
+    private TimeSpan OperationTimeout => Settings.TimeoutSettings.OperationTimeout;
+
+    /// <inheritdoc/>
+    public override bool CheckLease() => _term is { Lock.Lost.IsCancellationRequested: false };
+
+    /// <inheritdoc/>
+    public override Task<bool> Acquire() => IsGrantedAsync(TakeAsync());
+
+    /// <param name="leaseLostCallback">
+    /// Called once, before another owner can have the lease, unless it is released. The callbacks of all successful calls are kept.
+    /// </param>
+    /// <returns>False: another owner has it.</returns>
+    /// <exception cref="LeaseTimeoutException">The formation did not respond within <c>lease-operation-timeout</c>.</exception>
+    /// <exception cref="LeaseException">The formation refused the request.</exception>
+    public override Task<bool> Acquire(Action<Exception?> leaseLostCallback)
+    {
+        var taking = TakeAsync();
+        var granted = IsGrantedAsync(taking);
+        if (leaseLostCallback is not null)
+            _ = WatchAsync(granted, taking, leaseLostCallback);
+        return granted;
+    }
+
+    /// <summary>Gives up the lease. It is no longer held or renewed, whatever the result.</summary>
+    /// <returns>False if the formation did not respond within <c>lease-operation-timeout</c>. The release continues in the background.</returns>
+    public override async Task<bool> Release()
+    {
         try
         {
-            if (CheckLease())
-                return true;
-            await End().ConfigureAwait(false);
-            var time = Settings.TimeoutSettings.HeartbeatTimeout;
-            if (
-                await _locks.TryAcquireAsync(Settings.LeaseName, time, patience.Token).ConfigureAwait(false)
-                is not { } held
-            )
-                return false;
-            _watching = held.Lost.Register(() => leaseLostCallback(null));
-            Volatile.Write(ref _held, held);
+            await _clients.KeepOpenFor(ReleaseAsync().WaitAsync(OperationTimeout)).ConfigureAwait(false);
             return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<bool> IsGrantedAsync(Task<Term?> taking) =>
+        await taking.ConfigureAwait(false) is not null;
+
+    private async Task<Term?> TakeAsync()
+    {
+        using var timeout = new CancellationTokenSource(OperationTimeout);
+        try
+        {
+            await _one.WaitAsync(timeout.Token).ConfigureAwait(false);
+            try
+            {
+                if (CheckLease())
+                    return _term;
+                EndTerm();
+                var ttl = Settings.TimeoutSettings.HeartbeatTimeout;
+                var held = await _locks.TryAcquireAsync(Settings.LeaseName, ttl, timeout.Token).ConfigureAwait(false);
+                return _term = held is null ? null : new(held);
+            }
+            finally
+            {
+                _one.Release();
+            }
         }
         catch (OperationCanceledException)
         {
-            throw new LeaseTimeoutException($"no answer about the lease {Settings.LeaseName} in time");
+            throw new LeaseTimeoutException(
+                $"acquiring the lease {Settings.LeaseName} timed out after {OperationTimeout}"
+            );
         }
         catch (MapException refused)
         {
-            throw new LeaseException($"the lease {Settings.LeaseName} cannot be had: {refused.Message}", refused);
-        }
-        finally
-        {
-            _one.Release();
+            throw new LeaseException($"cannot acquire the lease {Settings.LeaseName}: {refused.Message}", refused);
         }
     }
 
-    /// <returns>True. If no node can be reached, the lease frees itself after its time.</returns>
-    public override async Task<bool> Release()
+    /// <summary>Akka.NET requires that the callback does not run before the task of <c>Acquire</c> has completed.</summary>
+    private async Task WatchAsync(Task granted, Task<Term?> taking, Action<Exception?> callback)
+    {
+        await granted.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (
+            !granted.IsCompletedSuccessfully
+            || await taking.ConfigureAwait(false) is not { } term
+            || !term.Callbacks.TryAdd(callback, true)
+        )
+            return;
+        term.Lock.Lost.Register(() =>
+        {
+            try
+            {
+                if (!term.IsReleased)
+                    callback(null);
+            }
+            catch (Exception failure)
+            {
+                // On a timer's thread it would terminate the process.
+                _log.Error(failure, "The callback for the lost lease {0} failed", Settings.LeaseName);
+            }
+        });
+    }
+
+    private async Task ReleaseAsync()
     {
         await _one.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            await End().ConfigureAwait(false);
-            return true;
-        }
-        finally
-        {
-            _one.Release();
-        }
+        _term?.IsReleased = true;
+        EndTerm();
+        var releasing = _releasing;
+        // A new acquisition need not wait for the formation to confirm the release.
+        _one.Release();
+        await releasing.ConfigureAwait(false);
     }
 
-    private async Task End()
+    private void EndTerm()
     {
-        if (Interlocked.Exchange(ref _held, null) is not { } held)
+        if (_term is not { } ended)
             return;
-        await _watching.DisposeAsync().ConfigureAwait(false);
-        await held.DisposeAsync().ConfigureAwait(false);
-    }
-}
-
-/// <summary>The clients of one actor system. Sharding asks for a lease for each shard, and all go to the same formation.</summary>
-internal sealed class LeaseClients : IExtension
-{
-    private readonly Dictionary<string, FailoverClient> _clients = [];
-    private readonly Lock _lock = new();
-
-    private LeaseClients(ActorSystem system) =>
-        system.RegisterOnTermination(() =>
-        {
-            lock (_lock)
-                _clients.Values.ToList().ForEach(client => client.Dispose());
-        });
-
-    private sealed class Provider : ExtensionIdProvider<LeaseClients>
-    {
-        public override LeaseClients CreateExtension(ExtendedActorSystem system) => new(system);
+        _term = null;
+        _releasing = ended.Lock.DisposeAsync().AsTask();
     }
 
-    public static LeaseClients Of(ActorSystem system) => system.WithExtension<LeaseClients, Provider>();
-
-    public FailoverClient For(Config config)
+    /// <summary>The time from one acquisition to the release or the loss.</summary>
+    private sealed class Term(MapLock held)
     {
-        var nodes = config.GetStringList("nodes");
-        if (nodes.Count == 0)
-            throw new ConfigurationException(
-                "a lease with the class FailoverLease needs nodes = [\"http://HOST:8080\", …]: the addresses of the formation"
-            );
-        var token = config.GetString("token", "");
-        lock (_lock)
-        {
-            var key = string.Join(' ', [token, .. nodes]);
-            if (!_clients.TryGetValue(key, out var client))
-                _clients[key] = client = new FailoverClient(
-                    new FailoverClientOptions { Nodes = [.. nodes], Token = token.Length > 0 ? token : null }
-                );
-            return client;
-        }
+        public volatile bool IsReleased;
+
+        public MapLock Lock => held;
+
+        public ConcurrentDictionary<Action<Exception?>, bool> Callbacks { get; } = new();
     }
 }

@@ -3,6 +3,8 @@ using Akka.Cluster;
 using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
 using Akka.Coordination;
+using Akka.Remote;
+using Akka.Remote.Transport;
 using Failover.AkkaLease;
 using Failover.Client;
 
@@ -10,7 +12,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>The cluster of another program, which asks a formation for its leases.</summary>
 [Collection(UsualFormation.Name)]
-public sealed class AkkaLeaseTests(UsualFormation usual) : IDisposable
+public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
 {
     private readonly string _name = Guid.NewGuid().ToString("N");
     private readonly List<ActorSystem> _systems = [];
@@ -64,6 +66,112 @@ public sealed class AkkaLeaseTests(UsualFormation usual) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Calls_time_out_in_an_outage_and_block_nobody_afterwards()
+    {
+        var (formation, cluster) = await usual.Whole();
+        // No lease expires during this test.
+        var system = Start(formation, "own.heartbeat-timeout = 300 s");
+        var (acquired, released) = (LeaseOf(system, "one"), LeaseOf(system, "one", "-released"));
+        Assert.True(await released.Acquire());
+        var majority = formation.Nodes.Select(node => node.Name).Where(node => node != cluster.Primary()).ToList();
+
+        majority.ForEach(formation.Freeze);
+        try
+        {
+            var (acquiring, releasing) = (acquired.Acquire(), released.Release());
+            await Assert.ThrowsAsync<LeaseTimeoutException>(() => acquiring);
+            Assert.False(await releasing);
+            Assert.False(released.CheckLease());
+        }
+        finally
+        {
+            majority.ForEach(formation.Thaw);
+        }
+        await usual.Whole();
+
+        Assert.True(await acquired.Acquire());
+        var other = Start(formation);
+        Assert.False(await LeaseOf(other, "other").Acquire());
+        await Until(LeaseOf(other, "other", "-released").Acquire, "the release has completed");
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Every_callback_learns_of_the_loss_even_if_another_throws()
+    {
+        var (formation, _) = await usual.Whole();
+        var lease = LeaseOf(Start(formation, "akka.loglevel = OFF"), "one");
+        using var map = new FailoverClient(formation.Node(Entry).Http);
+        TaskCompletionSource[] calls = [new(), new()];
+        Assert.True(await lease.Acquire());
+        Assert.True(await lease.Acquire(_ => calls[0].SetResult()));
+        Assert.True(await lease.Acquire(_ => throw new InvalidOperationException()));
+        Assert.True(await lease.Acquire(_ => calls[1].SetResult()));
+
+        await map.DeleteAsync($"lock:{_name}");
+
+        await Task.WhenAll(calls.Select(call => call.Task)).WaitAsync(Patience);
+        Assert.False(lease.CheckLease());
+        Assert.True(await lease.Acquire());
+    }
+
+    [Fact]
+    public async Task Termination_waits_for_a_release_in_flight()
+    {
+        var (formation, _) = await usual.Whole();
+        var system = Start(formation, "own { heartbeat-timeout = 300 s, lease-operation-timeout = 30 s }");
+        var lease = LeaseOf(system, "one");
+        Assert.True(await lease.Acquire());
+        // The latest callback runs first.
+        system.RegisterOnTermination(() => lease.Release());
+
+        await system.Terminate();
+
+        await Until(LeaseOf(Start(formation), "other").Acquire, "it is free");
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    [Trait("Tier", "Slow")]
+    public async Task After_a_split_only_a_side_with_the_lease_survives(bool isTaken, int survivors)
+    {
+        var (formation, _) = await usual.Whole();
+        using var map = new FailoverClient(formation.Node(Entry).Http);
+        if (isTaken)
+            await map.PutAsync($"lock:{_name}", "a third side has it");
+        var settings = $$"""
+            akka.loglevel = OFF
+            akka.remote.dot-netty.tcp.applied-adapters = [trttl]
+            akka.cluster.split-brain-resolver {
+              active-strategy = lease-majority
+              stable-after = 3 s
+              down-all-when-unstable = off
+              lease-majority { lease-implementation = own, lease-name = "{{_name}}" }
+            }
+            """;
+        Cluster[] sides = [Cluster.Get(Start(formation, settings)), Cluster.Get(Start(formation, settings))];
+        foreach (var side in sides)
+            await side.JoinAsync(sides[0].SelfAddress).WaitAsync(Patience);
+
+        foreach (var (side, other) in sides.Zip(sides.Reverse()))
+            await ((IRemoteActorRefProvider)side.System.Provider).Transport.ManagementCommand(
+                new SetThrottle(other.SelfAddress, ThrottleTransportAdapter.Direction.Both, Blackhole.Instance)
+            );
+
+        await Until(
+            () =>
+                Task.FromResult(
+                    sides.All(side => side.IsTerminated || side.State.Members is [{ Status: MemberStatus.Up }])
+                ),
+            "both sides have decided"
+        );
+        Assert.Equal(survivors, sides.Count(side => !side.IsTerminated));
+        Assert.NotNull(await map.GetAsync<string>($"lock:{_name}"));
+    }
+
+    [Fact]
     public void Without_the_formations_addresses_it_says_what_is_missing()
     {
         var system = ActorSystem.Create("lease", $$"""own { lease-class = "{{ClassName}}" }""");
@@ -76,9 +184,10 @@ public sealed class AkkaLeaseTests(UsualFormation usual) : IDisposable
     private static string ClassName =>
         $"{typeof(FailoverLease).FullName}, {typeof(FailoverLease).Assembly.GetName().Name}";
 
-    private Lease LeaseOf(ActorSystem system, string owner) => LeaseProvider.Get(system).GetLease(_name, "own", owner);
+    private Lease LeaseOf(ActorSystem system, string owner, string suffix = "") =>
+        LeaseProvider.Get(system).GetLease(_name + suffix, "own", owner);
 
-    private ActorSystem Start(LocalFormation formation)
+    private ActorSystem Start(LocalFormation formation, string settings = "")
     {
         var nodes = string.Join(", ", formation.Nodes.Select(node => $"\"{node.Http}\""));
         var system = ActorSystem.Create(
@@ -97,6 +206,7 @@ public sealed class AkkaLeaseTests(UsualFormation usual) : IDisposable
                   remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
                   cluster.singleton { use-lease = own, lease-retry-interval = 100 ms }
                 }
+                {{settings}}
                 """
             )
         );

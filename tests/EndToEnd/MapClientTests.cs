@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
 using Failover.Client;
 using Failover.Node;
 using Microsoft.AspNetCore.Builder;
@@ -166,6 +168,92 @@ public sealed class MapClientTests(UsualFormation usual)
         {
             formation.Thaw(frozen);
         }
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Behind_one_address_a_frozen_node_costs_neither_a_lock_nor_a_watch()
+    {
+        var (formation, cluster) = await usual.Whole();
+        var (address, primary) = (formation.Node(Entry).Http, formation.Node(cluster.Primary()!).Http);
+        var backend = new Uri(address).Port;
+        // Chooses a node for each connection, as a Kubernetes Service does.
+        var balancer = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = async (_, cancel) =>
+            {
+                var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+                await socket.ConnectAsync(IPAddress.Loopback, backend, cancel);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        };
+        using var client = new FailoverClient(
+            new FailoverClientOptions
+            {
+                Nodes = [address],
+                Handler = balancer,
+                RouteByKey = false,
+            }
+        );
+        using var patience = new CancellationTokenSource(Patience);
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => client.GetAsync<int>(_key)));
+        await using var held = await new MapLocks(client).AcquireAsync(_key, TimeSpan.FromSeconds(15));
+        await using var seen = client.WatchAsync<string>($"lock:{_key}", patience.Token).GetAsyncEnumerator();
+        Assert.True(await seen.MoveNextAsync());
+        var acquired = seen.Current!;
+
+        formation.Freeze(Entry);
+        backend = new Uri(primary).Port;
+        try
+        {
+            Assert.True(await seen.MoveNextAsync());
+
+            // The watch has delivered a renewal, and not the expiry.
+            Assert.Equal(acquired.Value, seen.Current?.Value);
+            Assert.False(held.Lost.IsCancellationRequested);
+        }
+        finally
+        {
+            formation.Thaw(Entry);
+        }
+    }
+
+    [Fact]
+    public async Task The_cache_takes_any_key_and_values_above_the_limit()
+    {
+        var (formation, _) = await usual.Whole();
+        using var client = new FailoverClient(Addresses(formation));
+        var cache = new MapCache(client, _key);
+        (string Key, int Bytes)[] entries =
+        [
+            ("a\0b", 1),
+            ("a\0c", 1),
+            (new('k', 1024), 1),
+            (new('語', 341), 1),
+            (new('k', 100_000), 1),
+            ("large", 800_000),
+            (new('k', 2000), 7_000_000),
+        ];
+
+        foreach (var (key, bytes) in entries)
+        {
+            var value = RandomNumberGenerator.GetBytes(bytes);
+            Assert.Null(await cache.GetAsync(key));
+            await cache.SetAsync(key, value, new());
+            Assert.Equal(value, await cache.GetAsync(key));
+        }
+        Assert.NotNull(await client.WatchAsync<object>($"{_key}a\0b").FirstAsync());
+        foreach (var (key, _) in entries)
+            await cache.RemoveAsync(key);
+
+        Assert.Equal(
+            MapChangeKind.Complete,
+            await client
+                .WatchChangesAsync<object>(_key)
+                .Select(c => c.Kind)
+                .FirstAsync(kind => kind is MapChangeKind.Complete or MapChangeKind.Written)
+        );
     }
 
     [Fact]
