@@ -3,6 +3,9 @@
 
 // A program may serve its node below a path.
 const base = location.pathname.replace(/\/+$/, '');
+// A node announces its address with that path. The other site's addresses come without one.
+const pageOf = node => `${node.http.replace(/\/+$/, '')}/`;
+const sitePageOf = address => `${address}${base}/`;
 const asksForToken = 'token' in document.body.dataset;
 const token = () => sessionStorage.getItem('failover-token');
 
@@ -26,12 +29,12 @@ async function read(path) {
 // Another origin's answer cannot be read, but it shows that somebody is there. Then the whole page moves: it has all its buttons
 // there, and no node has to open itself to pages of others. The token stays behind; the next node asks for it.
 async function moveOn(cluster, since) {
-  const nodes = cluster.nodes.filter(node => node.http && node.node !== cluster.self).map(node => ({ name: node.node, address: node.http }));
-  const others = (cluster.site?.otherNodes ?? []).map(address => ({ name: 'the other site', address }));
-  for (const { address } of [...nodes, ...others]) {
+  const nodes = cluster.nodes.filter(node => node.http && node.node !== cluster.self).map(pageOf);
+  const others = (cluster.site?.otherNodes ?? []).map(sitePageOf);
+  for (const page of [...nodes, ...others]) {
     try {
-      await fetch(`${address}${base}/liveness`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(1500) });
-      location.replace(`${address}${base}/#left=${encodeURIComponent(cluster.self)}&at=${since.getTime()}`);
+      await fetch(`${page}liveness`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(1500) });
+      location.replace(`${page}#left=${encodeURIComponent(cluster.self)}&at=${since.getTime()}`);
       return true;
     } catch { /* Dead as well: the next one. */ }
   }

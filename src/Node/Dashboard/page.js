@@ -54,13 +54,14 @@ function show(tone, lines) {
 }
 
 const host = address => address.replace(/^\w+:\/\//, '');
-const links = targets => targets.flatMap(([name, address], index) => [index ? ', ' : '', h('a', { href: `${address}${base}/` }, name)]);
+const links = targets => targets.flatMap(([name, href], index) => [index ? ', ' : '', h('a', { href }, name)]);
+const siteLink = address => [host(address), sitePageOf(address)];
 
 function drawNode(node, cluster, history, now) {
   const state = stateOf(node, cluster, history, now);
   const isSelf = node.node === cluster.self;
   return h('article', { id: `node-${node.node}`, class: state.tone },
-    h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: `${node.http}${base}/` }, node.node) : node.node),
+    h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: pageOf(node) }, node.node) : node.node),
     h('p', {}, state.word.charAt(0).toUpperCase() + state.word.slice(1), node.maintenance ? ' · in maintenance' : ''),
     h('small', {}, isSelf ? 'This node' : `Round trip ${node.roundTripMs === undefined ? 'unknown' : `${node.roundTripMs.toFixed(1)} ms`}`),
     h('details', {}, h('summary', {}, 'Actions'), h('div', { class: 'buttons' }, actionsOn(node, cluster).map(button))));
@@ -83,7 +84,7 @@ function drawSites(site, now) {
   const silent = isSilent(site);
   const behind = site.lag === null ? 'nobody knows how far behind' : `${count(site.lag)} entries behind`;
   const card = (name, tone, text, addresses) => h('article', { class: tone }, h('h3', {}, `Site ${name}`), h('p', {}, text),
-    addresses?.length ? h('p', {}, 'Look there: ', links(addresses.map(address => [host(address), address]))) : null);
+    addresses?.length ? h('p', {}, 'Look there: ', links(addresses.map(siteLink))) : null);
   const serves = seen.cluster.partitions.every(partition => partition.serving);
   const other = silent ? `does not answer ${since(site.lastHeard === null ? null : new Date(now - site.lastHeard * 1000), now)}` : site.following ? 'active' : `follows, ${behind}`;
   $('sites').replaceChildren(
@@ -158,7 +159,7 @@ async function lost() {
   if (!isAlone) show('bad', [{ text: `${self} does not answer ${since(silentSince, now)}.`, hint: 'This page asks the other nodes …' }]);
   isAlone = !await moveOn(seen.cluster, silentSince);
   if (isAlone)
-    show('bad', [{ text: `${self} does not answer ${since(silentSince, new Date())}, and this page reaches no other node.`, hint: ['Try them yourself: ', ...links([...nodes.filter(node => node.http).map(node => [node.node, node.http]), ...(site?.otherNodes ?? []).map(address => [host(address), address])]), '. The page goes on asking.'] }]);
+    show('bad', [{ text: `${self} does not answer ${since(silentSince, new Date())}, and this page reaches no other node.`, hint: ['Try them yourself: ', ...links([...nodes.filter(node => node.http).map(node => [node.node, pageOf(node)]), ...(site?.otherNodes ?? []).map(siteLink)]), '. The page goes on asking.'] }]);
 }
 
 // Only nodes that run the log pipeline serve this.
