@@ -21,6 +21,7 @@ internal sealed class HttpAddress
     private readonly bool _isRedisSecure;
     private readonly ConnectionLimit _httpClients;
     private readonly ConnectionLimit _redisClients;
+    private ListenOptions[] _nodeEndpoints = [];
     private ListenOptions? _listening;
     private ListenOptions? _listeningToRedis;
 
@@ -86,6 +87,7 @@ internal sealed class HttpAddress
         server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)http.KeyBytes * 3 + 1024);
         foreach (var url in _urls.Select(BindingAddress.Parse).Where(url => url.Port != http.Port))
             ListenFor(server, url);
+        var earlier = ApplicationPorts.EndpointsOf(server).Count;
         // Any free port is as good as one of the program's own.
         if (http.Port > 0 || _listening is null)
             server.Listen(
@@ -127,7 +129,12 @@ internal sealed class HttpAddress
                     );
                 }
             );
+        _nodeEndpoints = [.. ApplicationPorts.EndpointsOf(server).Skip(earlier)];
     }
+
+    /// <summary>Must run after all other configuration of the server, because the application's own endpoints take precedence.</summary>
+    public void ListenOnApplicationPorts(KestrelServerOptions server) =>
+        ApplicationPorts.Listen(server, _nodeEndpoints);
 
     /// <summary>Whether a server at the other host answers at this one, too.</summary>
     private static bool IsSameHost(string host, string other) => host == other || NodeSettings.IsAny(other);
