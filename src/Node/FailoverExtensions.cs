@@ -53,6 +53,9 @@ public static class FailoverExtensions
         services.AddSingleton<RedisConnections>(provider => provider.GetRequiredService<NodeHost>().Redis);
         services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
         services.AddOptions<KestrelServerOptions>().Configure<HttpAddress>((server, address) => address.Listen(server));
+        services
+            .AddOptions<KestrelServerOptions>()
+            .PostConfigure<HttpAddress>((server, address) => address.ListenOnApplicationPorts(server));
         // A log that nobody reads must not hold up the node: what does not fit is left out, and counted.
         services.Configure<ConsoleLoggerOptions>(log => log.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
         services.AddSingleton(provider => provider.GetRequiredService<NodeHost>().Service);
