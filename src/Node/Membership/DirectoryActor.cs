@@ -36,10 +36,8 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
             Voters = setup.Voters,
             Speaks = LevelRange.Own,
         };
-        var options = new DoorOptions(self, setup.Peers.Seeds(setup.Seeds.Select(s => s.ToString())))
-        {
-            Remembered = setup.Remembered,
-        };
+        var seeds = setup.Peers.Seeds(setup.Seeds.Select(s => s.ToString()), _cluster.SelfAddress.Protocol);
+        var options = new DoorOptions(self, seeds) { Remembered = setup.Remembered };
         _door = new DoorStation(new Doorkeeper(options, setup.SightOf), this);
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, Self, DoorInput.DeadlineReached.Instance);
 

@@ -37,8 +37,9 @@ internal sealed class RememberedPeers
     public bool Exist => _saved is not null;
 
     /// <summary>The configured seeds, without those of removed nodes, and all other known peers.</summary>
-    public string[] Seeds(IEnumerable<string> configured) =>
-        [.. configured.Except(AddressesOf(removed: true)).Union(AddressesOf(removed: false))];
+    /// <param name="protocol">This node's. It changes when the formation is restarted with TLS.</param>
+    public string[] Seeds(IEnumerable<string> configured, string protocol) =>
+        [.. configured.Except(AddressesOf(removed: true, protocol)).Union(AddressesOf(removed: false, protocol))];
 
     /// <exception cref="StorageException">The write failed.</exception>
     public void Update(IEnumerable<NodeInfo> met, FormationState state)
@@ -58,6 +59,8 @@ internal sealed class RememberedPeers
         _file.Save(Encoding.UTF8.GetBytes(text));
     }
 
-    private IEnumerable<string> AddressesOf(bool removed) =>
-        _peers.Values.Where(p => p.IsRemoved == removed).Select(p => p.Address);
+    private IEnumerable<string> AddressesOf(bool removed, string protocol) =>
+        _peers
+            .Values.Where(p => p.IsRemoved == removed)
+            .Select(p => Akka.Actor.Address.Parse(p.Address).WithProtocol(protocol).ToString());
 }

@@ -68,13 +68,20 @@ public sealed class JoinTests : IDisposable
             }
         );
 
-        Assert.Equal(["at-n2", "at-n4"], new RememberedPeers(file).Seeds(["at-n1", "at-n2"]));
+        // The formation may have been restarted with TLS since.
+        foreach (var protocol in (string[])["akka.tcp", "akka.ssl.tcp"])
+            Assert.Equal(
+                [At("n2", protocol), At("n4", protocol)],
+                new RememberedPeers(file).Seeds([At("n1", protocol), At("n2", protocol)], protocol)
+            );
 
         File.WriteAllText(file.Path, "damaged");
-        Assert.Equal(["at-n1"], new RememberedPeers(file).Seeds(["at-n1"]));
+        Assert.Equal([At("n1")], new RememberedPeers(file).Seeds([At("n1")], "akka.tcp"));
     }
 
-    private static NodeInfo Peer(string name) => new(new(name), new(1), [], $"at-{name}", "", "", 0, "");
+    private static string At(string host, string protocol = "akka.tcp") => $"{protocol}://failover@{host}:4053";
+
+    private static NodeInfo Peer(string name) => new(new(name), new(1), [], At(name), "", "", 0, "");
 
     private static NodeSettings Read(params string[] settings) =>
         NodeSettings.From(ConfigurationLoader.Load(null, ["failover.node=n4", .. settings]));
