@@ -35,7 +35,9 @@ public sealed class SecureClientTests : IDisposable
 
         (await CommandLine.Run("put", "color", "green", "--endpoint", url, "--ca", Authority)).Succeeded();
         var refused = await CommandLine.Run("get", "color", "--endpoint", url);
+        var plain = await CommandLine.Run("get", "color", "--endpoint", $"http://127.0.0.1:{node.Http}");
 
+        Assert.Contains("its address begins with https", plain.Error, StringComparison.Ordinal);
         Assert.Contains("issued by 'failover CA', who is not trusted here", refused.Error, StringComparison.Ordinal);
         var options = ConfigurationOptions.Parse($"127.0.0.1:{node.Redis},ssl=true");
         options.TrustIssuer(Authority);

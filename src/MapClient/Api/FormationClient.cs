@@ -135,7 +135,9 @@ internal sealed partial class FormationClient : IDisposable
                 }
 
                 unavailable = attempt.Answer ?? unavailable;
-                failures[endpoint] = attempt.Failure ?? "";
+                // The last attempt may have had no time left to find out why it fails.
+                if (_time.GetElapsedTime(start) < _options.Timeout - ShortestPause || !failures.ContainsKey(endpoint))
+                    failures[endpoint] = attempt.Failure ?? "";
                 isUncertain |= attempt.MayHaveHappened && attempt.Answer?.Problem?.Reason is null or "no-primary";
                 // A retry that knows no position says that the request may be of any age.
                 if (attempt.MayHaveHappened && stamp is not null)
@@ -294,7 +296,9 @@ internal sealed partial class FormationClient : IDisposable
 
     private Exception NobodyAnswers(Dictionary<Uri, string> failures) =>
         _options.Failure(
-            $"no node answers: {string.Join(", ", failures.Select(each => $"{Name(each.Key)} ({each.Value})"))}"
+            failures.Count == 0
+                ? $"no node answers within {_options.Timeout.TotalSeconds:0.#} s"
+                : $"no node answers: {string.Join(", ", failures.Select(each => $"{Name(each.Key)} ({each.Value})"))}"
         );
 
     /// <summary>With the path below which a program serves its node, if there is one.</summary>
