@@ -3,6 +3,7 @@ using Failover.Logs.Gateway;
 using Failover.Logs.Sources;
 using Failover.Node;
 using Failover.Node.Configuration;
+using Failover.Node.Hosting;
 using Failover.Transport.Loop;
 
 // Started as a node is: --config FILE [--set KEY=VALUE]…
@@ -21,9 +22,7 @@ try
         new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
     );
     builder.AddFailover(given["--config"].LastOrDefault(), given["--set"]).AddLogs();
-    builder.Logging.AddSimpleConsole(line => (line.SingleLine, line.TimestampFormat) = (true, "HH:mm:ss.fff "));
-    builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
-    builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+    builder.AddNodeLogging();
     // It repeats at each request for the node's health what the log has said once.
     builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
     await using var app = builder.Build();
