@@ -46,7 +46,10 @@ internal sealed partial class PartitionLedger
             return;
 
         var log = shell.Replica.InspectedLog;
-        foreach (var orphan in shell.Orphans)
+        // A later forced failover may have made an orphan part of the log again.
+        foreach (
+            var orphan in shell.Orphans.Where(o => o.Sequence > Count || _committed[(int)o.Sequence - 1].Position != o)
+        )
         {
             if ((isDeleted || !log.Agrees(orphan)) && tail?.Entries.Any(e => e.Position == orphan) != true)
                 throw new Violation("nothing is thrown away", $"{shell.Self} discards {orphan}");
