@@ -126,9 +126,13 @@ internal sealed partial class World
             .All(list =>
             {
                 var majority = FormationState.MajorityOf(list.Length);
-                return list.Count(v => v != without.Name && !MachineOf(v).Acceptor.Forgetful)
+                return list.Count(v => v != without.Name && Remembers(MachineOf(v).Acceptor, newest))
                     >= (newest.Version > 1 ? list.Length - majority + 1 : majority);
             });
+
+    /// <summary>A voter that has accepted nothing since a failed bootstrap counts as empty.</summary>
+    private static bool Remembers(AcceptorState votes, FormationState newest) =>
+        !votes.Forgetful && (votes.State is null || votes.State.Formation == newest.Formation);
 
     private bool Survives(ReplicaId replica, PartitionLedger ledger) =>
         MachineOf(replica.Node).Logs[ledger.Partition.Value].Data == replica.Data;
