@@ -34,12 +34,15 @@ public sealed class RouterActorTests : RouterStories
     }
 
     [Fact]
-    public async Task A_primary_that_has_not_been_met_yet_is_asked_as_soon_as_it_is()
+    public async Task A_primary_that_has_not_been_met_yet_is_asked_once_it_is()
     {
         Learned(App2, 1);
         var answer = Writes();
+        await Settled();
+        Replica.ExpectNoMsg(TimeSpan.Zero);
 
         Met(App2);
+        Time.Advance(TimeSpan.FromMilliseconds(100));
 
         Answers(Replica.ExpectMsg<Request.Write>().Id, Done);
         await answer;
