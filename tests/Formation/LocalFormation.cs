@@ -63,7 +63,7 @@ public sealed class LocalFormation : IAsyncDisposable
     }
 
     public Task<CommandResult> Run(params string[] command) =>
-        CommandLine.Run("dotnet", [Command, .. command, "--dir", Directory], TimeSpan.FromMinutes(1));
+        CommandLine.Run("dotnet", [Command, .. command, "--dir", Directory], TimeSpan.FromMinutes(2));
 
     public IReadOnlyList<RunningNode> Nodes =>
         JsonSerializer.Deserialize<FormationFile>(File.ReadAllText(Description), JsonSerializerOptions.Web)!.Nodes;

@@ -15,6 +15,9 @@ internal sealed class LocalFormation(string directory)
     public const string Witness = "witness";
 
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(30);
+
+    /// <summary>On a busy machine with two cores, 1,024 partitions take more than half a minute to start.</summary>
+    private static readonly TimeSpan StartPatiencePerPartition = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(25);
 
@@ -198,6 +201,7 @@ internal sealed class LocalFormation(string directory)
     )
     {
         var start = Stopwatch.GetTimestamp();
+        var patience = StartPatience + (StartPatiencePerPartition * (TryRead()?.Partitions ?? 0));
         while (true)
         {
             if (nodes.FirstOrDefault(node => !IsAlive(node)) is { } dead)
@@ -213,12 +217,12 @@ internal sealed class LocalFormation(string directory)
             ];
             if (told.Length == nodes.Count && told.FirstOrDefault(isWanted) is { } wanted)
                 return wanted;
-            if (Stopwatch.GetElapsedTime(start) > StartPatience)
+            if (Stopwatch.GetElapsedTime(start) > patience)
                 return told.FirstOrDefault(cluster =>
                         cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
                     )
                     ?? throw new CommandException(
-                        $"not ready after {StartPatience.TotalSeconds} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node answers")}; see the logs in {directory}"
+                        $"not ready after {patience.TotalSeconds:0} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node answers")}; see the logs in {directory}"
                     );
             await Task.Delay(PollEvery, cancel);
         }
