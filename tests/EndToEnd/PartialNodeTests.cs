@@ -135,8 +135,13 @@ public sealed class PartialNodeTests
         );
         await formation.Until(
             Entry,
-            cluster => cluster.AllServe(copies),
-            $"each partition has {copies} copies",
+            // A node that starts after the bootstrap receives its share by moves.
+            cluster =>
+                cluster.AllServe(copies)
+                && Enumerable.Range(0, Partitions).SelectMany(p => cluster.InSync(p)).CountBy(node => node).ToArray()
+                    is { Length: 3 } shares
+                && shares.Max(s => s.Value) - shares.Min(s => s.Value) <= 1,
+            $"each partition has {copies} copies, and each node its share",
             Patience
         );
         return formation;
