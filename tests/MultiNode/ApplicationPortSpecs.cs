@@ -22,6 +22,19 @@ public sealed class ApplicationPortSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Without_a_token_they_refuse_the_callers_that_the_nodes_own_port_serves()
+    {
+        var node = await Start(_ => { });
+        await using var app = node.App;
+        using var http = new HttpClient { DefaultRequestHeaders = { { "X-Forwarded-For", "203.0.113.7" } } };
+
+        using var open = await http.GetAsync($"http://127.0.0.1:{node.Url.Port}/config");
+        using var closed = await http.GetAsync($"http://127.0.0.1:{_ports[0]}/config");
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Forbidden), (open.StatusCode, closed.StatusCode));
+    }
+
+    [Fact]
     public async Task One_of_them_may_be_the_port_of_the_node()
     {
         await using var app = (await Start(_ => { }, $"failover.http.port = {_ports[0]}")).App;

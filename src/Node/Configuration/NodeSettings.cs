@@ -139,9 +139,8 @@ internal sealed record NodeSettings
             {
                 TokenFile = failover.Text("http.token-file"),
                 AllowedHosts = [.. failover.Texts("http.allowed-hosts")],
-                ClosesApplicationPorts =
-                    (!isOpen || failover.Int("http.port", 0, 65_535) > 0)
-                    && !failover.Bool("http.open-application-ports"),
+                IsEnabled = isOpen,
+                OpensApplicationPorts = failover.Bool("http.open-application-ports"),
             },
             PbmHost = failover.Required("pbm.host"),
             PbmPort = failover.Int("pbm.port", 0, 65_535),
@@ -310,8 +309,8 @@ internal sealed record HttpSettings(
     public string TokenFile { get; init; } = "";
     public ImmutableArray<string> AllowedHosts { get; init; } = [];
 
-    /// <summary>The application's ports are not the node's address, so without a token they serve only local callers.</summary>
-    public bool ClosesApplicationPorts { get; init; }
+    public bool IsEnabled { get; init; }
+    public bool OpensApplicationPorts { get; init; }
 
     public bool RequiresToken => AuthToken.Length > 0 || TokenFile.Length > 0;
 

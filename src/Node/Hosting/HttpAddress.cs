@@ -23,6 +23,7 @@ internal sealed class HttpAddress
     private readonly ConnectionLimit _redisClients;
     private ListenOptions[] _nodeEndpoints = [];
     private ListenOptions? _listening;
+    private ListenOptions? _own;
     private ListenOptions? _listeningToRedis;
 
     /// <exception cref="SettingsException">The certificate cannot be used.</exception>
@@ -61,6 +62,9 @@ internal sealed class HttpAddress
     /// <summary>Null if HTTP does not use TLS.</summary>
     public CertificateFile? Certificate { get; }
 
+    /// <summary>Null if the node has no listener of its own, and shares the application's.</summary>
+    public int? OwnPort => _own?.IPEndPoint?.Port;
+
     /// <summary>The address for the other nodes; the port is the real one, also when a free one was asked for.</summary>
     public Uri Url =>
         new UriBuilder(
@@ -95,7 +99,7 @@ internal sealed class HttpAddress
                 http.Port,
                 listening =>
                 {
-                    _listening = listening;
+                    _listening = _own = listening;
                     if (Certificate is not null)
                         Secure(listening);
                     listening.Use(_httpClients.Guard);

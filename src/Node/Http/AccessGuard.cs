@@ -1,4 +1,5 @@
 using System.Net;
+using Failover.Node.Hosting;
 using Microsoft.AspNetCore.Authorization;
 
 namespace Failover.Node.Http;
@@ -15,7 +16,7 @@ internal sealed record RequiredRole(AccessRole ToRead, AccessRole ToChange)
 }
 
 /// <summary>Decides who may use an endpoint. <c>SECURITY.md</c> gives the reasons.</summary>
-internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens)
+internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, HttpAddress? address = null)
 {
     /// <summary>ASP.NET Core renames <c>X-Forwarded-For</c> to <c>X-Original-For</c> when it applies it.</summary>
     private static readonly string[] ProxyHeaders =
@@ -34,14 +35,14 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens)
         StringComparer.OrdinalIgnoreCase
     );
 
-    /// <summary>Who has sent the request, for the history and the log.</summary>
+    /// <summary>The name and address of the client, for the history and the log.</summary>
     public static string Caller(HttpContext context)
     {
         var name = context.Features.Get<Credential>() is { Name: not "" } known
             ? known.Name
             : context.User.Identity?.Name;
-        var address = context.Connection.RemoteIpAddress;
-        return $"{name ?? "a client"} at {(address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)?.ToString() ?? "an unknown address"}";
+        var remote = context.Connection.RemoteIpAddress;
+        return $"{name ?? "a client"} at {(remote is { IsIPv4MappedToIPv6: true } ? remote.MapToIPv4() : remote)?.ToString() ?? "an unknown address"}";
     }
 
     /// <exception cref="ProblemException">The request is refused.</exception>
@@ -56,7 +57,7 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens)
         if (tokens.AreRequired || needed == AccessRole.None || HasApplicationPolicy(endpoint))
             return credential;
 
-        if (IsOnApplicationPort(context.Connection) && !IsApplications(endpoint) && !IsDirectAndLocal(context))
+        if (IsOnClosedPort(context.Connection) && !IsApplications(endpoint) && !IsDirectAndLocal(context))
             throw Forbidden(
                 "public-port",
                 "on the application's port this route serves only direct local callers; use the node's own port, set failover.http.auth-token, or set failover.http.open-application-ports = on"
@@ -137,10 +138,15 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens)
             );
     }
 
-    private bool IsOnApplicationPort(ConnectionInfo connection) =>
-        settings.Http.ClosesApplicationPorts
-        && connection.LocalPort is var port
-        && (port == 0 || (port != settings.Http.Port && port != settings.PbmPort));
+    /// <summary>A port that is also the node's only address stays open. A Unix socket has the port 0.</summary>
+    private bool IsOnClosedPort(ConnectionInfo connection)
+    {
+        var (http, port) = (settings.Http, connection.LocalPort);
+        var own = http.Port > 0 ? http.Port : address?.OwnPort;
+        return !http.OpensApplicationPorts
+            && (own is not null || !http.IsEnabled)
+            && (port == 0 || (port != own && port != settings.PbmPort));
+    }
 
     /// <summary>
     /// DNS rebinding: a page whose name has come to resolve to loopback is its own origin here. Other clients may use any name, as
