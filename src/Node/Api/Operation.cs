@@ -5,7 +5,7 @@ internal abstract record Operation
 {
     private Operation() { }
 
-    /// <summary>Who has asked, for the history.</summary>
+    /// <summary>The operator's name and address, for the history.</summary>
     public string? By { get; init; }
 
     public sealed record Switchover(PartitionId? Partition, NodeId? To) : Operation;

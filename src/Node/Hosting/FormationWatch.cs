@@ -35,7 +35,7 @@ internal sealed partial class FormationWatch(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         await Task.WhenAll(
             Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
-            Repeat("Listing tail files", UpdateAlarmsEvery, UpdateAlarms, stop.Token),
+            Repeat("Updating alarms", UpdateAlarmsEvery, UpdateAlarms, stop.Token),
             Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
         );
     }

@@ -1,6 +1,6 @@
 namespace Failover.Transport.Clients;
 
-/// <summary>What a client may do. Each role includes those before it.</summary>
+/// <summary>The permissions of a client. Each role includes those before it.</summary>
 internal enum AccessRole
 {
     None,

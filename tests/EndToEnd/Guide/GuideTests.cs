@@ -92,7 +92,7 @@ public sealed partial class GuideTests : IAsyncLifetime
         var (before, lost) = (Runs.Length, Runs[^1]);
         await _machines[int.Parse(lost["node-".Length..], CultureInfo.InvariantCulture)]
             .Run("kill -KILL $(cat /run/failover.main)");
-        // What follows the write may address the killed node.
+        // The later commands of the block may address the killed node.
         var put = write[..write.IndexOf('\n', write.IndexOf("failover put", StringComparison.Ordinal))];
         await _machines[0].Run(put.Replace("green", "red", StringComparison.Ordinal));
 
