@@ -1,14 +1,14 @@
-# Three equal nodes on one machine, each in a container. HTTP on 127.0.0.1:8080, 8081 and 8082.
+# Three identical nodes in containers on one machine, with HTTP on 127.0.0.1:8080, 8081 and 8082.
 #   docker compose -f deploy/containers/compose.yaml up --build
 # This survives the loss of a process, not of the machine.
 
 x-node: &node
   image: failover-node:0.3.0
-  # node-0 builds the image; it is in no registry.
+  # node-0 builds the image; it is not published to a registry.
   pull_policy: never
   # Unlike on-failure, this also starts the nodes after a reboot.
   restart: unless-stopped
-  # Longer than handing over every primary takes.
+  # Long enough to hand over all primary roles.
   stop_grace_period: 20s
 
 services:

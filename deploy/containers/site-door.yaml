@@ -1,4 +1,5 @@
-# Where the other site reaches this one, ready or not. Let only that site in, or set http.auth-token and site.auth-token.
+# The address at which the other site reaches this one, including pods that are not ready.
+# Restrict access to that site, or set http.auth-token and site.auth-token.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# What turns the nodes of kubernetes.yaml into one of two sites. docs/operations.md explains the settings.
+# A patch that turns the nodes of kubernetes.yaml into one of two sites. See docs/two-sites.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -14,12 +14,12 @@ spec:
             - failover.site={name=$(name), first=$(first), follow=["$(follow)"], witness=/mnt/witness, takeover=automatic}
           envFrom:
             - configMapRef: { name: site }
-          # A site that follows serves no requests, and must be drained and updated node by node all the same.
+          # A following site serves no requests, but its pods must become ready so that drains and rolling updates can proceed.
           readinessProbe:
             httpGet: { path: "/health?local=true" }
           volumeMounts:
             - { name: witness, mountPath: /mnt/witness }
       volumes:
-        # The same directory at both sites, best in a third place. User 1654 writes there.
+        # Both sites mount the same directory, preferably from a third location. It must be writable by user 1654.
         - name: witness
           nfs: { server: witness.example.com, path: /failover }

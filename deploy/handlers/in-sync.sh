@@ -1,13 +1,13 @@
-# Which nodes hold all that was acknowledged: a node that is missing here must not lead. The formation's own map remembers it, for a
-# majority guards the map, and a former primary cannot change it behind its successor's back.
+# Tracks the nodes whose servers have every acknowledged write; no other node may be promoted. The list is kept in the formation's
+# store, where conditional writes prevent a former primary from overwriting its successor's list.
 
-# The last line that a handler prints is the reason in `failover status`.
+# The last line of a handler's output appears as the reason in `failover status`.
 fail() {
     echo "$*"
     exit 1
 }
 
-# The token comes on standard input, so that no other user sees it in the list of processes. The node is never behind a proxy.
+# The token is passed on standard input to keep it out of the process list. The local node is never reached through a proxy.
 map() {
     if [ -r "${FAILOVER_CA:-}" ]; then set -- --cacert "$FAILOVER_CA" "$@"; fi
     printf 'Authorization: Bearer %s\n' "$FAILOVER_TOKEN" |
@@ -16,7 +16,7 @@ map() {
 
 version_in() { echo "$1" | sed -n 's/.*"version":\([0-9]*\).*/\1/p'; }
 
-# Sets `in_sync` to the nodes, and `led` to the epoch in which they were remembered. Both are empty if nobody has led yet.
+# Sets `in_sync` to the nodes, and `led` to the epoch that recorded them. Both are empty if there has never been a primary.
 recall() {
     answer=$(map 2>&1) || fail "the map does not answer: $(echo "$answer" | head -n 1)"
     case $answer in *'"reason":"not-found"'* | *'"value":"'*) ;; *) fail "the map cannot be read: $answer" ;; esac
@@ -25,7 +25,7 @@ recall() {
     led=${in_sync%% *} in_sync=${in_sync#* }
 }
 
-# Remembers these nodes. Fails if anybody else has done so since `recall`.
+# Records the given nodes. Fails if the list has changed since `recall`.
 remember() {
     if [ "$led $in_sync" = "$FAILOVER_EPOCH $*" ]; then return; fi
     if [ -n "$version" ]; then condition="If-Match: $version"; else condition="If-None-Match: *"; fi
@@ -33,5 +33,5 @@ remember() {
     version=$(version_in "$answer") led=$FAILOVER_EPOCH in_sync=$*
 }
 
-# Whether a word is in a list.
+# Tests whether list $1 contains word $2.
 has() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac }

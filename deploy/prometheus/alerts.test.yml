@@ -6,7 +6,7 @@ rule_files:
 evaluation_interval: 5s
 
 tests:
-  - name: a failover is told once, and is no outage
+  - name: a failover fires one alert and is not an outage
     interval: 5s
     input_series:
       - series: 'failover_partition_serving{job="failover", formation="f", partition="0", instance="a"}'
@@ -24,8 +24,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: info, formation: f }
             exp_annotations:
-              summary: "f failed over by itself"
-              description: "`failover history` has the evidence."
+              summary: "f had an automatic failover"
+              description: "Run `failover history` for the cause."
 
   - name: a partition without a primary
     interval: 5s
@@ -43,10 +43,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, formation: f, partition: "3" }
             exp_annotations:
-              summary: "partition 3 of f has had no primary that serves for 5 s"
-              description: "A failover takes a fraction of a second. `failover status` shows who is missing: a majority of the voters, or every in-sync replica."
+              summary: "partition 3 of f has had no serving primary for 5 s"
+              description: "A failover normally takes less than a second. Run `failover status` to see whether a majority of the voters or every in-sync replica is down."
 
-  - name: a node is gone and with it the second copy
+  - name: a node with the second copy is down
     interval: 5s
     input_series:
       - series: 'up{job="failover", formation="f", instance="a"}'
@@ -61,19 +61,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: failover, formation: f, instance: b }
             exp_annotations:
-              summary: "b of f does not answer"
-              description: "Start it again: it catches up and joins by itself. It does not serve on its own memory."
+              summary: "b of f is unreachable"
+              description: "Restart the node. It catches up and rejoins automatically, and does not resume its former role on its own."
       - eval_time: 45s
         alertname: FailoverNoSecondCopy
         exp_alerts:
           - exp_labels: { severity: warning, formation: f, partition: "0" }
             exp_annotations:
-              summary: "partition 0 of f has one copy: the next loss is not covered"
+              summary: "partition 0 of f has only one in-sync replica and cannot tolerate its loss"
       - eval_time: 45s
         alertname: FailoverFormationSilent
         exp_alerts: []
 
-  - name: entries that a forced failover left behind
+  - name: a forced failover loses writes
     interval: 5s
     input_series:
       - series: 'messages_lost_total{job="failover", formation="f", instance="a"}'
@@ -84,7 +84,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: failover, formation: f, instance: a }
             exp_annotations:
-              summary: "a gave up entries that a forced failover left behind"
+              summary: "a had committed writes that the new primary lacks; review its tail files"
 
   - name: the data outgrows the memory
     interval: 5s
@@ -102,10 +102,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, formation: f, job: failover, partition: "0", instance: a }
             exp_annotations:
-              summary: "partition 0 takes most of the memory that it may take on a"
-              description: "Past the limit, writes that add data are refused. Delete some, or give every node more memory."
+              summary: "partition 0 uses more than 80% of its memory limit on a"
+              description: "At the limit, writes that add data are rejected. Delete keys, or give every data node more memory."
 
-  - name: one node cannot reach the primary, keeps a tail file and has other settings
+  - name: one node cannot reach the primary, and has a tail file and different settings
     interval: 5s
     input_series:
       - series: 'failover_outage_partitions{job="failover", formation="f", cause="no-reply", instance="a"}'
@@ -122,7 +122,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, formation: f, cause: no-reply }
             exp_annotations:
-              summary: "requests fail for 12 partitions of f: no-reply"
+              summary: "requests are failing for 12 partitions of f: no-reply"
               description: "`failover status` and GET /health give the cause and the remedy."
       - eval_time: 20s
         alertname: FailoverRequestsFail
@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: failover, formation: f, instance: a }
             exp_annotations:
-              summary: "a keeps writes that are missing from the store; `failover status` names the files"
+              summary: "a has tail files with writes that are missing from the store; `failover status` lists the files"
       - eval_time: 30m
         alertname: FailoverSettingsDiffer
         exp_alerts: []
@@ -141,4 +141,4 @@ tests:
         exp_alerts:
           - exp_labels: { severity: info, formation: f }
             exp_annotations:
-              summary: "settings have differed between the nodes of f for an hour; `failover status` names them"
+              summary: "settings have differed between the nodes of f for an hour; `failover status` lists them"

@@ -1,144 +1,144 @@
-# What a person should look at, for every formation that is scraped under the job "failover" with a label "formation".
+# Alerts for every formation that is scraped under the job "failover" with a "formation" label.
 #   promtool check rules alerts.yml
 #   promtool test rules alerts.test.yml
-# docs/operations.md says what to do about each.
+# See docs/monitoring.md#alerts.
 
 groups:
   - name: failover
     rules:
       - alert: FailoverNotServing
-        # Any node knows whether a primary serves; a node that is cut off may not, so the best answer counts.
+        # A partitioned node may not see the primary, so use the maximum over all nodes.
         expr: max by (formation, partition) (failover_partition_serving{job="failover"}) == 0
         for: 5s
         labels: { severity: critical }
         annotations:
-          summary: "partition {{ $labels.partition }} of {{ $labels.formation }} has had no primary that serves for 5 s"
-          description: "A failover takes a fraction of a second. `failover status` shows who is missing: a majority of the voters, or every in-sync replica."
+          summary: "partition {{ $labels.partition }} of {{ $labels.formation }} has had no serving primary for 5 s"
+          description: "A failover normally takes less than a second. Run `failover status` to see whether a majority of the voters or every in-sync replica is down."
 
       - alert: FailoverRequestsFail
-        # The worst node counts: its clients fail even if the others are served.
+        # Use the worst node: its clients fail even if those of other nodes do not.
         expr: max by (formation, cause) (failover_outage_partitions{job="failover"}) > 0
         for: 5s
         labels: { severity: critical }
         annotations:
-          summary: "requests fail for {{ $value }} partitions of {{ $labels.formation }}: {{ $labels.cause }}"
+          summary: "requests are failing for {{ $value }} partitions of {{ $labels.formation }}: {{ $labels.cause }}"
           description: "`failover status` and GET /health give the cause and the remedy."
 
       - alert: FailoverTailFiles
         expr: failover_tail_files{job="failover"} > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} keeps writes that are missing from the store; `failover status` names the files"
+          summary: "{{ $labels.instance }} has tail files with writes that are missing from the store; `failover status` lists the files"
 
       - alert: FailoverSettingsDiffer
         expr: max by (formation) (failover_differing_settings{job="failover"}) > 0
         for: 1h
         labels: { severity: info }
         annotations:
-          summary: "settings have differed between the nodes of {{ $labels.formation }} for an hour; `failover status` names them"
+          summary: "settings have differed between the nodes of {{ $labels.formation }} for an hour; `failover status` lists them"
 
       - alert: FailoverFormationSilent
         expr: sum by (formation) (up{job="failover"}) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "no node of {{ $labels.formation }} answers"
+          summary: "all nodes of {{ $labels.formation }} are unreachable"
 
       - alert: FailoverNodeDown
         expr: up{job="failover"} == 0
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.formation }} does not answer"
-          description: "Start it again: it catches up and joins by itself. It does not serve on its own memory."
+          summary: "{{ $labels.instance }} of {{ $labels.formation }} is unreachable"
+          description: "Restart the node. It catches up and rejoins automatically, and does not resume its former role on its own."
 
       - alert: FailoverNoSecondCopy
-        # With more than two data nodes, write their number here.
+        # With more than two copies, raise the threshold to their number.
         expr: max by (formation, partition) (failover_in_sync_replicas{job="failover"}) < 2
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "partition {{ $labels.partition }} of {{ $labels.formation }} has one copy: the next loss is not covered"
+          summary: "partition {{ $labels.partition }} of {{ $labels.formation }} has only one in-sync replica and cannot tolerate its loss"
 
       - alert: FailoverHappened
-        # Who decided and who took over both count it, so a sum would be too much.
+        # Both the deciding node and the new primary count a failover, so a sum would count it twice.
         expr: max by (formation) (increase(failover_events_total{job="failover", kind="failover"}[10m])) > 0
         labels: { severity: info }
         annotations:
-          summary: "{{ $labels.formation }} failed over by itself"
-          description: "`failover history` has the evidence."
+          summary: "{{ $labels.formation }} had an automatic failover"
+          description: "Run `failover history` for the cause."
 
       - alert: FailoverAlarm
         expr: max by (formation) (failover_alarms{job="failover"}) > 0
         for: 5s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.formation }} raises an alarm; `failover status` names it"
-          description: "A partition fails over again and again, or a node reports trouble."
+          summary: "{{ $labels.formation }} has an active alarm; `failover status` shows it"
+          description: "Typical causes are repeated failovers, tail files, a replica that stays out of sync, and clock drift."
 
       - alert: FailoverNodeProblem
         expr: failover_node_problems{job="failover"} > 0
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} reports {{ $value }} problems; GET /health there names them"
+          summary: "{{ $labels.instance }} reports {{ $value }} problems; GET /health on that node lists them"
 
       - alert: FailoverApplicationUnhealthy
         expr: failover_application_healthy{job="failover"} == 0
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "the health command of {{ $labels.instance }} fails; GET /health there has its last line"
+          summary: "the health check on {{ $labels.instance }} is failing; GET /health on that node gives the reason"
 
       - alert: FailoverEntriesGivenUp
         expr: increase(messages_lost_total{job="failover"}[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} gave up entries that a forced failover left behind"
+          summary: "{{ $labels.instance }} had committed writes that the new primary lacks; review its tail files"
 
       - alert: FailoverPausedForLong
         expr: max by (formation) (failover_paused{job="failover"}) == 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "automatic failover of {{ $labels.formation }} has been paused for an hour; `failover resume`"
+          summary: "automatic failover of {{ $labels.formation }} has been paused for an hour; run `failover resume`"
 
       - alert: FailoverReplicaFallsBehind
         expr: min_over_time(failover_replica_lag_entries{job="failover"}[2m]) > 1000
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.node }} has lacked more than 1,000 entries of partition {{ $labels.partition }} for two minutes, says {{ $labels.instance }}"
+          summary: "{{ $labels.node }} has been more than 1,000 entries behind in partition {{ $labels.partition }} for two minutes, as reported by {{ $labels.instance }}"
 
       - alert: FailoverHeartbeatsLate
         # A quarter of a second is ten heartbeats with the default interval of 25 ms.
         expr: min_over_time(leader_heartbeat_age_seconds{job="failover"}[30s]) > 0.25
         labels: { severity: warning }
         annotations:
-          summary: "the primary's heartbeats reach {{ $labels.instance }} late: threads or the network are delayed"
+          summary: "the primary's heartbeats reach {{ $labels.instance }} late; check for CPU starvation and network delay"
 
       - alert: FailoverDiskSlow
         expr: histogram_quantile(0.99, sum by (formation, instance, le) (rate(failover_log_fsync_duration_seconds_bucket{job="failover"}[5m]))) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "one sync in a hundred on {{ $labels.instance }} takes longer than 0.1 s; every write waits for it"
+          summary: "p99 fsync latency on {{ $labels.instance }} exceeds 100 ms, which delays writes"
 
       - alert: FailoverNearlyFull
         expr: failover_store_bytes{job="failover"} > 0.8 * failover_store_limit_bytes{job="failover"}
         labels: { severity: warning }
         annotations:
-          summary: "partition {{ $labels.partition }} takes most of the memory that it may take on {{ $labels.instance }}"
-          description: "Past the limit, writes that add data are refused. Delete some, or give every node more memory."
+          summary: "partition {{ $labels.partition }} uses more than 80% of its memory limit on {{ $labels.instance }}"
+          description: "At the limit, writes that add data are rejected. Delete keys, or give every data node more memory."
 
       - alert: FailoverLogsWait
         expr: min_over_time(failover_logs_waiting{job="failover"}[1m]) > 1000
         labels: { severity: warning }
         annotations:
-          summary: "more than 1,000 log events of {{ $labels.formation }} have been waiting for a minute, says {{ $labels.instance }}"
-          description: "`failover logs status` shows who stores them, and whether broker and store answer."
+          summary: "more than 1,000 log events of {{ $labels.formation }} have been waiting for a minute, as reported by {{ $labels.instance }}"
+          description: "`failover logs status` shows which node stores them, and whether the broker and the store are reachable."
 
       - alert: FailoverLogsFail
         expr: failover_logs_failing_seconds{job="failover"} > 60
         labels: { severity: warning }
         annotations:
-          summary: "the log pipeline on {{ $labels.instance }} has failed for a minute ({{ $labels.circuit }}); `failover logs status` says why"
+          summary: "the log pipeline on {{ $labels.instance }} has been failing for a minute ({{ $labels.circuit }}); `failover logs status` gives the reason"

@@ -10,7 +10,7 @@ rule_files:
 
 scrape_configs:
   - job_name: failover
-    # With failover.http.auth-token, /metrics wants the token, too:
+    # If the nodes require tokens, /metrics needs one with the read role:
     # authorization:
     #   credentials_file: /etc/prometheus/failover-token
     static_configs:

@@ -1,12 +1,12 @@
 #!/bin/sh
-# An application handler: makes worker.sh the primary on this node, or stops it. See docs/operations.md, "Failover for your own application".
-# Called again and again with the same role, so it does nothing when there is nothing to do.
-#   handler.sh DIRECTORY     shared by all nodes, or of this node alone
+# An application handler: runs worker.sh while this node is primary. See docs/applications.md#handlers.
+# The node calls it repeatedly with the same role, so it must be idempotent.
+#   handler.sh DIRECTORY     the directory may be shared by all nodes, or local to this one
 set -eu
 directory=${1:?usage: handler.sh DIRECTORY}
 started=$directory/$FAILOVER_NODE.worker
 
-# Prints the process and the epoch of the worker that runs here.
+# Prints the PID and the epoch of this node's running worker.
 worker() {
     [ -s "$started" ] && read -r pid epoch <"$started" && kill -0 "$pid" 2>/dev/null && echo "$pid $epoch"
 }

@@ -1,7 +1,7 @@
 #!/bin/sh
-# The application: adds a line to DIRECTORY/work several times a second, as long as it is the newest primary. The epoch is its fencing
-# token: the directory remembers the largest one, and a worker with a smaller one must stop. So a worker that was left behind,
-# because its node was killed, does no harm once the next one has started.
+# The sample application: appends a line to DIRECTORY/work several times per second while it is the newest primary. The epoch is its
+# fencing token: the directory records the highest one, and a worker with a lower one stops. A worker that was orphaned when its
+# node was killed therefore cannot write once its successor has started.
 set -eu
 directory=$1 node=$2 epoch=$3
 token=$directory/token

@@ -1,4 +1,4 @@
-// Bills somebody ten times a second, on one of three nodes: docs/service.md says how to start them.
+// Writes a billing entry ten times per second, on one of three nodes. See docs/service.md for how to start them.
 using System.Globalization;
 using Failover.Node;
 
@@ -10,7 +10,7 @@ var app = builder.Build();
 app.MapFailover();
 app.Run();
 
-/// <summary>Runs on the primary, and nowhere else.</summary>
+/// <summary>Runs only on the primary.</summary>
 internal sealed class Billing(Ledger ledger) : IPrimaryService
 {
     public async Task RunAsync(PrimaryTerm term)
@@ -22,8 +22,8 @@ internal sealed class Billing(Ledger ledger) : IPrimaryService
 }
 
 /// <summary>
-/// A shared file that takes entries of the newest primary only. In a database it is one statement:
-/// <c>update ledger set epoch = @epoch, … where epoch &lt;= @epoch</c>. No row changed means refused.
+/// A shared file that accepts entries only from the newest primary. In a database, this fencing is one statement:
+/// <c>update ledger set epoch = @epoch, … where epoch &lt;= @epoch</c>. If no row changes, the write was rejected.
 /// </summary>
 internal sealed class Ledger(string path)
 {

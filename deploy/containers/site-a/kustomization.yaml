@@ -1,4 +1,4 @@
-# The first of two sites, each a Kubernetes cluster of its own: kubernetes.yaml, and what a site needs besides.
+# The first of two sites, each in its own Kubernetes cluster: kubernetes.yaml plus the site settings.
 #   kubectl kustomize --load-restrictor LoadRestrictionsNone deploy/containers/site-a | kubectl --context a apply -f -
 resources: [../kubernetes.yaml, ../site-door.yaml]
 patches:

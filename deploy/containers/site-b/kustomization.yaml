@@ -1,4 +1,4 @@
-# The second of two sites, each a Kubernetes cluster of its own: kubernetes.yaml, and what a site needs besides.
+# The second of two sites, each in its own Kubernetes cluster: kubernetes.yaml plus the site settings.
 #   kubectl kustomize --load-restrictor LoadRestrictionsNone deploy/containers/site-b | kubectl --context b apply -f -
 resources: [../kubernetes.yaml, ../site-door.yaml]
 patches:

@@ -1,4 +1,4 @@
-# What the scripts share.
+# Functions shared by the handler scripts.
 directory=$(dirname "$0")
 . "$directory/handler.conf"
 . "$directory/../in-sync.sh"
@@ -7,11 +7,11 @@ PGCONNECT_TIMEOUT=3
 export PATH PGCONNECT_TIMEOUT
 port=$(port_of "$FAILOVER_NODE")
 
-# The run that copies or rewinds the data holds this lock: see `rejoin`.
+# `rejoin` holds this lock while it copies or rewinds the data.
 exec 9>"$data.lock"
 
-# Runs SQL on this node's server, and prints the answer, or why there is none. A warning is neither. What takes longer is tried again with
-# the next call.
+# Runs SQL on this node's server and prints the result or the error, but no warnings. A statement that times out is retried by the
+# handler's next run.
 sql() {
     {
         why=$(timeout 20 psql -X -q -A -t -v ON_ERROR_STOP=1 -h "$socket" -p "$port" -U postgres -d postgres "$@" 2>&1 >&3) || {
@@ -21,23 +21,23 @@ sql() {
     } 3>&1
 }
 
-# Whether there is a database here, and a whole one: see `rejoin`.
+# Tests for a complete database. `rejoin` marks an incomplete one.
 has_data() { [ -s "$data/PG_VERSION" ] && [ ! -e "$data.torn" ]; }
 
-# Whether a server works in this node's data. After a crash of the machine its lock file is still there, and any process may have the
-# number in it: pg_ctl would take that one for the server, and stop it.
+# Tests whether a server is running on this node's data directory. After a machine crash, the PID in the stale lock file may belong to
+# an unrelated process, which pg_ctl would mistake for the server and stop.
 runs() {
     { read -r pid <"$data/postmaster.pid"; } 2>/dev/null || return 1
     pid=${pid#-} # In single-user mode it is negative.
     if place=$(readlink "/proc/$pid/cwd"); then
         [ "$place" = "$(readlink -f "$data")" ]
     else
-        # A living process of this user that does not show its directory may be the server.
+        # A live process of this user whose working directory is unreadable may be the server.
         kill -0 "$pid" 2>/dev/null && ! grep -qs "^State:.Z" "/proc/$pid/status"
     fi
 }
 
-# PostgreSQL would not start beside such a process either. Only for the holder of this handler's lock: nobody else starts a server.
+# A reused PID also prevents PostgreSQL from starting. Call this only with the handler's lock held, so that no server starts concurrently.
 remove_stale_locks() {
     if runs; then return; fi
     rm -f "$data/postmaster.pid"
@@ -51,20 +51,20 @@ state() {
     else echo primary; fi
 }
 
-# Sets $1 to $2 for good, whether the server runs or not.
+# Persistently sets parameter $1 to $2, whether or not the server is running.
 configure() {
     { grep -v "^$1 = " "$data/postgresql.auto.conf" || true; echo "$1 = '$2'"; } >"$data/postgresql.auto.conf.new"
     mv "$data/postgresql.auto.conf.new" "$data/postgresql.auto.conf"
 }
 
-# The server always starts as a standby. Only `become-primary` lets it take writes, and decides who has to confirm them.
-# One that has much to recover goes on with that after 5 s: a run that takes too long is killed with its children.
+# The server always starts as a standby. Only `become-primary` enables writes and chooses the synchronous standbys.
+# Waits at most 5 s and lets a longer recovery continue, because a handler that times out is killed with its child processes.
 start() {
     remove_stale_locks
     touch "$data/standby.signal"
     configure synchronous_standby_names ""
     configure wal_log_hints on # For pg_rewind, which starts the server itself.
-    # For a standby that is away, or copies, the log is kept: as much as fits into a quarter of the space that is left.
+    # Retain WAL for a standby that is down or copying, up to a quarter of the free disk space.
     spare=$(df -Pm "$data/pg_wal/" | awk 'NR == 2 { print int($4 / 4) }')
     pg_ctl -D "$data" -s -w -t 5 -l "$data.log" start 9>&- -o "-p $port -k $socket -c config_file=$config \
         -c wal_keep_size=1GB -c max_slot_wal_keep_size=${spare}MB \
@@ -72,7 +72,7 @@ start() {
         [ "$(state)" != stopped ] || fail "$(tail -n 1 "$data.log")"
 }
 
-# Whether this server receives what the primary writes.
+# Tests whether this server is streaming from the primary.
 follows() {
     [ "$(sql -c "select sender_host, sender_port from pg_stat_wal_receiver where status = 'streaming'")" = \
         "$FAILOVER_PRIMARY_HOST|$(port_of "$FAILOVER_PRIMARY")" ]

@@ -1,4 +1,4 @@
-# What Garnet does in another way. It has replicas in its cluster mode only: there, whoever owns the slots takes writes.
+# Overrides for Garnet, which supports replicas only in cluster mode. There, the owner of the slots accepts writes.
 
 leads() { on "$@" cluster nodes | grep -q 'myself.* 0-16383'; }
 
@@ -11,8 +11,8 @@ promote() {
     esac
 }
 
-# Without slots it refuses writes, whoever it follows. One that does not lead yet may be empty, and would be copied all the same; and the
-# two servers may have to get to know each other first: then the next call makes it a replica.
+# A server without slots rejects writes. Do not replicate from a server that is not the master yet: it may be empty.
+# If the two servers have not met yet, the handler's next run makes this one a replica.
 follow() {
     pause "$1" "$2"
     if [ -z "${3:-}" ] || ! leads "$3" "$4"; then return; fi

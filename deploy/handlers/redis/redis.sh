@@ -1,15 +1,15 @@
-# What the three scripts share.
+# Functions shared by the handler scripts.
 directory=$(dirname "$0")
 . "$directory/../in-sync.sh"
 
-# Runs a command on the server of node $1 at host $2. A machine that is gone does not answer at all.
+# Runs a command on the server of node $1 at host $2. The timeout covers a machine that is down.
 on() (
     port=$(port_of "$1") host=$2
     shift 2
     timeout 1 redis-cli -e -h "$host" -p "$port" "$@" 2>&1
 )
 
-# The same, and it must be done.
+# Like `on`, but fails the handler if the command fails.
 tell() { answer=$(on "$@") || fail "the redis of $1 refuses: $answer"; }
 
 # Prints "master OFFSET …" or "slave HOST PORT STATE OFFSET" for the server of node $1 at host $2.
@@ -25,24 +25,24 @@ check_versions() {
     done
 }
 
-# Ends a run in which this node's server gave no answer.
+# Fails a run in which this node's server did not respond.
 unanswered() {
     check_versions
     fail "redis does not answer"
 }
 
-# What Garnet does in another way: see garnet.sh.
+# garnet.sh overrides these functions.
 leads() { case $(role "$@") in master*) ;; *) return 1 ;; esac }
 pause() { answer=$(on "$@" client pause 2000 write) || { check_versions && fail "the redis of $1 refuses: $answer"; }; }
 promote() { tell "$@" replicaof no one; }
 
-# Makes the server of node $1 at host $2 a replica of node $3's at host $4. Of nobody, without the two: no server listens on port 1, and the
-# data is kept until there is a primary.
+# Makes the server of node $1 at host $2 a replica of node $3 at host $4. Without $3 and $4 it replicates from port 1, where no server
+# listens, so it keeps its data until there is a primary.
 follow() {
     if [ -n "${3:-}" ]; then tell "$1" "$2" replicaof "$4" "$(port_of "$3")"; else tell "$1" "$2" replicaof 127.0.0.1 1; fi
 }
 
-# Lets writes to the master of node $1 at host $2 wait until its replica, of node $3 at host $4, has all that was acknowledged.
+# Pauses writes on the master (node $1, host $2) until its replica (node $3, host $4) has every acknowledged write.
 drain() {
     pause "$1" "$2"
     written=$(role "$1" "$2" | cut -d ' ' -f 2)
