@@ -15,6 +15,7 @@ internal sealed class HttpAddress
 {
     private readonly NodeSettings _settings;
     private readonly InterfacePath _path;
+    private readonly OwnListener _own;
 
     /// <summary>Where the program around the node is told to serve, by <c>--urls</c> for example.</summary>
     private readonly string[] _urls;
@@ -23,20 +24,20 @@ internal sealed class HttpAddress
     private readonly ConnectionLimit _redisClients;
     private ListenOptions[] _nodeEndpoints = [];
     private ListenOptions? _listening;
-    private ListenOptions? _own;
     private ListenOptions? _listeningToRedis;
 
     /// <exception cref="SettingsException">The certificate cannot be used.</exception>
     public HttpAddress(
         NodeSettings settings,
         InterfacePath path,
+        OwnListener own,
         IConfiguration configuration,
         TimeProvider time,
         ILogger<HttpAddress> log
     )
     {
         _urls = configuration[WebHostDefaults.ServerUrlsKey]?.Split(';', StringSplitOptions.RemoveEmptyEntries) ?? [];
-        (_settings, _path) = (settings, path);
+        (_settings, _path, _own) = (settings, path, own);
         var failover = new SettingsReader(settings.Config, "failover");
         const string key = "http.certificate";
         if (failover.Text($"{key}.path") is { Length: > 0 } certificate)
@@ -61,9 +62,6 @@ internal sealed class HttpAddress
 
     /// <summary>Null if HTTP does not use TLS.</summary>
     public CertificateFile? Certificate { get; }
-
-    /// <summary>Null if the node has no listener of its own, and shares the application's.</summary>
-    public int? OwnPort => _own?.IPEndPoint?.Port;
 
     /// <summary>The address for the other nodes; the port is the real one, also when a free one was asked for.</summary>
     public Uri Url =>
@@ -99,7 +97,7 @@ internal sealed class HttpAddress
                 http.Port,
                 listening =>
                 {
-                    _listening = _own = listening;
+                    _listening = _own.Options = listening;
                     if (Certificate is not null)
                         Secure(listening);
                     listening.Use(_httpClients.Guard);

@@ -1,5 +1,4 @@
 using System.Net;
-using Failover.Node.Hosting;
 using Microsoft.AspNetCore.Authorization;
 
 namespace Failover.Node.Http;
@@ -16,7 +15,7 @@ internal sealed record RequiredRole(AccessRole ToRead, AccessRole ToChange)
 }
 
 /// <summary>Decides who may use an endpoint. <c>SECURITY.md</c> gives the reasons.</summary>
-internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, HttpAddress? address = null)
+internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, OwnListener listener)
 {
     /// <summary>ASP.NET Core renames <c>X-Forwarded-For</c> to <c>X-Original-For</c> when it applies it.</summary>
     private static readonly string[] ProxyHeaders =
@@ -142,7 +141,7 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ht
     private bool IsOnClosedPort(ConnectionInfo connection)
     {
         var (http, port) = (settings.Http, connection.LocalPort);
-        var own = http.Port > 0 ? http.Port : address?.OwnPort;
+        var own = http.Port > 0 ? http.Port : listener.Port;
         return !http.OpensApplicationPorts
             && (own is not null || !http.IsEnabled)
             && (port == 0 || (port != own && port != settings.PbmPort));

@@ -32,7 +32,8 @@ internal static class HttpInterface
     public static IServiceCollection AddHttpInterface(this IServiceCollection services)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.AddSingleton<InterfacePath>().AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
+        services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>();
+        services.AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<LastHour>().AddSingleton<KeyStream>();
         // With it the program adds figures of its own to /metrics.
