@@ -100,7 +100,8 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
     private IEnumerable<NodeView>? Find(string label)
     {
         var now = node.Current;
-        var primary = now.Partitions.FirstOrDefault(p => p.Serving)?.Primary;
+        // An application follows partition 0.
+        var primary = now.Partitions is [{ Serving: true } first, ..] ? first.Primary : null;
         var data = now.Nodes.Where(n => n.Roles.Contains(NodeInfo.DataRole));
         return label switch
         {

@@ -46,6 +46,18 @@ public sealed class DnsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task The_primary_of_another_partition_does_not_stand_in_for_that_of_the_first()
+    {
+        var first = _node.Current.Partitions[0];
+        _node.Current = _node.Current with
+        {
+            Partitions = [first with { Serving = false }, first with { Partition = new(1), Primary = new("app2") }],
+        };
+
+        Assert.Empty((await _client.QueryAsync("primary.orders.failover", QueryType.A)).Answers);
+    }
+
+    [Fact]
     public async Task A_service_is_found_below_its_own_name_and_nothing_else_there()
     {
         var service = await _client.QueryAsync("_pg._tcp.Primary.orders.failover", QueryType.SRV);
