@@ -34,7 +34,7 @@ public sealed class ReleaseTests
                 );
             },
             "--set",
-            "failover.upgrade=manual"
+            "failover.upgrade=Manual"
         );
 
     [Fact]

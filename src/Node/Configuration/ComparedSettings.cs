@@ -11,7 +11,7 @@ internal static class ComparedSettings
         Dictionary<string, object> values = new()
         {
             ["partitions"] = settings.Config.GetInt("failover.partitions"),
-            ["upgrade"] = settings.Config.GetString("failover.upgrade"),
+            ["upgrade"] = settings.Upgrade,
             ["heartbeat.interval"] = settings.Lease.Interval,
             ["heartbeat.lease"] = settings.Lease.Duration,
             ["heartbeat.misses"] = settings.Detection.Misses,

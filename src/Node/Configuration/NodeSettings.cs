@@ -30,6 +30,11 @@ internal sealed record NodeSettings
     public required TimeSpan AbsenceTimeout { get; init; }
 
     public required TimeSpan RecoveryWait { get; init; }
+
+    /// <summary>Releases accept any value, and take all but <c>manual</c> for <c>automatic</c>.</summary>
+    public string Upgrade => (Config.GetString("failover.upgrade") ?? "").ToLowerInvariant();
+
+    public bool IsUpgradeAutomatic => Upgrade != "manual";
     public required TimeSpan BackOffMin { get; init; }
     public required TimeSpan BackOffMax { get; init; }
     public required TimeSpan HealthBackOff { get; init; }

@@ -338,7 +338,7 @@ internal sealed partial class NodeActors : IDisposable
                 BackOffMin = _settings.BackOffMin,
                 HealthBackOff = _settings.HealthBackOff,
                 BackOffMax = _settings.BackOffMax,
-                UpgradesItself = _settings.Config.GetString("failover.upgrade") != "manual",
+                UpgradesItself = _settings.IsUpgradeAutomatic,
             },
             _voter,
             _clock,

@@ -67,6 +67,8 @@ internal sealed partial class NodeHost(
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
+        if (settings.Upgrade is not ("automatic" or "manual"))
+            LogUnknownUpgrade(settings.Upgrade);
         if (settings.HugePages)
             HugePages.Start();
         if (settings.HasData && settings.Redis.Port > 0)
@@ -208,6 +210,9 @@ internal sealed partial class NodeHost(
         "{Node} was taken out of the cluster although it lives: a new run of it joins anew"
     )]
     private partial void LogRemoved(NodeId node);
+
+    [LoggerMessage(4, LogLevel.Warning, "failover.upgrade is '{Value}', not automatic or manual; using automatic")]
+    private partial void LogUnknownUpgrade(string value);
 }
 
 /// <summary>Why a node has ended.</summary>
