@@ -7,7 +7,7 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>What <c>tests/releases</c> has of a release: the data directories of a formation, and the map in them.</summary>
 internal static class ReleaseData
 {
-    private static readonly string Files = Path.Combine(Root(AppContext.BaseDirectory), "tests", "releases");
+    private static readonly string Files = Path.Combine(Repository.Root, "tests", "releases");
 
     public static void Unpack(string release, string directory)
     {
@@ -26,12 +26,4 @@ internal static class ReleaseData
 
     private static GZipStream Open(string name) =>
         new(File.OpenRead(Path.Combine(Files, name)), CompressionMode.Decompress);
-
-    private static string Root(string directory) =>
-        File.Exists(Path.Combine(directory, "Failover.Actors.sln"))
-            ? directory
-            : Root(
-                Path.GetDirectoryName(directory)
-                    ?? throw new DirectoryNotFoundException("no repository around the tests")
-            );
 }
