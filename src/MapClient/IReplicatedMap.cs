@@ -65,8 +65,8 @@ public interface IReplicatedMap
 
     /// <summary>Watches one key: first its current state, then every change in order, through failovers of any length.</summary>
     /// <remarks>
-    /// A consumer that falls behind the nodes' history skips to the current state. Within a node this follows the local replica,
-    /// which may lag the primary briefly, so the node must hold data.
+    /// A consumer that falls behind the nodes' history skips to the current state. Within a node this follows the nearest replica,
+    /// which may lag the primary briefly.
     /// </remarks>
     /// <returns>Null stands for a key that does not exist, or no longer. Ends when it is cancelled, with an <see cref="OperationCanceledException"/>.</returns>
     IAsyncEnumerable<MapEntry<T>?> WatchAsync<T>(string key, CancellationToken cancellation = default);

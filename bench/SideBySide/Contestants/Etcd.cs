@@ -22,7 +22,7 @@ internal sealed class Etcd(params string[] options) : Contestant
             ),
             new(
                 "etcd, quick",
-                "heartbeat 50 ms, as ours, and the least election timeout that etcd takes with it, 250 ms",
+                "heartbeat 50 ms, and the shortest election timeout that etcd accepts with it, 250 ms",
                 [Measure.Kill, Measure.Freeze],
                 () => new Etcd("--heartbeat-interval=50", "--election-timeout=250")
             ),
