@@ -26,6 +26,7 @@ try
     // It repeats at each request for the node's health what the log has said once.
     builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
     await using var app = builder.Build();
+    using var traces = app.StartTraceExport();
     app.MapFailover();
     app.MapLogs();
     await app.StartAsync();

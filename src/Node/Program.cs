@@ -75,6 +75,7 @@ static async Task<Ending> Run(CommandLine commandLine, CancellationToken asked)
     builder.AddFailover(commandLine.ConfigFile, commandLine.Settings);
     builder.AddNodeLogging();
     await using var app = builder.Build();
+    using var traces = app.StartTraceExport();
     app.MapFailover();
     await app.StartAsync(asked);
     await app.WaitForShutdownAsync(asked);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Failover.Core.Replication;
+using Failover.Node.Metrics;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -15,11 +16,16 @@ internal sealed partial class NodeService
 
     public int KnownPartitions => parts.Knowledge.Partitions ?? 0;
 
-    public Bytes? TryRead(PartitionId partition, Command.Execute read) =>
-        parts.Local.Replicas[partition.Value]?.TryRead(read)
-            is RequestOutcome.Written { Result: CommandResult.Reply reply }
-            ? reply.Bytes
-            : default(Bytes?);
+    public Bytes? TryRead(PartitionId partition, Command.Execute read)
+    {
+        var trace = RequestTrace.Begin();
+        trace?.Attempt(parts.Self);
+        var outcome = parts.Local.Replicas[partition.Value]?.TryRead(read);
+        if (outcome is not RequestOutcome.Written { Result: CommandResult.Reply reply })
+            return default(Bytes?);
+        trace?.End(ErrandKind.Read, partition, new RoutedAnswer.Outcome(outcome));
+        return reply.Bytes;
+    }
 
     public void Execute(
         PartitionId partition,
@@ -29,7 +35,11 @@ internal sealed partial class NodeService
         Func<Bytes?>? substitute = null
     )
     {
-        var request = new Execution(this, partition, command, timeout, done, substitute) { Size = command.Size };
+        var request = new Execution(this, partition, command, timeout, done, substitute)
+        {
+            Size = command.Size,
+            Trace = RequestTrace.Begin(),
+        };
         if (_loop.IsCurrent && parts.Local.Router is { } router)
             router.Tell(new RouterInput.Submitted(request));
         else

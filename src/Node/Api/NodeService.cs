@@ -2,6 +2,7 @@ using Akka.Actor;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Node.Feed;
+using Failover.Node.Metrics;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -87,6 +88,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     private async Task<ServiceAnswer<RequestOutcome>> Submit(Submission submission, CancellationToken cancellation)
     {
+        submission.Trace = RequestTrace.Begin();
         parts.Router.Tell(submission, ActorRefs.NoSender);
         var answer = await (
             cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer

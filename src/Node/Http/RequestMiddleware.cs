@@ -37,6 +37,8 @@ internal sealed partial class RequestMiddleware(
             return;
         }
 
+        var counted = endpoint?.Metadata.GetMetadata<CountedAs>();
+        using var span = counted is null ? null : NodeTraces.StartHttp(counted.Operation, context.Request);
         var headers = context.Response.Headers;
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
@@ -59,7 +61,8 @@ internal sealed partial class RequestMiddleware(
             await Answer(context, error);
         }
 
-        if (endpoint?.Metadata.GetMetadata<CountedAs>() is { } counted)
+        NodeTraces.EndHttp(span, context.Response.StatusCode);
+        if (counted is not null)
             metrics.Answered(counted.Operation, context.Response.StatusCode, startedAt);
         if (endpoint?.Metadata.GetMetadata<Audited>() is not null && context.Features.Get<Credential>() is not null)
         {
@@ -79,13 +82,9 @@ internal sealed partial class RequestMiddleware(
     private static Problem? Explain(HttpContext context) =>
         context.Response.StatusCode switch
         {
-            400 => new(
-                400,
-                "bad-query",
-                $"{context.Request.QueryString} has something else where a number is expected"
-            ),
-            404 => new(404, "no-such-route", $"there is nothing at {context.Request.Path}"),
-            405 => new(405, "method", $"{context.Request.Method} is not possible at {context.Request.Path}"),
+            400 => new(400, "bad-query", $"{context.Request.QueryString} has a value that is not a number"),
+            404 => new(404, "no-such-route", $"no route matches {context.Request.Path}"),
+            405 => new(405, "method", $"{context.Request.Method} is not allowed at {context.Request.Path}"),
             415 => new(415, "media-type", $"the body is {context.Request.ContentType}; send application/json"),
             _ => null,
         };
@@ -112,11 +111,11 @@ internal sealed partial class RequestMiddleware(
             case BadHttpRequestException bad:
                 return new Problem(bad.StatusCode, "bad-request", bad.Message);
             case OperationCanceledException:
-                return Problem.Of(new Refusal(RefusalReason.NoPrimary, "no answer came within the time given"));
+                return Problem.Of(new Refusal(RefusalReason.NoPrimary, "the request timed out"));
             default:
                 var reference = Guid.NewGuid().ToString("N")[..8];
                 LogUnhandled(reference, context.Request.Method, KeyPath.TargetOf(context), error);
-                return new Problem(500, "internal", $"something went wrong here; the node's log has it as {reference}")
+                return new Problem(500, "internal", $"internal error; search the node's log for {reference}")
                 {
                     Members = { ["reference"] = reference },
                 };

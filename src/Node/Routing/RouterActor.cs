@@ -86,7 +86,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         switch (effect)
         {
             case RouterEffect.Ask ask:
-                var request = ((RoutedRequest)ask.Errand).NextAttempt();
+                var asking = (RoutedRequest)ask.Errand;
+                asking.Trace?.Attempt(ask.Node);
+                var request = asking.NextAttempt();
                 if (
                     ask.Node == _node
                     && request is Request.Write write
@@ -99,7 +101,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
                     Send(request, ask.Errand.Size, replica);
                 break;
             case RouterEffect.End end:
-                ((RoutedRequest)end.Errand).End(end.Answer);
+                var ended = (RoutedRequest)end.Errand;
+                ended.Trace?.End(ended.Kind, ended.Partition, end.Answer);
+                ended.End(end.Answer);
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");

@@ -1,9 +1,14 @@
+using Failover.Node.Metrics;
+
 namespace Failover.Node.Routing;
 
 /// <summary>A request that entered at this node, while its router handles it.</summary>
 internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, TimeSpan timeout)
     : Errand(kind, partition, timeout)
 {
+    /// <summary>Null unless a client sent the request and traces are collected.</summary>
+    public RequestTrace? Trace { get; set; }
+
     /// <summary>The message to send, with the current number and session.</summary>
     public abstract Request NextAttempt();
 

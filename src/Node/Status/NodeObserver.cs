@@ -10,6 +10,8 @@ internal sealed class NodeObserver(NodeId self, TimeProvider time)
 {
     private ImmutableList<Action<NodeEvent>> _subscribers = [];
 
+    public NodeId Self => self;
+
     public IDisposable Subscribe(Action<NodeEvent> subscriber)
     {
         ImmutableInterlocked.Update(ref _subscribers, list => list.Add(subscriber));
@@ -98,8 +100,12 @@ internal sealed class ObserverActor : ReceiveActor
                 : 0;
             for (var i = 0; i < promotions; i++)
                 _metrics.Failover(kind);
-            if (known?.Phases is null && entry.Phases is { } phases)
-                _metrics.Recovered(TimeSpan.FromMilliseconds(phases.Total), isPlanned: kind == "switchover");
+            if (known?.Phases is not null || entry.Phases is not { } phases)
+                continue;
+            _metrics.Recovered(TimeSpan.FromMilliseconds(phases.Total), isPlanned: kind == "switchover");
+            // Every node sees the promotion; one span is enough.
+            if (entry.To == _observer.Self)
+                NodeTraces.Promotion(kind, entry, phases);
         }
     }
 }
