@@ -1,86 +1,98 @@
 'use strict';
-// What an operator can do here: the same as with the command. Each asks first, and says what will happen.
+// Decides which operations apply to the current state. The node still validates each request. Uses neither the DOM nor a clock.
+// An action is { name, effect, path, method, body, isDangerous, partitions }. The operator picks one of `partitions`.
 
-const post = (path, body) => ({ path, method: 'POST', body });
-const encoded = encodeURIComponent;
+const noFailures = 'Requests are delayed briefly; none fail.';
+const causeOf = (partition, cluster) => cluster.outages?.find(outage => outage.partitions.includes(partition.partition))?.cause;
+const canLead = node => isUp(node) && isData(node) && !node.maintenance && !node.stage;
+const canTakeOver = (node, partition) => partition.serving && canLead(node) && partition.primary !== node.node && partition.inSync.includes(node.node);
 
-function ask(title, text, button, isDangerous, field) {
-  const dialog = $('question');
-  return new Promise(answer => {
-    const input = field ? h('input', { type: 'password', name: 'token', autocomplete: 'current-password', 'aria-label': title }) : null;
-    const done = value => { dialog.onclose = null; dialog.close(); answer(value); };
-    dialog.replaceChildren(h('form', { method: 'dialog', onsubmit: event => { event.preventDefault(); done(input ? input.value : true); } },
-      h('h2', {}, title), h('p', {}, text), input,
-      h('menu', {}, field ? null : h('button', { type: 'button', onclick: () => done(null) }, 'Cancel'), h('button', { class: isDangerous ? 'danger' : 'go' }, button))));
-    dialog.onclose = () => answer(null);
-    dialog.showModal();
-  });
+// Every change to the formation's state needs a majority of the voters.
+const hasMajority = cluster => cluster.formation !== null && spareVoters(cluster) >= 0
+  && !cluster.outages?.some(outage => ['no-majority', 'voters-lost'].includes(outage.cause));
+
+// The action for the partitions that it applies to; false if there are none.
+function forPartitions(cluster, applies, action) {
+  const partitions = cluster.site?.following ? [] : cluster.partitions.filter(applies).map(partition => partition.partition);
+  return partitions.length > 0 && { ...action, partitions };
 }
 
-let asking = null;
-function askForToken(text) {
-  return asking ??= ask('Token', text, 'Go on', false, true).then(given => {
-    asking = null;
-    if (given) sessionStorage.setItem('failover-token', given);
-  });
-}
-
-async function carryOut(action) {
-  if (!await ask(action.name, action.question, action.name, action.isDangerous)) return;
-  say('', `${action.name} …`);
-  try {
-    const { path, method, body } = action.request;
-    const answer = await call(path, { method, ...(body ? { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) } : {}) });
-    const said = await answer.json();
-    say(answer.ok ? 'good' : 'bad', sentence(plain(said.message ?? said.detail ?? answer.statusText)));
-  } catch { say('bad', 'The node did not answer. Look above for what became of it.'); }
-  refresh();
-}
-
-const button = action => h('button', { class: action.isDangerous ? 'danger' : '', onclick: () => carryOut(action) }, action.name);
-
-function actionsOn(node, cluster) {
-  const several = cluster.partitions.length > 1;
-  const name = node.node;
-  const left = cluster.voters.filter(voter => voter !== name);
-  const votes = cluster.voters.includes(name);
-  const inSync = cluster.partitions.filter(partition => partition.primary !== name && partition.inSync.includes(name));
+function nodeActions(node, cluster) {
+  if (!hasMajority(cluster)) return [];
+  const name = node.node, id = encodeURIComponent(name);
+  const isVoter = cluster.voters.includes(name);
+  const others = cluster.voters.filter(voter => voter !== name);
+  const isInCluster = !['down', 'removed', 'unknown'].includes(node.status);
   return [
-    ...(isUp(node) && !cluster.site?.following && cluster.partitions.length <= mostListed ? inSync : []).map(partition => ({
-      name: several ? `Make primary of ${partition.partition}` : 'Make primary',
-      question: `${name} takes over from ${partition.primary}. Requests wait for some milliseconds; none fails.`,
-      request: post('/switchover', { to: name, partition: partition.partition }),
-    })),
-    ...(!isData(node) ? [] : [node.maintenance
-      ? { name: 'End maintenance', question: `${name} may become primary again.`, request: { path: `/maintenance/${encoded(name)}`, method: 'DELETE' } }
-      : { name: 'Maintenance', question: `${name} will not become primary until you end this. It goes on copying and voting. If it is primary now, it stays so.`, request: post(`/maintenance/${encoded(name)}`) }]),
-    votes
-      ? { name: 'Take its vote', isDangerous: true, question: `${name} no longer counts in decisions; it keeps its data. ${left.length < 3 ? `Only ${listed(left)} would vote: no write is accepted and nothing fails over without ${left.length === 1 ? 'it' : 'both'}.` : `${listed(left)} go on voting.`}`, request: { path: `/voters/${encoded(name)}`, method: 'DELETE' } }
-      : { name: 'Give it a vote', question: `${name} counts in decisions from then on.`, request: { path: `/voters/${encoded(name)}`, method: 'PUT' } },
-    isUp(node)
-      ? { name: 'Leave the cluster', isDangerous: true, question: `${name} hands over what it leads, leaves, and its process ends. It comes back when it is started again.`, request: post(`/members/${encoded(name)}/leave`) }
-      : { name: 'Declare down', isDangerous: true, question: `The others stop waiting for ${name}. If it lives after all, its process ends and must be started again.`, request: post(`/members/${encoded(name)}/down`) },
-  ];
+    forPartitions(cluster, partition => canTakeOver(node, partition), {
+      name: 'Make primary', effect: `${name} takes over as primary. ${noFailures}`, path: '/switchover', body: { to: name },
+    }),
+    node.maintenance && { name: 'End maintenance', effect: `${name} can be promoted again.`, path: `/maintenance/${id}`, method: 'DELETE' },
+    !node.maintenance && isData(node) && !node.stage && {
+      name: 'Start maintenance', path: `/maintenance/${id}`,
+      effect: `${name} is not promoted until you end maintenance. It continues to replicate and vote. If it is primary, it stays primary.`,
+    },
+    !isVoter && isUp(node) && !node.stage && { name: 'Add to voters', effect: `${name} counts toward the majority.`, path: `/voters/${id}`, method: 'PUT' },
+    isVoter && !node.stage && spareVoters(cluster, others) >= 0 && {
+      name: 'Remove from voters', isDangerous: true, path: `/voters/${id}`, method: 'DELETE',
+      effect: `${name} stops counting toward the majority and keeps its data. Remaining voters: ${listed(others)}.${others.length < 3 ? ' Losing any of them would stop writes and failover.' : ''}`,
+    },
+    isInCluster && isUp(node) && {
+      name: 'Shut down', isDangerous: true, path: `/members/${id}/leave`,
+      effect: `${name} hands over its partitions, leaves the cluster and exits. It rejoins when it is restarted.${isVoter && spareVoters(cluster) === 0 ? ' Until then the formation has no majority and rejects requests.' : ''}`,
+    },
+    isInCluster && !isUp(node) && {
+      name: 'Mark as down', isDangerous: true, path: `/members/${id}/down`,
+      effect: `The other nodes stop waiting for ${name}. If it is still running, it exits and must be restarted.`,
+    },
+  ].filter(Boolean);
 }
 
-function actionsOnAll(cluster) {
-  const partitions = cluster.partitions.filter(partition => !partition.serving);
-  const partition = (partitions[0] ?? cluster.partitions[0])?.partition ?? 0;
-  const which = cluster.partitions.length > 1 ? ` of partition ${partition}` : '';
-  const site = cluster.site;
+// `newestLevel` is the highest protocol level of the node that serves the page.
+function formationActions(cluster, newestLevel) {
+  if (!hasMajority(cluster)) return [];
+  const { site } = cluster;
+  const loads = cluster.nodes.filter(canLead).map(node => ledBy(node, cluster).length);
+  const isUneven = Math.max(...loads) - Math.min(...loads) > 1 && cluster.partitions.every(partition => partition.serving);
   return [
-    ...(site?.following ? [] : [
-      { name: 'Switch over', question: `A node with a full copy takes over${which}. Requests wait for some milliseconds; none fails.`, request: post('/switchover', { partition }) },
-      ...(cluster.partitions.length > 1 ? [{ name: 'Spread primaries', question: 'Some primaries move, so that each node leads about as many. Requests wait for some milliseconds; none fails.', request: post('/rebalance') }] : []),
-    ]),
+    forPartitions(cluster, partition => cluster.nodes.some(node => canTakeOver(node, partition)), {
+      name: 'Switch over', effect: `An in-sync standby takes over as primary. ${noFailures}`, path: '/switchover',
+    }),
+    isUneven && !site?.following && { name: 'Rebalance primaries', effect: `Primaries are spread evenly across the data nodes. ${noFailures}`, path: '/rebalance' },
     cluster.paused
-      ? { name: 'Resume failover', question: 'If the primary fails, a node with a full copy takes over by itself again.', request: post('/resume') }
-      : { name: 'Pause failover', question: 'If the primary fails, nobody takes over until you resume it. Reads and writes go on.', request: post('/pause') },
-    { name: 'Finish an upgrade', question: 'All nodes use what the newer release adds. The older release cannot start on this data any more.', request: post('/upgrade') },
-    { name: 'Force a failover', isDangerous: true, question: `A node with a full copy becomes primary${isRecovering(cluster) && which ? ' of every waiting partition' : which}, whether the old one agrees or not. ${isRecovering(cluster) ? 'This ends the recovery wait: writes that its disk lost in the restart will be missing.' : 'Nothing that was acknowledged is lost.'}`, request: post('/failover', isRecovering(cluster) && which ? {} : { partition }) },
-    ...(!partitions.length || site?.following ? [] : [{ name: 'Force, and lose data', isDangerous: true, question: `The best copy that is left becomes primary${which}. Writes that only the missing nodes have disappear from the store; if these nodes return, they keep them in tail files. Do it only if their disks are lost.`, request: post('/failover', { partition, acceptDataLoss: true }) }]),
-    ...(!site ? [] : site.following
-      ? [{ name: 'Take over from the other site', isDangerous: true, question: `Site ${site.site} becomes the active one as soon as site ${site.following} is known to be silent. Without a witness it does so at once: make sure that site ${site.following} is down. What it had not sent yet stays there.`, request: post('/site/takeover') }]
-      : [{ name: 'Hand over to the other site', isDangerous: true, question: `Site ${site.other ?? 'two'} becomes the active one. Nothing is lost; requests fail for a moment.`, request: post('/site/handover') }]),
+      ? { name: 'Resume failover', effect: 'If the primary fails, an in-sync standby takes over automatically.', path: '/resume' }
+      : { name: 'Pause failover', effect: 'If the primary fails, no standby takes over until you resume failover. Reads and writes continue.', path: '/pause' },
+    cluster.level < newestLevel && !cluster.levelHeldBy.length && {
+      name: 'Finish upgrade', isDangerous: true, path: '/upgrade',
+      effect: 'The formation raises its protocol level. After that, you cannot roll back to the older release.',
+    },
+    ...forcedFailovers(cluster),
+    site?.following && {
+      name: 'Take over as active site', isDangerous: true, path: '/site/takeover',
+      effect: `Site ${site.site} becomes active once site ${site.following} is confirmed unreachable. Without a witness it takes over immediately, so make sure that site ${site.following} is down. Writes that were not replicated remain on that site.`,
+    },
+    site && !site.following && !isSilent(site) && {
+      name: 'Hand over to standby site', isDangerous: true, path: '/site/handover',
+      effect: 'The standby site becomes active. No data is lost, but requests fail briefly.',
+    },
+  ].filter(Boolean);
+}
+
+// Only for partitions that are down: with a healthy primary, a forced failover is a switchover.
+function forcedFailovers(cluster) {
+  const live = cluster.nodes.filter(node => isUp(node) && isData(node)).map(node => node.node);
+  const isDown = partition => !partition.serving && !causeOf(partition, cluster)?.startsWith('site-');
+  const hasCopy = partition => causeOf(partition, cluster) !== 'data-lost' && partition.inSync.some(node => live.includes(node));
+  const force = { name: 'Force failover', isDangerous: true, path: '/failover' };
+  return [
+    isRecovering(cluster) && !cluster.site?.following
+      ? { ...force, effect: 'Ends the recovery wait of every partition by promoting an in-sync replica. Writes that its disk lost in the restart will be missing.' }
+      : forPartitions(cluster, partition => isDown(partition) && hasCopy(partition), {
+        ...force, effect: 'An in-sync replica becomes primary without the consent of the current primary. No acknowledged write is lost.',
+      }),
+    forPartitions(cluster, partition => isDown(partition) && !hasCopy(partition) && live.length > 0, {
+      ...force, name: 'Force failover with data loss', body: { acceptDataLoss: true },
+      effect: 'The most recent remaining replica becomes primary. Writes that exist only on the missing nodes are lost; if those nodes return, they save them in tail files. Use this only if their disks are lost.',
+    }),
   ];
 }

@@ -1,33 +1,39 @@
 'use strict';
-// Asks the node that served this page, and finds another one when it dies.
+// Calls the node that served this page, and moves to another node if it fails.
 
-// A program may serve its node below a path.
+// An application may serve its node under a path prefix.
 const base = location.pathname.replace(/\/+$/, '');
-// A node announces its address with that path. The other site's addresses come without one.
+// A node's announced address includes that prefix. The other site's addresses do not.
 const pageOf = node => `${node.http.replace(/\/+$/, '')}/`;
 const sitePageOf = address => `${address}${base}/`;
-const asksForToken = 'token' in document.body.dataset;
-const token = () => sessionStorage.getItem('failover-token');
+const requiresToken = 'token' in document.body.dataset;
+const tokenItem = 'failover-token';
+const token = () => sessionStorage.getItem(tokenItem);
 
-async function call(path, options = {}) {
-  while (asksForToken && !token()) await askForToken('This node asks for its token (failover.http.auth-token).');
+// Resolves to a successful response. An error has `status` if the node or a proxy replied.
+async function call(path, { timeoutMs = 40000, ...options } = {}) {
+  while (requiresToken && !token()) await signIn('This node requires an access token.');
+  const sent = token();
   const headers = { ...options.headers };
-  if (token()) headers.Authorization = `Bearer ${unescape(encodeURIComponent(token()))}`;
-  const answer = await fetch(base + path, { signal: AbortSignal.timeout(options.method ? 40000 : 3000), ...options, headers, cache: 'no-store' });
-  if (answer.status !== 401) return answer;
-  sessionStorage.removeItem('failover-token');
-  await askForToken('The node does not know this token.');
-  return call(path, options);
+  if (sent) headers.Authorization = `Bearer ${unescape(encodeURIComponent(sent))}`;
+  const response = await fetch(base + path, { ...options, headers, signal: AbortSignal.timeout(timeoutMs), cache: 'no-store' });
+  if (response.ok) return response;
+  if (response.status !== 401) {
+    const problem = await response.json().catch(() => null);
+    throw Object.assign(new Error(problem?.detail ?? (response.statusText || 'the request failed')), { status: response.status });
+  }
+  if (token() === sent) {
+    sessionStorage.removeItem(tokenItem);
+    await signIn('The token is invalid or has been revoked. Enter another one.');
+  }
+  return call(path, { timeoutMs, ...options });
 }
 
-async function read(path) {
-  const answer = await call(path);
-  if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
-  return answer.json();
-}
+const read = async (path, options) => (await call(path, options)).json();
+const explain = error => error.status ? `${sentence(plain(error.message))} (HTTP ${error.status})` : 'The node did not respond.';
 
-// Another origin's answer cannot be read, but it shows that somebody is there. Then the whole page moves: it has all its buttons
-// there, and no node has to open itself to pages of others. The token stays behind; the next node asks for it.
+// A cross-origin response is opaque, but proves that the node is alive. The whole page then moves there, so no node needs CORS.
+// The token stays with this origin; the next node prompts for it.
 async function moveOn(cluster, since) {
   const nodes = cluster.nodes.filter(node => node.http && node.node !== cluster.self).map(pageOf);
   const others = (cluster.site?.otherNodes ?? []).map(sitePageOf);
@@ -36,12 +42,12 @@ async function moveOn(cluster, since) {
       await fetch(`${page}liveness`, { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(1500) });
       location.replace(`${page}#left=${encodeURIComponent(cluster.self)}&at=${since.getTime()}`);
       return true;
-    } catch { /* Dead as well: the next one. */ }
+    } catch { /* Also unreachable: try the next one. */ }
   }
   return false;
 }
 
-// From which node the reader was brought here, and when it fell silent.
+// The node that the page moved from, and when it became unreachable.
 function arrival() {
   const given = new URLSearchParams(location.hash.slice(1));
   if (!given.get('left')) return null;

@@ -1,182 +1,132 @@
 'use strict';
-// Reads the node twice a second, and draws what it says.
+// Polls the node twice a second, draws the header and the status, and switches between the views.
 
-const $ = id => document.getElementById(id);
-const h = (tag, attributes, ...children) => {
-  const element = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (typeof value === 'function') element.addEventListener(name.slice(2), value);
-    else if (value !== null && value !== undefined) element.setAttribute(name, value);
-  }
-  element.append(...children.flat().filter(child => child !== null && child !== undefined));
-  return element;
-};
-
-const seen = { cluster: null, history: [], samples: [], gaps: [] };
+const seen = { cluster: null, role: null, members: null, history: [], samples: [], gaps: [] };
 const arrived = arrival();
-let samplesAt = 0, silentSince = null, doubted = false, refreshing = false, isWhole = false, isAlone = false, drawn = null, span = 3600e3;
+let samplesAt = 0, unreachableSince = null, wasDown = false, isRefreshing = false, isStranded = false;
+
+// Without the commit hash.
+const release = version => version.split('+')[0];
+const withCode = text => typeof text === 'string' ? text.split('`').map((part, index) => index % 2 ? h('code', {}, part) : part) : text;
 
 function draw() {
-  const { cluster, history } = seen;
+  const { cluster, history, role } = seen;
   const now = new Date();
   const found = findings(seen, now);
-  const tone = found.length === 0 ? 'good' : found[0].tone;
-  show(tone, found.length ? found : [{ text: allIsWell(cluster, history, now) }]);
-  $('from').textContent = `seen from ${cluster.self}${cluster.site ? `, site ${cluster.site.site}` : ''}`;
+  drawStatus(found.length ? found : [{ tone: 'good', text: healthy(cluster, history, now) }]);
+  update($('version'), release(cluster.nodes.find(node => node.node === cluster.self)?.version ?? ''));
+  const identity = { Formation: cluster.formation?.split('-')[0], Site: cluster.site?.site, Node: cluster.self, Role: token() && role };
+  update($('identity'), Object.entries(identity).filter(([, value]) => value).map(([name, value]) =>
+    h('span', { title: name === 'Formation' ? cluster.formation : null }, `${name} `, h('b', {}, value))));
   $('arrival').hidden = !arrived;
-  if (arrived) $('arrival').textContent = `${arrived.left} stopped answering at ${moment(arrived.at, now)}, so this page goes on with ${cluster.self}.`;
-  $('notices').hidden = !cluster.notices;
-  $('notices').replaceChildren(...(cluster.notices ?? []).map(notice => h('p', {}, notice)));
-  drawSites(cluster.site, now);
-  // The other site's primary is not in this one's history.
-  $('terms').hidden = Boolean(cluster.site?.following);
-  const shown = reach(history[0]?.at, now, span);
-  $('timeline').replaceChildren(...timeline(seen, now, shown));
-  $('axis').replaceChildren(...[1, .75, .5, .25, 0].map(part => h('span', {}, part ? clock(new Date(now - part * shown)).slice(0, 5) : 'now')));
-  $('charts').replaceChildren(...charts(seen.samples, now));
-  keepOpen($('nodes'), cluster.nodes.map(node => drawNode(node, cluster, history, now)));
-  $('actions').replaceChildren(...actionsOnAll(cluster).map(button));
-  if (drawn !== cluster.version) drawHistory();
-  drawn = cluster.version;
+  if (arrived) update($('arrival'), `${arrived.left} became unreachable at ${moment(arrived.at, now)}, so the dashboard switched to ${cluster.self}.`);
+  drawOverview(now);
 }
 
-const withCode = hint => typeof hint === 'string' ? hint.split('`').map((part, index) => index % 2 ? h('code', {}, part) : part) : hint;
-
-function show(tone, lines) {
-  const [first, ...others] = lines;
-  $('now').className = tone;
-  // Read aloud only when it changes, apart from the time that passes.
-  $('now').replaceChildren(h('h1', {}, first.text), first.hint ? h('p', {}, withCode(first.hint)) : '',
-    ...(others.length ? [h('ul', {}, ...others.map(line => h('li', { class: line.tone }, line.text, line.hint ? h('small', {}, ' ', withCode(line.hint)) : '')))] : []));
-  document.title = `${tone === 'good' ? 'All is well' : first.text} · Failover`;
-  const color = { good: '%232f855a', warn: '%23b7791f', bad: '%23c53030' }[tone];
-  $('icon').href = `data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' r='7' fill='${color}'/%3E%3C/svg%3E`;
+// The first line sets the headline, the color and the icon.
+function drawStatus([first, ...others]) {
+  $('status').className = first.tone;
+  update($('status'), h('h1', {}, withCode(first.text)), first.hint ? h('p', {}, withCode(first.hint)) : null,
+    others.length ? h('ul', {}, others.map(line => h('li', { class: line.tone }, withCode(line.text), line.hint ? h('small', {}, ' ', withCode(line.hint)) : null))) : null);
+  document.title = `${first.tone === 'good' ? 'Healthy' : first.text} · Failover.Actors`;
+  const color = { good: '2f855a', plan: '1d5fbf', warn: 'b7791f', bad: 'c53030' }[first.tone];
+  $('icon').href = `data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' r='7' fill='%23${color}'/%3E%3C/svg%3E`;
+  $('sign-out').hidden = !token();
+  drawView();
 }
 
-const host = address => address.replace(/^\w+:\/\//, '');
-const links = targets => targets.flatMap(([name, href], index) => [index ? ', ' : '', h('a', { href }, name)]);
-const siteLink = address => [host(address), sitePageOf(address)];
-
-function drawNode(node, cluster, history, now) {
-  const state = stateOf(node, cluster, history, now);
-  const isSelf = node.node === cluster.self;
-  return h('article', { id: `node-${node.node}`, class: state.tone },
-    h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: pageOf(node) }, node.node) : node.node),
-    h('p', {}, state.word.charAt(0).toUpperCase() + state.word.slice(1), node.maintenance ? ' · in maintenance' : ''),
-    h('small', {}, isSelf ? 'This node' : `Round trip ${node.roundTripMs === undefined ? 'unknown' : `${node.roundTripMs.toFixed(1)} ms`}`),
-    h('details', {}, h('summary', {}, 'Actions'), h('div', { class: 'buttons' }, actionsOn(node, cluster).map(button))));
+// The overview is hidden while its data is missing or stale.
+function drawView() {
+  const isKeys = location.hash === '#keys';
+  $('overview').hidden = isKeys || !seen.cluster || isStranded;
+  $('browser').hidden = !isKeys;
+  for (const link of document.querySelectorAll('nav a')) link.setAttribute('aria-current', (link.hash === '#keys') === isKeys);
+  if (isKeys && !listing) listKeys();
 }
 
-// What the reader has opened stays open while the figures change.
-function keepOpen(list, items) {
-  const open = [...list.querySelectorAll('details[open]')].map(details => details.parentElement.id);
-  const focused = document.activeElement;
-  if (focused?.tagName === 'BUTTON' && list.contains(focused)) return;
-  for (const item of items) item.querySelector('details').open = open.includes(item.id);
-  const summary = focused?.tagName === 'SUMMARY' && list.contains(focused) ? focused.closest('article').id : null;
-  list.replaceChildren(...items);
-  if (summary) document.getElementById(summary)?.querySelector('summary').focus();
+async function execute(action) {
+  const body = action && await confirmAction(action, seen.cluster);
+  if (!body) return;
+  report('', `${action.name}: in progress…`);
+  try {
+    const content = Object.keys(body).length ? { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) } : {};
+    report('good', sentence(plain((await read(action.path, { method: action.method ?? 'POST', ...content })).message)));
+  } catch (error) {
+    report('bad', `${action.name}: ${explain(error)}${error.status ? '' : ' Check the history to see whether the action took effect.'}`);
+  }
+  refresh();
 }
 
-function drawSites(site, now) {
-  $('sites').hidden = !site;
-  if (!site) return;
-  const silent = isSilent(site);
-  const behind = site.lag === null ? 'nobody knows how far behind' : `${count(site.lag)} entries behind`;
-  const card = (name, tone, text, addresses) => h('article', { class: tone }, h('h3', {}, `Site ${name}`), h('p', {}, text),
-    addresses?.length ? h('p', {}, 'Look there: ', links(addresses.map(siteLink))) : null);
-  const serves = seen.cluster.partitions.every(partition => partition.serving);
-  const other = silent ? `does not answer ${since(site.lastHeard === null ? null : new Date(now - site.lastHeard * 1000), now)}` : site.following ? 'active' : `follows, ${behind}`;
-  $('sites').replaceChildren(
-    card(site.site, site.following || serves ? 'good' : 'bad', site.following ? `This site follows, ${behind}` : serves ? 'This site is active' : 'This site is active, and does not serve'),
-    card(site.other ?? site.following ?? 'two', silent ? 'bad' : 'good', other.charAt(0).toUpperCase() + other.slice(1), silent ? [] : site.otherNodes));
-}
-
-function drawHistory() {
-  const now = new Date();
-  const shown = isWhole ? seen.history : seen.history.slice(-10);
-  $('all').hidden = shown.length === seen.history.length;
-  $('history').replaceChildren(...shown.toReversed().map(event => {
-    const { tone, text } = told(event);
-    return h('li', { class: tone }, h('time', { datetime: event.at }, moment(new Date(event.at), now)), h('div', {}, text,
-      event.evidence.length ? h('details', {}, h('summary', {}, 'Why'), event.evidence.map(line => h('p', {}, sentence(plain(line))))) : null));
-  }));
-}
-
-// What an operation answered.
-let answerTimer;
-function say(tone, text) {
-  $('answer').hidden = false;
-  $('answer').className = tone;
-  $('answer').textContent = text;
-  clearTimeout(answerTimer);
-  answerTimer = setTimeout(() => { $('answer').hidden = true; }, 20000);
+let resultTimer;
+function report(tone, text) {
+  Object.assign($('result'), { hidden: false, className: `note ${tone}`, textContent: text });
+  clearTimeout(resultTimer);
+  resultTimer = setTimeout(() => { $('result').hidden = true; }, 20000);
 }
 
 async function refresh() {
-  if (refreshing) return;
-  refreshing = true;
-  let isNews = false;
-  try {
-    isNews = await readAll();
-  } catch {
-    await lost();
-  } finally {
-    refreshing = false;
-  }
-  if (isNews) draw();
+  if (isRefreshing) return;
+  isRefreshing = true;
+  const hasData = await poll().catch(error => error.status === 403 ? onForbidden(error) : onUnreachable());
+  isRefreshing = false;
+  if (hasData) draw();
 }
 
-// False: what was read wants a second look first.
-async function readAll() {
-  const cluster = await read('/cluster');
-  const serves = cluster.site?.following || cluster.partitions.every(partition => partition.serving);
-  // A lease that is renewed late is no outage: only a second look makes it one.
-  if (!serves && !cluster.outages && !doubted && seen.cluster) {
-    doubted = true;
-    return false;
-  }
-  const isNewVersion = cluster.version !== seen.cluster?.version;
-  if (isNewVersion) seen.history = (await read('/history')).events.sort((a, b) => a.version - b.version);
-  if (Date.now() - samplesAt > 5000 || (!serves && !seen.gaps.some(gap => gap.to === null))) {
-    Object.assign(seen, await read('/samples'));
+// False if an apparent outage needs a second poll to confirm it: a late lease renewal is not an outage.
+async function poll() {
+  const quick = { timeoutMs: 3000 };
+  const response = await call('/cluster', quick);
+  const cluster = await response.json();
+  const isDown = !cluster.site?.following && cluster.partitions.some(partition => !partition.serving);
+  const isUnconfirmed = isDown && !wasDown && !cluster.outages && seen.cluster;
+  wasDown = isDown;
+  if (isUnconfirmed) return false;
+  if (cluster.version !== seen.cluster?.version) seen.history = (await read('/history', quick)).events.sort((a, b) => a.version - b.version);
+  if (Date.now() - samplesAt > 5000 || (isDown && !seen.gaps.some(gap => gap.to === null))) {
+    Object.assign(seen, await read('/samples', quick));
     samplesAt = Date.now();
   }
-  doubted = !serves;
-  silentSince = null;
-  isAlone = false;
-  seen.cluster = cluster;
+  seen.members = cluster.nodes.some(isMoving) ? await read('/nodes', quick).catch(() => null) : null;
+  // An older node behind the same load balancer sends no role.
+  Object.assign(seen, { cluster, role: response.headers.get('Failover-Access-Role') ?? seen.role ?? 'admin' });
+  unreachableSince = null;
+  isStranded = false;
   return true;
 }
 
-async function lost() {
-  silentSince ??= new Date();
-  const now = new Date();
-  if (now - silentSince < 1500) return;
-  if (!seen.cluster) return show('bad', [{ text: 'This node does not answer.', hint: 'The page goes on asking.' }]);
+function onForbidden(error) {
+  isStranded = true;
+  drawStatus([{ tone: 'bad', text: 'Access denied.', hint: explain(error) }]);
+}
+
+async function onUnreachable() {
+  unreachableSince ??= new Date();
+  if (new Date() - unreachableSince < 1500) return;
+  if (!seen.cluster) return drawStatus([{ tone: 'bad', text: 'This node is unreachable.', hint: 'Retrying…' }]);
   const { self, nodes, site } = seen.cluster;
-  // The links below stay while it goes on trying.
-  if (!isAlone) show('bad', [{ text: `${self} does not answer ${since(silentSince, now)}.`, hint: 'This page asks the other nodes …' }]);
-  isAlone = !await moveOn(seen.cluster, silentSince);
-  if (isAlone)
-    show('bad', [{ text: `${self} does not answer ${since(silentSince, new Date())}, and this page reaches no other node.`, hint: ['Try them yourself: ', ...links([...nodes.filter(node => node.http).map(node => [node.node, pageOf(node)]), ...(site?.otherNodes ?? []).map(siteLink)]), '. The page goes on asking.'] }]);
+  const say = (...hint) => drawStatus([{ tone: 'bad', text: `${self} has been unreachable ${since(unreachableSince, new Date())}.`, hint }]);
+  if (!isStranded) say('Trying the other nodes…');
+  isStranded = !await moveOn(seen.cluster, unreachableSince);
+  const targets = [...nodes.filter(node => node.http).map(node => [node.node, pageOf(node)]), ...(site?.otherNodes ?? []).map(siteLink)];
+  if (isStranded) say('No other node is reachable from this browser. Retrying… You can also open a node directly: ', ...links(targets), '.');
 }
 
 // Only nodes that run the log pipeline serve this.
 let pipeline = null;
 async function refreshLogs() {
   const before = pipeline;
-  pipeline = { ...await read('/api/logs/status'), at: Date.now() };
+  pipeline = { ...await read('/api/logs/status', { timeoutMs: 3000 }), at: Date.now() };
   const { consumer, circuits, problem, lag, processed } = pipeline;
-  const silent = Object.keys(circuits).filter(name => circuits[name] !== 'closed');
-  const rate = before ? ` ${count(Math.max(0, processed - before.processed) * 1000 / (pipeline.at - before.at))} events a second,` : '';
+  const failing = Object.keys(circuits).filter(name => circuits[name] !== 'closed');
+  const rate = before ? `${count(Math.max(0, processed - before.processed) * 1000 / (pipeline.at - before.at))} events/s, ` : '';
   $('logs').hidden = false;
-  $('logs').className = silent.length || problem ? 'bad' : '';
-  $('logs').textContent = `Logs: ${consumer ? `${consumer} stores` : 'nobody stores'}${rate} ${count(lag)} wait, ${count(processed)} are stored.${silent.length ? ` ${sentence(`the ${listed(silent)} does not answer`)}` : ''}${problem ? ` ${sentence(problem)}` : ''}`;
+  $('logs').className = failing.length || problem ? 'note bad' : 'note';
+  update($('logs'), `Log pipeline: ${consumer ? `consumer on ${consumer}` : 'no consumer'}, ${rate}${count(lag)} pending, ${count(processed)} stored.`,
+    failing.length ? ` Unavailable: ${listed(failing)}.` : null, problem ? ` ${sentence(problem)}` : null);
 }
 
-$('all').addEventListener('click', () => { isWhole = true; drawHistory(); });
-$('span').addEventListener('change', event => { span = Number(event.target.value); draw(); });
+$('sign-out').addEventListener('click', () => { sessionStorage.removeItem(tokenItem); location.reload(); });
+addEventListener('hashchange', drawView);
 refresh();
 setInterval(refresh, 500);
-if ('logs' in document.body.dataset) setInterval(() => refreshLogs().catch(() => {}), 2000);
+if ('logs' in document.body.dataset) setInterval(() => signingIn ?? refreshLogs().catch(() => {}), 2000);

@@ -1,39 +1,22 @@
 'use strict';
-// What a person should be told, in words, from the documents that a node serves. Nothing here touches the page or reads a clock.
+// Describes the state of the formation, from the documents that a node serves. Uses neither the DOM nor a clock.
 
-// A heartbeat that is late by less than this is no news. Sites ask each other once a second.
-const patienceMs = 1000;
-// More partitions than this are counted, not listed.
-const mostListed = 16;
+// A heartbeat that is late by less than this is not reported.
+const heartbeatGraceMs = 1000;
+// Sites poll each other once a second.
 const isSilent = site => site.lastHeard === null || site.lastHeard > 2;
+const siteLastHeard = (site, now) => site.lastHeard === null ? null : new Date(now - site.lastHeard * 1000);
 
-const two = value => String(value).padStart(2, '0');
-const clock = at => `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
-const day = at => `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
-const listed = names => names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names[names.length - 1]}`;
-// A name such as app1 keeps its small letter.
-const sentence = text => text.replace(/^[a-z](?=[a-z]*[ ,:])/, letter => letter.toUpperCase()).replace(/[.]?$/, '.');
-const count = value => value === null || value === undefined ? '–' : String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
-
-function lasted(ms) {
-  if (ms < 1000) return `${Math.round(ms)} ms`;
-  if (ms < 60e3) return `${Math.round(ms / 1e3)} s`;
-  if (ms < 3600e3) return `${Math.round(ms / 60e3)} min`;
-  return ms < 172800e3 ? `${Math.round(ms / 3600e3)} h` : `${Math.round(ms / 86400e3)} days`;
-}
-
-// The date only when it is not today's.
-const moment = (at, now) => day(at) === day(now) ? clock(at) : `${day(at)} ${clock(at)}`;
-const since = (at, now) => at ? `since ${moment(at, now)} (${lasted(Math.max(0, now - at))})` : 'since before this node started';
-
-// Addresses of the transport mean nothing to a reader; the host and port in them may.
-const plain = text => text.replace(/akka[.\w]*:\/\/(?:[^@\s]+@)?/g, '');
-
-const isUp = node => node.reachability === 'reachable' || (node.heartbeatAgeMs !== null && node.heartbeatAgeMs < patienceMs && !node.stopped);
+const isUp = node => node.reachability === 'reachable' || (node.heartbeatAgeMs !== null && node.heartbeatAgeMs < heartbeatGraceMs && !node.stopped);
 const isData = node => node.roles.includes('data');
+const isMoving = node => ['joining', 'leaving'].includes(node.stage);
 const isRecovering = cluster => (cluster.outages ?? []).some(outage => outage.cause === 'recovery-wait');
-const majority = cluster => Math.floor(cluster.voters.length / 2) + 1;
-const total = event => event.phasesMs ? Object.values(event.phasesMs).reduce((sum, ms) => sum + ms, 0) : null;
+const ledBy = (node, cluster) => cluster.partitions.filter(partition => partition.primary === node.node);
+const isServingPrimary = (node, cluster) => isUp(node) && !cluster.site?.following && ledBy(node, cluster).some(partition => partition.serving);
+
+// How many more of these voters may fail. Negative without a majority.
+const spareVoters = (cluster, voters = cluster.voters) =>
+  cluster.nodes.filter(node => isUp(node) && voters.includes(node.node)).length - Math.floor(voters.length / 2) - 1;
 
 function lastHeard(node, history, now) {
   if (node.heartbeatAgeMs !== null) return new Date(now - node.heartbeatAgeMs);
@@ -41,148 +24,118 @@ function lastHeard(node, history, now) {
   return left ? new Date(left.at) : null;
 }
 
-// One state for each node, as { word, tone }.
+// A node's state, as { word, tone }.
 function stateOf(node, cluster, history, now) {
   if (!isUp(node)) {
     const at = lastHeard(node, history, now);
-    return node.stopped ? { word: `stopped ${since(at, now)}`, tone: 'warn' } : { word: `does not answer ${since(at, now)}`, tone: 'bad' };
+    return node.stopped ? { word: `stopped ${since(at, now)}`, tone: 'warn' } : { word: `unreachable ${since(at, now)}`, tone: 'bad' };
   }
-  const held = cluster.partitions.filter(partition => partition.inSync.includes(node.node)).length;
-  const share = `${count(held)} of ${count(cluster.partitions.length)} partitions`;
-  if (node.stage) return { word: { joining: `joining, has ${share}`, leaving: `leaving, still has ${share}` }[node.stage] ?? 'not a member', tone: 'warn' };
-  const leads = cluster.partitions.filter(partition => partition.primary === node.node);
-  if (leads.length && cluster.site && cluster.site.following) return { word: 'copies the other site', tone: 'good' };
-  if (leads.length) {
-    const which = cluster.partitions.length > 1 ? ` of ${leads.length > 8 ? `${count(leads.length)} partitions` : listed(leads.map(partition => String(partition.partition)))}` : '';
-    return leads.every(partition => partition.serving) ? { word: `primary${which}`, tone: 'good' } : { word: `primary${which}, not serving`, tone: 'warn' };
+  const held = cluster.partitions.filter(partition => partition.inSync.includes(node.node));
+  const all = cluster.partitions.length;
+  const share = part => `${count(part.length)} of ${counted(all, 'partition')}`;
+  if (isMoving(node)) return { word: isData(node) ? `${node.stage}, holds ${share(held)}` : node.stage, tone: 'plan' };
+  if (node.stage) return { word: 'not a member', tone: 'warn' };
+  const led = ledBy(node, cluster);
+  if (led.length && cluster.site?.following) return { word: 'replicating from the active site', tone: 'good' };
+  if (led.length) {
+    const word = all > 1 ? `primary for ${share(led)}` : 'primary';
+    const idle = led.filter(partition => !partition.serving).length;
+    return idle ? { word: `${word}, ${idle < led.length ? `${count(idle)} ` : ''}not serving`, tone: 'warn' } : { word, tone: 'good' };
   }
-  const failed = node.replicas.find(replica => replica.reported === 'failed');
-  if (failed) return { word: 'failed: restart it', tone: 'bad' };
+  if (node.replicas.some(replica => replica.reported === 'failed')) return { word: 'failed, restart required', tone: 'bad' };
   if (cluster.formation === null) return { word: 'running, role unknown', tone: 'warn' };
-  if (isData(node) && isRecovering(cluster) && cluster.partitions.some(partition => !partition.serving && partition.inSync.includes(node.node)))
-    return { word: 'restarted, may lack writes', tone: 'warn' };
-  const inSync = new Set(cluster.partitions.filter(partition => partition.inSync.includes(node.node)).map(partition => partition.partition));
+  if (isData(node) && isRecovering(cluster) && held.some(partition => !partition.serving))
+    return { word: 'restarted, may be missing writes', tone: 'warn' };
+  const inSync = new Set(held.map(partition => partition.partition));
   const behind = node.replicas.filter(replica => !inSync.has(replica.partition));
-  const missing = Math.max(0, ...behind.map(replica => replica.lag ?? 0));
-  if (behind.length) return { word: `catches up${missing ? `, ${count(missing)} entries behind` : ''}`, tone: 'warn' };
-  return isData(node) ? { word: cluster.copies ? `standby of ${share}` : 'has a full copy', tone: 'good' } : { word: 'votes', tone: 'good' };
+  const lag = Math.max(0, ...behind.map(replica => replica.lag ?? 0));
+  if (behind.length) return { word: `catching up${lag ? `, ${counted(lag, 'entry', 'entries')} behind` : ''}`, tone: 'warn', isBehind: true };
+  if (!isData(node)) return { word: 'monitor', tone: 'good' };
+  return { word: !held.length ? 'no replicas assigned' : all > 1 ? `standby for ${share(held)}` : 'standby, in sync', tone: 'good' };
 }
 
-// What one more failure would do, as the end of a sentence; null: nothing.
+// The effect of one more failure; null if it is tolerated.
 function risk(cluster) {
   const up = cluster.nodes.filter(isUp).map(node => node.node);
   const copies = Math.min(...cluster.partitions.map(partition => partition.inSync.filter(node => up.includes(node)).length));
-  const spare = cluster.voters.filter(voter => up.includes(voter)).length - majority(cluster);
-  const risks = [
-    ...(copies === 1 && cluster.nodes.filter(isData).length > 1 ? ['one copy left'] : []),
-    ...(copies === 1 || spare === 0 ? ['the next failure stops writes'] : []),
-  ];
-  return risks.length ? risks.join('; ') : null;
+  if (copies === 1 && cluster.nodes.filter(isData).length > 1) return 'Only one copy remains, and another failure would stop writes.';
+  return copies === 1 || spareVoters(cluster) === 0 ? 'Another failure would stop writes.' : null;
 }
 
 // The node supplies cause and advice, so that the page, /health and `failover status` agree.
 function ofOutage(outage, now) {
-  const impact = outage.readable ? 'Writes have failed' : 'Reads and writes have failed';
-  return { tone: 'bad', text: sentence(plain(outage.message)), hint: `${sentence(outage.advice)} ${impact} ${since(new Date(outage.since), now)}.` };
+  const impact = outage.readable ? 'Writes' : 'Reads and writes';
+  return { tone: 'bad', text: sentence(plain(outage.message)), hint: `${sentence(outage.advice)} ${impact} have been failing ${since(new Date(outage.since), now)}.` };
 }
 
-function ofTheSites(site, now) {
-  const name = site.other ? `site ${site.other}` : 'the other site';
-  if (!isSilent(site)) return [];
-  const at = site.lastHeard === null ? null : new Date(now - site.lastHeard * 1000);
+function ofSites(site, now) {
+  if (!site || !isSilent(site)) return [];
+  const unreachable = `has been unreachable ${since(siteLastHeard(site, now), now)}.`;
   return site.following
-    ? [{ tone: 'bad', text: `Site ${site.following}, the active one, does not answer ${since(at, now)}: nothing serves.`, hint: 'This site takes over by itself if it is set up so. If it does not, let it take over below.' }]
-    : [{ tone: 'bad', text: sentence(`${name} does not answer ${since(at, now)}`), hint: `Site ${site.site} goes on alone. If it is lost as well, nothing serves.` }];
+    ? [{ tone: 'bad', text: `The active site, ${site.following}, ${unreachable}`, hint: 'This site serves no requests until it takes over. Unless automatic takeover is configured, take over under Actions.' }]
+    : [{ tone: 'bad', text: `${site.other ? `Site ${site.other}` : 'The other site'} ${unreachable}`, hint: `Site ${site.site} has no standby site to fail over to.` }];
 }
 
-// What is wrong, the worst first, as { tone, text, hint }. Empty: all is well.
+function ofDownNodes(down, cluster, history, now, isServing) {
+  const danger = isServing && !cluster.outages ? risk(cluster) : null;
+  const advice = 'A restarted node catches up automatically. If it is permanently lost, run `failover node remove` or `failover node replace`.';
+  return down.map((node, index) => ({
+    tone: node.stopped ? 'warn' : 'bad',
+    text: `${node.node} has been ${stateOf(node, cluster, history, now).word}.${index === 0 && danger ? ` ${danger}` : ''}`,
+    hint: index === down.length - 1 && isServing ? advice : undefined,
+  }));
+}
+
+function ofMaintenance(cluster) {
+  const names = cluster.nodes.filter(node => node.maintenance && isUp(node)).map(node => node.node);
+  if (!names.length) return [];
+  const isLast = !cluster.site?.following && cluster.partitions.some(partition => partition.inSync.every(node => node === partition.primary || names.includes(node)));
+  return [{ tone: 'warn', text: `${listed(names)} ${names.length > 1 ? 'are' : 'is'} in maintenance.`, hint: isLast ? 'If the primary fails, no standby can take over.' : undefined }];
+}
+
+// Everything that needs attention, worst first, as { tone, text, hint }. Empty when the formation is healthy.
 function findings({ cluster, history, samples }, now) {
-  const following = cluster.site && cluster.site.following;
-  const silent = cluster.nodes.filter(node => !isUp(node));
-  const stopsServing = !following && (cluster.partitions.length === 0 || cluster.partitions.some(partition => !partition.serving));
+  const down = cluster.nodes.filter(node => !isUp(node));
+  const isServing = Boolean(cluster.site?.following) || (cluster.partitions.length > 0 && cluster.partitions.every(partition => partition.serving));
   const outages = cluster.outages ?? [];
   const found = outages.map(outage => ofOutage(outage, now));
-  if (cluster.formation === null && !outages.length) found.push({ tone: 'warn', text: 'This node does not know its formation yet.', hint: 'It waits until most nodes have started.' });
-  else if (stopsServing && !outages.length) found.push({ tone: 'warn', text: 'Requests are waiting for a primary.' });
-  if (cluster.site) found.push(...ofTheSites(cluster.site, now));
-  const danger = stopsServing || outages.length || !silent.length ? null : risk(cluster);
-  silent.forEach((node, index) => {
-    const at = lastHeard(node, history, now);
-    const what = node.stopped ? `${node.node} was stopped${at ? ` at ${moment(at, now)} (${lasted(now - at)} ago)` : ''}` : `${node.node} does not answer ${since(at, now)}`;
-    found.push({ tone: node.stopped ? 'warn' : 'bad', text: `${index === 0 && danger ? `${what}: ${danger}` : what}.`, hint: index === silent.length - 1 && !stopsServing ? 'Start it again, and it catches up by itself. If it is gone for good, run `failover node remove` or `failover node replace`.' : undefined });
-  });
-  const late = cluster.nodes.filter(node => node.reachability === 'reachable' && stateOf(node, cluster, history, now).word.startsWith('catches up'));
-  for (const node of late)
-    found.push({ tone: 'warn', text: `${node.node} ${stateOf(node, cluster, history, now).word}.`, hint: 'It takes part again when it has everything.' });
-  for (const node of cluster.nodes.filter(node => isUp(node) && ['joining', 'leaving'].includes(node.stage)))
-    found.push({ tone: 'warn', text: `${node.node} is ${stateOf(node, cluster, history, now).word}.`, hint: 'Replicas are moving; requests are served meanwhile.' });
-  const memory = samples.length ? samples[samples.length - 1].memory : null;
+  const warn = (text, hint) => found.push({ tone: 'warn', text, hint });
+  if (cluster.formation === null && !outages.length) warn('This node has not joined a formation yet.', 'It is waiting for a majority of the voters to start.');
+  else if (!isServing && !outages.length) warn('Requests are waiting for a primary.');
+  found.push(...ofSites(cluster.site, now), ...ofDownNodes(down, cluster, history, now, isServing));
+
+  const states = cluster.nodes.filter(isUp).map(node => ({ node, ...stateOf(node, cluster, history, now) }));
+  const behind = states.filter(state => state.isBehind && state.node.reachability === 'reachable');
+  for (const { node, word } of behind) warn(`${node.node} is ${word}.`, 'It rejoins the in-sync set when it has caught up.');
+  for (const { node } of states.filter(state => isMoving(state.node)))
+    found.push({ tone: 'plan', text: `${node.node} is ${node.stage} the formation.`, hint: isServing ? 'Requests are served while replicas move.' : undefined });
+  const memory = samples.at(-1)?.memory;
   if (memory >= 0.85 && !outages.some(outage => outage.cause === 'full'))
-    found.push({ tone: 'warn', text: `The memory for data is ${Math.min(99, Math.round(memory * 100))} % full. At 100 % new data is refused.`, hint: 'Delete something, or give every node more memory.' });
-  const resting = cluster.nodes.filter(node => node.maintenance && isUp(node)).map(node => node.node);
-  if (resting.length) {
-    const isLast = !following && cluster.partitions.some(partition => partition.inSync.every(node => node === partition.primary || resting.includes(node)));
-    found.push({ tone: 'warn', text: `${listed(resting)} ${resting.length > 1 ? 'are' : 'is'} in maintenance${isLast ? ': if the primary fails, nobody takes over' : ''}.`, hint: 'End it under its actions.' });
-  }
-  if (cluster.paused) found.push({ tone: 'warn', text: 'Automatic failover is paused: if the primary fails, nobody takes over.', hint: 'Resume it below.' });
-  if (!cluster.monitor && cluster.formation !== null && !stopsServing) found.push({ tone: 'warn', text: 'No Monitor runs: a failover takes some seconds instead of a moment.' });
-  // What the lines above have said already, in the node's own words.
-  const said = [/^\d+ of \d+ voters answer/, /^the formation's state is not known/, ...silent.map(node => new RegExp(`^no heartbeat of ${node.node} `)), ...late.map(node => new RegExp(`^${node.node} has been out of sync`))];
+    warn(`Data memory is ${Math.min(99, Math.round(memory * 100))}% full.`, 'At 100%, new data is rejected. Delete keys, or give every node more memory.');
+  found.push(...ofMaintenance(cluster));
+  if (cluster.paused) warn('Automatic failover is paused.', 'If the primary fails, no standby takes over until you resume failover.');
+  if (!cluster.monitor && cluster.formation !== null && isServing) warn('No monitor is running.', 'A failover takes seconds instead of milliseconds.');
+
+  // Skips the node's own wording of what is reported above.
+  const isRepeated = line => /^\d+ of \d+ voters/.test(line)
+    || (cluster.formation === null && /^the formation('s)? state /.test(line))
+    || down.some(({ node }) => line.startsWith('no heartbeat') && line.split(/[ :;,]/).includes(node))
+    || behind.some(({ node }) => line.startsWith(`${node.node} has been out of sync`))
+    || outages.some(outage => line.startsWith(outage.message));
   for (const line of new Set([...cluster.problems, ...cluster.alarms]))
-    if (!said.some(pattern => pattern.test(line)) && !outages.some(outage => line.startsWith(outage.message)))
-      found.push({ tone: cluster.problems.includes(line) ? 'bad' : 'warn', text: sentence(plain(line)) });
-  return found.sort((a, b) => (a.tone === 'bad' ? 0 : 1) - (b.tone === 'bad' ? 0 : 1));
+    if (!isRepeated(line)) found.push({ tone: cluster.problems.includes(line) ? 'bad' : 'warn', text: sentence(plain(line)) });
+  const order = ['bad', 'warn', 'plan'];
+  return found.sort((a, b) => order.indexOf(a.tone) - order.indexOf(b.tone));
 }
 
-function allIsWell(cluster, history, now) {
-  if (cluster.site && cluster.site.following)
-    return `All is well. This site, ${cluster.site.site}, follows site ${cluster.site.following} and is ready to take over.`;
-  const primaries = [...new Set(cluster.partitions.map(partition => partition.primary))];
+// The summary of a formation without findings.
+function healthy(cluster, history, now) {
+  if (cluster.site?.following) return `Healthy. Site ${cluster.site.site} is replicating from site ${cluster.site.following} and is ready to take over.`;
+  const [first, ...others] = cluster.partitions;
+  const copies = Math.min(...cluster.partitions.map(partition => partition.inSync.length));
+  if (others.length) return `Healthy. All ${count(cluster.partitions.length)} partitions are serving, with ${counted(copies, 'copy', 'copies')} each.`;
   const change = history.findLast(event => ['created', 'failover', 'switchover', 'forced'].includes(event.kind));
-  const copies = cluster.nodes.filter(node => isData(node) && !primaries.includes(node.node)).map(node => node.node);
-  const covered = cluster.copies > 1 ? `. Each partition has ${cluster.copies} copies` : copies.length && !cluster.copies ? `, and ${listed(copies)} ${copies.length > 1 ? 'have' : 'has'} a full copy` : '. There is no second copy';
-  return `All is well. ${listed(primaries)} ${primaries.length > 1 ? 'lead' : 'is primary'}${change ? ` since ${moment(new Date(change.at), now)}` : ''}${covered}.`;
-}
-
-// A decision of the history, as { tone, text }.
-function told(event) {
-  const { kind, from, to, reason } = event;
-  const ms = total(event);
-  const again = from === to ? `${to} leads again` : `${to} took over`;
-  switch (kind) {
-    case 'created': return { tone: '', text: 'The formation began.' };
-    case 'failover': return { tone: 'bad', text: `Failover: ${plain(reason)}. ${again}${ms === null ? '' : ` after ${lasted(ms)}`}.` };
-    case 'forced': return { tone: 'bad', text: `Forced by an operator: ${again}${ms === null ? '' : ` after ${lasted(ms)}`}.` };
-    case 'switchover': return {
-      tone: 'plan',
-      text: `Planned: ${reason.startsWith('an operator') ? '' : `${plain(reason).replace('is stopping', 'was stopped')}. `}${again}${from === to ? '' : ` from ${from}`}${event.phasesMs?.drained === undefined ? '' : `. Requests waited ${lasted(ms)}, none failed`}.`,
-    };
-    case 'in-sync-added': return { tone: 'good', text: `${to} has a full copy.` };
-    case 'in-sync-removed': return { tone: reason.endsWith('was stopped') ? 'plan' : 'warn', text: `${from} has no full copy any more: ${plain(reason)}.` };
-    case 'paused': return { tone: 'warn', text: 'Automatic failover was paused.' };
-    case 'resumed': return { tone: 'good', text: 'Automatic failover is on again.' };
-    case 'maintenance-enabled': return { tone: 'warn', text: `${to ?? from} went into maintenance.` };
-    case 'maintenance-disabled': return { tone: 'good', text: `${to ?? from} is back from maintenance.` };
-    case 'voter-added': return { tone: '', text: `${to ?? from} got a vote.` };
-    case 'voter-removed': return { tone: '', text: `${to ?? from} lost its vote.` };
-    case 'members-changing': return { tone: 'plan', text: `Planned: ${from && to ? `replace ${from} with ${to}` : from ? `remove ${from}` : `add ${to}`}.` };
-    case 'node-added': return { tone: 'good', text: `${to} was added.` };
-    case 'node-removed': return { tone: '', text: `${from} was removed.` };
-    case 'recovered': return { tone: 'bad', text: `An operator rebuilt the formation from ${to}.` };
-    case 'epochs-raised': return { tone: '', text: 'An import raised all epochs and versions.' };
-    case 'level-raised': return { tone: '', text: 'All nodes use what the newer release adds.' };
-    case 'secret-required': return { tone: '', text: 'Only nodes that know the secret are heard from now on.' };
-    default: return { tone: '', text: sentence(plain(reason)) };
-  }
-}
-
-// When nobody served: from the node's own looks, and from the measured times of each failover, which are shorter than a look.
-function outages(history, gaps, now) {
-  const short = history.filter(event => ['failover', 'forced'].includes(event.kind) && total(event) !== null && event.phasesMs.drained === undefined).map(event => {
-    const { detected = 0, decided = 0, promoted = 0 } = event.phasesMs;
-    const at = Date.parse(event.at);
-    return { from: at - detected - decided, to: at + promoted, why: told(event).text };
-  });
-  const long = gaps.map(gap => ({ from: Date.parse(gap.from), to: gap.to === null ? now.getTime() : Date.parse(gap.to), why: 'No primary served.' }));
-  return [...short.filter(one => !long.some(gap => gap.from <= one.to && one.from <= gap.to + 2000)), ...long].sort((a, b) => a.from - b.from);
+  const standbys = first.inSync.filter(node => node !== first.primary);
+  const primary = change ? `has been primary since ${moment(new Date(change.at), now)}` : 'is primary';
+  return `Healthy. ${first.primary} ${primary}, and ${standbys.length ? `${listed(standbys)} ${standbys.length > 1 ? 'are' : 'is'} in sync` : 'there is no standby'}.`;
 }

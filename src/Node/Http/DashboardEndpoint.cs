@@ -1,11 +1,13 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Failover.Core.Membership;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Failover.Node.Http;
 
 /// <summary>
-/// <c>GET /</c>: one page with its styles and scripts in it, so it works below any path. It holds no data of its own and needs no
-/// token; what it fetches does.
+/// <c>GET /</c>: a single page with inline styles and scripts, so it works under any path prefix. The page contains no data and needs
+/// no token; its API requests do.
 /// </summary>
 internal static partial class DashboardEndpoint
 {
@@ -29,11 +31,12 @@ internal static partial class DashboardEndpoint
                     response.Headers.ContentSecurityPolicy = Policy(node);
                     response.Headers.CacheControl = "no-cache";
                     response.Headers["Referrer-Policy"] = "no-referrer";
-                    // Without these the page would have to try, and the browser would note each refusal as an error.
+                    // Without these flags the page would have to probe, and the browser would log each refusal as an error.
                     var token = settings.Http.RequiresToken ? " data-token" : "";
                     var logs = endpoints.Endpoints.Any(IsOfLogs) ? " data-logs" : "";
+                    var body = $"<body data-level=\"{Level.Newest.Value}\"{token}{logs}>";
                     return TypedResults.Text(
-                        Page.Value.Replace("<body>", $"<body{token}{logs}>", StringComparison.Ordinal),
+                        Page.Value.Replace("<body>", body, StringComparison.Ordinal),
                         "text/html; charset=utf-8"
                     );
                 }
@@ -42,7 +45,14 @@ internal static partial class DashboardEndpoint
             .AllowAnonymous()
             .ExcludeFromDescription();
 
-    /// <summary>The page itself and this node's own API. Of the other nodes it only asks whether they live, to go on there.</summary>
+    /// <summary>Reports the caller's role in a header, so that the dashboard offers only the actions that its token permits.</summary>
+    public static void ReportAccessRole(this HttpContext context) =>
+        context.Response.Headers["Failover-Access-Role"] = context
+            .Features.GetRequiredFeature<Credential>()
+            .Role.ToString()
+            .ToLowerInvariant();
+
+    /// <summary>Allows this node's API, and the liveness probes with which the page finds another node.</summary>
     private static string Policy(INodeService node)
     {
         var others = node

@@ -12,8 +12,9 @@ internal static class ViewEndpoints
         var views = api.MapGroup("").CountAs("view");
         views.MapGet(
             "/cluster",
-            (INodeService node, IServiceProvider program) =>
+            (HttpContext context, INodeService node, IServiceProvider program) =>
             {
+                context.ReportAccessRole();
                 var cluster = Views.Cluster(node.Current, node.Self);
                 if (program.GetService<PrimaryServices>()?.Leases(node.Current.Partitions) is { Count: > 0 } leases)
                     cluster = cluster with { Leases = leases };

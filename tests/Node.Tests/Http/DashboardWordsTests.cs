@@ -4,39 +4,41 @@ using Jint;
 
 namespace Failover.Node.Tests.Http;
 
-/// <summary>The dashboard's sentences about the node's own documents, by its own script, without a browser.</summary>
+/// <summary>Runs the dashboard's scripts on the node's documents, without a browser.</summary>
 public sealed class DashboardWordsTests : HttpTests
 {
     private const string Noon = "2026-11-20T12:00:00.000Z";
 
     [Fact]
-    public async Task All_is_well_in_one_line()
+    public async Task A_healthy_formation_is_summarized_in_one_line()
     {
         Assert.Empty(await Findings());
         Assert.Equal(
-            "All is well. app1 is primary since 10:00:00, and app2 has a full copy.",
-            await Evaluate("allIsWell(cluster, history, now)")
+            "Healthy. app1 has been primary since 10:00:00, and app2 is in sync.",
+            await Evaluate("healthy(cluster, history, now)")
         );
     }
 
     [Fact]
-    public async Task A_dead_node_is_told_with_since_when_and_what_it_means()
+    public async Task An_unreachable_node_is_reported_with_its_downtime_and_the_risk()
     {
         Silence("app2", TimeSpan.FromMinutes(4));
 
         Assert.Equal(
-            ["bad: app2 does not answer since 11:56:00 (4 min): one copy left; the next failure stops writes."],
+            [
+                "bad: app2 has been unreachable since 11:56:00 (4 min). Only one copy remains, and another failure would stop writes.",
+            ],
             await Findings()
         );
         Assert.Equal(
-            "does not answer since 11:56:00 (4 min)",
+            "unreachable since 11:56:00 (4 min)",
             await Evaluate("stateOf(cluster.nodes[2], cluster, history, now).word")
         );
         Assert.Equal("good", await Evaluate("stateOf(cluster.nodes[1], cluster, history, now).tone"));
     }
 
     [Fact]
-    public async Task Without_a_majority_the_end_of_writes_comes_first()
+    public async Task Without_a_majority_the_outage_comes_first_and_no_action_is_offered()
     {
         Silence("app2", TimeSpan.FromMinutes(4));
         Silence("monitor1", TimeSpan.FromMinutes(2));
@@ -58,14 +60,16 @@ public sealed class DashboardWordsTests : HttpTests
 
         Assert.Equal("bad: Partition 0: no majority.", findings[0]);
         Assert.Equal(
-            "Start app2. Reads and writes have failed since 11:58:00 (2 min).",
+            "Start app2. Reads and writes have been failing since 11:58:00 (2 min).",
             await Evaluate("findings({ cluster, history, samples: [] }, now)[0].hint")
         );
         Assert.Equal(3, findings.Length);
+        Assert.Empty(await Actions("formationActions(cluster, 0)"));
+        Assert.Empty(await Actions("cluster.nodes.flatMap(node => nodeActions(node, cluster))"));
     }
 
     [Fact]
-    public async Task A_heartbeat_that_is_a_little_late_is_no_news()
+    public async Task A_slightly_late_heartbeat_is_not_reported()
     {
         Silence("app2", TimeSpan.FromMilliseconds(400));
 
@@ -73,7 +77,7 @@ public sealed class DashboardWordsTests : HttpTests
     }
 
     [Fact]
-    public async Task Addresses_of_the_transport_are_left_out()
+    public async Task Akka_addresses_are_reduced_to_host_and_port()
     {
         Service.Current = Service.Current with
         {
@@ -85,8 +89,8 @@ public sealed class DashboardWordsTests : HttpTests
 
     [Theory]
     [InlineData("failover", "app1 is silent", "Failover: app1 is silent. app2 took over after 60 ms.")]
-    [InlineData("switchover", "app1 is stopping", "Planned: app1 was stopped. app2 took over from app1.")]
-    public async Task A_decision_is_told_in_words(string kind, string reason, string expected)
+    [InlineData("switchover", "app1 is stopping", "Switchover: app1 was stopped. app2 took over from app1.")]
+    public async Task A_decision_is_described(string kind, string reason, string expected)
     {
         var decision = Service.Current.History[0] with
         {
@@ -98,8 +102,40 @@ public sealed class DashboardWordsTests : HttpTests
         };
         Service.Current = Service.Current with { History = [decision] };
 
-        Assert.Equal(expected, await Evaluate("told(history[0]).text"));
+        Assert.Equal(expected, await Evaluate("describe(history[0]).text"));
     }
+
+    [Theory]
+    [InlineData(true, "Force failover")]
+    [InlineData(false, "Force failover with data loss")]
+    public async Task Data_loss_is_offered_only_without_a_live_in_sync_replica(bool inSync, string expected)
+    {
+        Service.Current = Formations.Standby(inSync);
+        Service.Current = Service.Current with
+        {
+            Partitions = [Service.Current.Partitions[0] with { Serving = false }],
+        };
+        Silence("app2", TimeSpan.FromMinutes(1));
+
+        Assert.Equal($"Pause failover, {expected}", await Actions("formationActions(cluster, 0)"));
+        // Without app1, the remaining voters would have no majority.
+        Assert.Equal("Start maintenance, Shut down", await Actions("nodeActions(cluster.nodes[1], cluster)"));
+    }
+
+    [Theory]
+    [InlineData(2, false, true)]
+    [InlineData(2, true, false)]
+    [InlineData(3, false, false)]
+    public async Task An_upgrade_is_offered_when_the_level_can_rise(int level, bool isHeld, bool expected)
+    {
+        Service.Current = Service.Current with { Level = level, LevelHeldBy = isHeld ? [new("app2")] : [] };
+
+        var actions = await Actions("formationActions(cluster, 3)");
+
+        Assert.Equal(expected, actions.Contains("Finish upgrade", StringComparison.Ordinal));
+    }
+
+    private Task<string> Actions(string list) => Evaluate($"{list}.map(action => action.name).join(', ')");
 
     private void Silence(string name, TimeSpan age)
     {
@@ -125,10 +161,16 @@ public sealed class DashboardWordsTests : HttpTests
 
     private async Task<string> Evaluate(string expression)
     {
-        var script = typeof(DashboardEndpoint).Assembly.GetManifestResourceStream("dashboard/words.js")!;
         using var engine = new Engine(options => options.LocalTimeZone(TimeZoneInfo.Utc));
+        foreach (var name in new[] { "format", "words", "events", "actions" })
+        {
+            using var script = new StreamReader(
+                typeof(DashboardEndpoint).Assembly.GetManifestResourceStream($"dashboard/{name}.js")!
+            );
+            engine.Execute(await script.ReadToEndAsync());
+        }
+
         return engine
-            .Execute(await new StreamReader(script).ReadToEndAsync())
             .Execute($"const now = new Date('{Noon}');")
             .Execute($"const cluster = {await Body("/cluster")}; const history = ({await Body("/history")}).events;")
             .Evaluate(expression)
