@@ -10,23 +10,27 @@ const svg = (tag, attributes, ...children) => {
 };
 const percent = (at, now, span) => Math.min(100, Math.max(0, 100 - (now - at) / span * 100));
 
-// Shortens the time axis of a new formation, to five minutes at least.
-const reach = (first, now, most) => Math.min(most, Math.max(300e3, now - new Date(first ?? now)));
+// Shortens the time axis of a new formation, to one minute at least.
+const reach = (first, now, most) => Math.min(most, Math.max(60e3, now - new Date(first ?? now)));
+const tick = (at, span) => span > 86400e3 ? day(at).slice(5) : clock(at).slice(0, span < 600e3 ? 8 : 5);
 
 // One row per partition, with a bar for each primary and red marks for downtime, above a time axis.
 function timeline({ cluster, history, gaps }, now, span) {
   const recent = downtimes(history, gaps, now).filter(gap => now - gap.to < span);
   const names = cluster.nodes.map(node => node.node);
   const place = (from, to) => `left:${percent(from, now, span)}%;width:${percent(to, now, span) - percent(from, now, span)}%`;
-  const row = (label, content) => h('div', { class: 'row' }, cluster.partitions.length > 1 ? h('small', {}, label) : null, content);
+  const isPartitioned = cluster.partitions.length > 1;
+  const mark = gap => h('i', { style: place(gap.from, gap.to), title: `${moment(new Date(gap.from), now)}: no primary for ${duration(gap.to - gap.from)}. ${gap.why}` });
+  const row = (label, content) => h('div', { class: 'row' }, isPartitioned ? h('small', {}, label) : null, content);
   const bar = partition => h('div', { class: 'bar', 'aria-label': `Primaries of partition ${partition.partition}` },
     termsOf(partition, history, now).filter(term => now - term.to < span).map(term =>
       h('span', { class: `term t${names.indexOf(term.name) % 4}`, style: place(term.from, term.to), title: `${term.name} was primary until ${moment(new Date(term.to), now)}` }, term.name)),
-    recent.filter(gap => (gap.partition ?? partition.partition) === partition.partition).map(gap =>
-      h('i', { style: place(gap.from, gap.to), title: `${moment(new Date(gap.from), now)}: no primary for ${duration(gap.to - gap.from)}. ${gap.why}` })));
+    recent.filter(gap => !isPartitioned || gap.partition === partition.partition).map(mark));
   return [
+    // A sampled gap does not name its partitions.
+    isPartitioned ? row('Any', h('div', { class: 'bar', 'aria-label': 'Downtime of any partition' }, recent.map(mark))) : null,
     ...cluster.partitions.slice(0, maxRows).map(partition => row(`P${partition.partition}`, bar(partition))),
-    row('', h('div', { class: 'axis' }, [1, .75, .5, .25, 0].map(part => h('span', {}, part ? clock(new Date(now - part * span)).slice(0, 5) : 'now')))),
+    row('', h('div', { class: 'axis' }, [1, .75, .5, .25, 0].map(part => h('span', {}, part ? tick(new Date(now - part * span), span) : 'now')))),
     cluster.partitions.length > maxRows ? h('small', {}, `Showing the first ${maxRows} of ${count(cluster.partitions.length)} partitions.`) : null,
   ];
 }
@@ -50,16 +54,16 @@ function chart(title, unit, samples, value, now, least = 1) {
   // Missing samples break the line.
   const lines = points.reduce((runs, point) => (point.value === null ? runs.push([]) : runs.at(-1).push(point), runs), [[]]).filter(run => run.length);
   const latest = points.length ? points.at(-1).value : null;
-  const shown = number => number === null ? '–' : number < 10 && !Number.isInteger(number) ? number.toFixed(1) : count(number);
-  const highest = known.length ? `max ${shown(Math.max(...known.map(point => point.value)))}${unit}` : 'no data';
+  const shown = number => number === null ? '–' : (number < 10 && !Number.isInteger(number) ? number.toFixed(1) : count(number)) + (number === 1 ? unit.replace('entries', 'entry') : unit);
+  const highest = known.length ? `max ${shown(Math.max(...known.map(point => point.value)))}` : 'no data';
   return h('figure', {},
-    h('figcaption', {}, title, h('strong', {}, latest === null ? '–' : `${shown(latest)}${unit}`)),
+    h('figcaption', {}, title, h('strong', {}, shown(latest))),
     svg('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${title}, last hour, ${highest}` },
       ...lines.flatMap(run => [
         svg('polygon', { points: `${spot({ ...run[0], value: 0 })} ${run.map(spot).join(' ')} ${spot({ ...run.at(-1), value: 0 })}` }),
         svg('polyline', { points: run.map(spot).join(' ') }),
       ])),
-    h('small', {}, h('span', {}, clock(new Date(now - span)).slice(0, 5)), h('span', {}, highest), h('span', {}, 'now')));
+    h('small', {}, h('span', {}, tick(new Date(now - span), span)), h('span', {}, highest), h('span', {}, 'now')));
 }
 
 const charts = (samples, now) => [
