@@ -150,10 +150,10 @@ internal sealed partial class Circuit(string broken, TimeProvider time, ILogger 
                 or UnstorableException
             );
 
-    [LoggerMessage(1, LogLevel.Warning, "{Broken} since {Since}; it is tried again and again: {Words}")]
+    [LoggerMessage(1, LogLevel.Warning, "{Broken} since {Since}; still retrying: {Words}")]
     private partial void LogFails(string broken, string since, string words);
 
-    [LoggerMessage(2, LogLevel.Information, "This is over: {Broken}")]
+    [LoggerMessage(2, LogLevel.Information, "Resolved: {Broken}")]
     private partial void LogWorks(string broken);
 }
 

@@ -92,13 +92,13 @@ internal sealed partial class Consumer(
         : waitedSince > before && waitedSince < now ? now - waitedSince
         : now - before;
 
-    [LoggerMessage(1, LogLevel.Information, "Consumes in epoch {Epoch}; {Processed} events are stored already")]
+    [LoggerMessage(1, LogLevel.Information, "Consuming in epoch {Epoch}; {Processed} events are already stored")]
     private partial void LogBegins(long epoch, long processed);
 
     [LoggerMessage(
         2,
         LogLevel.Warning,
-        "What cannot be stored is set aside in {File}. The first reason there: {Reason}"
+        "Records that cannot be stored are set aside in {File}. First reason: {Reason}"
     )]
     private partial void LogSetAside(string file, string reason);
 }

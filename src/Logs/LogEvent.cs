@@ -30,7 +30,7 @@ internal sealed record LogEvent
         : Level.Length is 0 or > LongestName || Source.Length is 0 or > LongestName || Id?.Length is 0 or > LongestName
             ? $"level, source and id must have 1 to {LongestName} characters"
         : Level.Contains('\0') || Source.Contains('\0') || Message.Contains('\0') || Id?.Contains('\0') == true
-            ? "there is a character U+0000, which PostgreSQL does not store"
+            ? "the event contains a NUL character (U+0000), which PostgreSQL cannot store"
         : null;
 
     /// <param name="now">When it came.</param>
@@ -90,8 +90,8 @@ internal sealed record LogEvent
 
     private static string? WhyNoText(ReadOnlySpan<byte> record, LogEvent? known) =>
         record.IsEmpty ? "the record is empty"
-        : !Utf8.IsValid(record) ? "the record is no text in UTF-8"
-        : record.Contains((byte)0) ? "the record has a character U+0000"
+        : !Utf8.IsValid(record) ? "the record is not valid UTF-8"
+        : record.Contains((byte)0) ? "the record contains a NUL character (U+0000)"
         : known is { Message: null } ? "the event's message is null"
         : null;
 }

@@ -10,24 +10,24 @@ internal sealed class LogMetrics(MetricFactory metrics)
     private readonly Counter _processed = metrics.CreateCounter("messages_processed_total", "");
     private readonly Counter _accepted = metrics.CreateCounter(
         "failover_logs_accepted_total",
-        "Log events that this node has answered with 202."
+        "Log events that this node has accepted (HTTP 202)."
     );
     private readonly Counter _duplicates = metrics.CreateCounter(
         "failover_logs_duplicates_total",
-        "Log events that were not stored because one with their id was there."
+        "Log events dropped because an event with the same id was already stored."
     );
     private readonly Counter _setAside = metrics.CreateCounter(
         "failover_logs_set_aside_total",
-        "Records that can never be stored, and were written to this node's file of such."
+        "Records that can never be stored and were set aside in a file on this node."
     );
     private readonly Gauge _waiting = metrics.CreateGauge(
         "failover_logs_waiting",
-        "Log events that are accepted and not stored yet, as this node sees it; absent while it cannot be measured.",
+        "Log events accepted but not yet stored, as seen by this node; absent while it cannot be measured.",
         new GaugeConfiguration { SuppressInitialValue = true }
     );
     private readonly Gauge _failing = metrics.CreateGauge(
         "failover_logs_failing_seconds",
-        "For how long this node has tried in vain to accept events (source), to read (reading) or to store them (store).",
+        "How long this node has been failing to accept (source), read (reading) or store (store) events.",
         "circuit"
     );
 

@@ -11,7 +11,7 @@ using Failover.Transport.Loop;
 var given = args.Chunk(2).ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
 if (given.FirstOrDefault(option => option.Key is not ("--config" or "--set")) is { Key: var unknown })
 {
-    Console.Error.WriteLine($"error: unknown argument '{unknown}'; there are --config FILE and --set KEY=VALUE");
+    Console.Error.WriteLine($"error: unknown argument '{unknown}'; the options are --config FILE and --set KEY=VALUE");
     return 2;
 }
 

@@ -35,13 +35,13 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         if (options.Nodes.Count == 0)
-            throw new ArgumentException("name the formation's nodes, such as http://10.0.0.1:8080", nameof(options));
+            throw new ArgumentException("specify the formation's nodes, such as http://10.0.0.1:8080", nameof(options));
         _time = time ?? TimeProvider.System;
         _http = new FormationClient(
             options.Nodes.Select(node =>
                 FormationClient.AddressOf(node)
                 ?? throw new ArgumentException(
-                    $"'{node}' is no node's address; expected something like http://10.0.0.1:8080",
+                    $"'{node}' is not a node address; expected something like http://10.0.0.1:8080",
                     nameof(options)
                 )
             ),

@@ -35,7 +35,7 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
 
         return authorities.Count > 0
             ? new CertificateCheck(authorities, alone: true)
-            : throw new IOException($"{file} has no certificate in PEM");
+            : throw new IOException($"{file} contains no PEM certificate");
     }
 
     /// <summary>The check for clients of HTTP. A certificate that is refused ends the connection with an <see cref="AuthenticationException"/>.</summary>
@@ -59,7 +59,7 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
     public string? Refusal(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string? host)
     {
         if (shown is not X509Certificate2 certificate || chain is null)
-            return "it shows no certificate";
+            return "it presented no certificate";
         using var own = new X509Chain { ChainPolicy = Policy() };
         var isTrusted = !alone && !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors);
         if (!isTrusted && authorities.Count > 0)
@@ -109,11 +109,11 @@ public sealed class CertificateCheck(X509Certificate2Collection authorities, boo
             var wrong = chain.ChainElements.Select(e => e.Certificate).FirstOrDefault(c => c.NotAfter < now);
             return wrong is null
                 ? $"its certificate is not valid before {certificate.NotBefore:yyyy-MM-dd HH:mm}"
-                : $"its certificate has expired on {wrong.NotAfter:yyyy-MM-dd HH:mm}";
+                : $"its certificate expired on {wrong.NotAfter:yyyy-MM-dd HH:mm}";
         }
 
         return (problems & UnknownIssuer) != 0 && !problems.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? $"its certificate was issued by '{certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true)}', who is not trusted here"
+            ? $"its certificate was issued by '{certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true)}', which is not trusted"
             : $"its certificate cannot be used: {string.Join(' ', chain.ChainStatus.Select(s => s.StatusInformation))}";
     }
 

@@ -132,7 +132,7 @@ internal static class CommandCodec
             CommandPb.KindOneofCase.Add => new Command.Add(Unwrap(command.Add.Key), command.Add.Amount),
             CommandPb.KindOneofCase.Packed => Unpack(command.Packed),
             CommandPb.KindOneofCase.Barrier => Command.Barrier.Instance,
-            _ => throw new ArgumentException("a command of an unknown kind", nameof(command)),
+            _ => throw new ArgumentException("unknown command kind", nameof(command)),
         };
 
     public static ResultPb ToWire(CommandResult result) =>
@@ -180,7 +180,7 @@ internal static class CommandCodec
             ResultKindPb.ResultVersionMismatch => new CommandResult.VersionMismatch(result.Version),
             ResultKindPb.ResultSessionExpired => CommandResult.SessionExpired.Instance,
             ResultKindPb.ResultRequestReused => CommandResult.RequestReused.Instance,
-            _ => throw new ArgumentException("a result of an unknown kind", nameof(result)),
+            _ => throw new ArgumentException("unknown result kind", nameof(result)),
         };
 
     public static SessionStampPb? ToWire(SessionStamp? stamp) =>

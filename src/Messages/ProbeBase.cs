@@ -55,7 +55,7 @@ internal sealed class ProbeBase
             Heartbeat is not { Report: var known }
             || (known.Node, known.Incarnation, Heartbeat.SentAt) != (report.Node, report.Incarnation, baseSentAt)
         )
-            throw new InvalidDataException("a heartbeat that refers to one which did not arrive");
+            throw new InvalidDataException("the heartbeat refers to an earlier one that was not received");
         if (report.Replicas.IsEmpty)
             return report with { Replicas = known.Replicas };
 
@@ -66,7 +66,7 @@ internal sealed class ProbeBase
             while (at < all.Count && all[at].Partition != changed.Partition)
                 at++;
             if (at == all.Count)
-                throw new InvalidDataException($"a heartbeat that changes the unknown partition {changed.Partition}");
+                throw new InvalidDataException($"the heartbeat changes the unknown partition {changed.Partition}");
             all[at] = changed;
         }
 
@@ -80,5 +80,5 @@ internal sealed class ProbeBase
     public IReadOnlyList<LeaseAnswer> AnswersOf(ProcessId voter, Instant baseSentAt) =>
         Votes is { } known && ProcessId.Of(known.Voter, known.Run) == voter && known.SentAt == baseSentAt
             ? known.Answers
-            : throw new InvalidDataException("votes that refer to others which did not arrive");
+            : throw new InvalidDataException("the votes refer to earlier ones that were not received");
 }

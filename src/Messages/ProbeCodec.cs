@@ -137,7 +137,7 @@ public static class ProbeCodec
                     AnsweredAt = wire.Votes.HasAnsweredAtTicks ? At(wire.Votes.AnsweredAtTicks) : null,
                 },
                 ProbeFramePb.FrameOneofCase.Register => RegisterCodec.FromWire(wire.Register),
-                _ => throw new InvalidDataException("a probe frame of an unknown kind"),
+                _ => throw new InvalidDataException("unknown probe frame kind"),
             };
         }
         catch (Exception malformed)

@@ -58,10 +58,10 @@ internal static class RegisterCodec
                 new(wire.Holder)
             ),
             RegisterKindPb.RegisterCommitted => new RegisterMessage.Committed(
-                state ?? throw new ArgumentException("a committed state that is none", nameof(wire))
+                state ?? throw new ArgumentException("the committed state is missing", nameof(wire))
             ),
             RegisterKindPb.RegisterWanted => RegisterMessage.Wanted.Instance,
-            _ => throw new ArgumentException("a register message of an unknown kind", nameof(wire)),
+            _ => throw new ArgumentException("unknown register message kind", nameof(wire)),
         };
         return new RegisterEnvelope(new(wire.From), message);
     }

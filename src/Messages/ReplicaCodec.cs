@@ -181,7 +181,7 @@ internal static class ReplicaCodec
             {
                 IsDelta = wire.Placed.Delta,
             },
-            _ => throw new ArgumentException("a replica message of an unknown kind", nameof(wire)),
+            _ => throw new ArgumentException("unknown replica message kind", nameof(wire)),
         };
         return new ReplicaEnvelope(new(wire.Partition), new(wire.From), message);
     }

@@ -81,7 +81,7 @@ internal static class RequestCodec
                 Evidence = [.. wire.Evidence],
                 IsAutomatic = wire.Automatic,
             },
-            _ => throw new ArgumentException("a request of an unknown kind", nameof(wire)),
+            _ => throw new ArgumentException("unknown request kind", nameof(wire)),
         };
     }
 
@@ -138,7 +138,7 @@ internal static class RequestCodec
                 ),
                 AnswerKindPb.AnswerSwitchedOver => new RequestOutcome.SwitchedOver(new(wire.Epoch), new(wire.Primary)),
                 AnswerKindPb.AnswerRefused => new RequestOutcome.Refused((RefusalKind)wire.Refusal, wire.Reason),
-                _ => throw new ArgumentException("an answer of an unknown kind", nameof(wire)),
+                _ => throw new ArgumentException("unknown response kind", nameof(wire)),
             }
         );
 

@@ -60,7 +60,7 @@ public sealed class DeadMemberRemover : ReceiveActor
             return;
         if (_nodes.TryGetValue(observed.Node, out var info) && IsMember(info) && MayRemove(observed.Node))
         {
-            _log.Info("the process of {0} is gone: {1} leaves the cluster", observed.Node, info.Address);
+            _log.Info("the process of {0} is gone: removing {1} from the cluster", observed.Node, info.Address);
             _cluster.Down(Address.Parse(info.Address));
         }
     }

@@ -54,7 +54,9 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
         if (_mandate == Mandate.Monitor)
         {
             _setup.Voter.Tell(new VoterInput.MonitorRuns(true));
-            Context.System.EventStream.Publish(new Happening("decision", $"the Monitor runs on {_setup.Policy.Self}"));
+            Context.System.EventStream.Publish(
+                new Happening("decision", $"the Monitor is running on {_setup.Policy.Self}")
+            );
         }
 
         _setup.Voter.Tell(new AddDecider(_decider));

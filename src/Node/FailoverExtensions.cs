@@ -159,7 +159,7 @@ public static class FailoverExtensions
     {
         var begins = path.TrimEnd('/');
         if (begins is not ("" or ['/', ..]))
-            throw new ArgumentException($"a path begins with a slash, not as '{path}'", nameof(path));
+            throw new ArgumentException($"the path must start with a slash: '{path}'", nameof(path));
         return app.MapHttpInterface(begins, app.Services.GetRequiredService<NodeSettings>().Http.BodyBytes);
     }
 }

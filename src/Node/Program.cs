@@ -29,7 +29,7 @@ try
         ending = await Run(commandLine, asked.Token);
     if (ending != Ending.Broken)
         return 0;
-    Console.Error.WriteLine("error: the node has ended by itself; its log says why");
+    Console.Error.WriteLine("error: the node stopped unexpectedly; see its log");
     return 1;
 }
 catch (SettingsException wrong)
@@ -43,7 +43,7 @@ catch (OperationCanceledException)
 }
 catch (SocketException failed)
 {
-    Console.Error.WriteLine($"error: HTTP cannot listen where failover.http says: {failed.Message}");
+    Console.Error.WriteLine($"error: cannot listen on the address in failover.http: {failed.Message}");
     return 1;
 }
 catch (Exception failed) when (failed is StorageException or DataDirectoryException or IOException)

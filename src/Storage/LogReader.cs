@@ -149,16 +149,16 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
 
     private void CheckTornTail(string path, byte[] bytes, int at, uint sum, bool isLast)
     {
-        TailCut = new StorageProblem(path, at, $"frame {NextFrame} was cut short while it was written");
+        TailCut = new StorageProblem(path, at, $"frame {NextFrame} was only partially written");
         if (!isLast)
-            throw new CorruptFileException(path, at, $"frame {NextFrame} is damaged, yet another file follows");
+            throw new CorruptFileException(path, at, $"frame {NextFrame} is corrupt, but another file follows");
         for (var next = at; next < bytes.Length; next++)
         {
             if (FrameHeader.Read(bytes.AsSpan(next), sum) is { } later && later.Number > NextFrame)
                 throw new CorruptFileException(
                     path,
                     at,
-                    $"frame {NextFrame} is damaged, yet frame {later.Number} follows at offset {next}"
+                    $"frame {NextFrame} is corrupt, but frame {later.Number} follows at offset {next}"
                 );
         }
     }

@@ -34,7 +34,7 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot)
                 continue;
             var expected = _replay.Last.Sequence + 1;
             if (entry.Sequence != expected)
-                throw new CorruptFileException(path, at, $"entry {entry.Position} where {expected} must follow");
+                throw new CorruptFileException(path, at, $"found entry {entry.Position}, expected {expected}");
             _replay.Append(entry);
         }
     }
@@ -57,6 +57,6 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot)
         if (!mark.IsTruncation && mark.Sequence <= _replay.Last.Sequence)
             _replay.CommitThrough(mark.Sequence);
         else if (!mark.IsTruncation || !_replay.TruncateAfter(mark.Sequence))
-            throw new CorruptFileException(path, at, $"{mark} does not fit to the entries before it");
+            throw new CorruptFileException(path, at, $"{mark} does not match the preceding entries");
     }
 }

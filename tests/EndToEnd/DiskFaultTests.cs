@@ -61,7 +61,7 @@ public sealed class DiskFaultTests(UsualFormation usual)
             await writer.FirstAfter(before.Epoch(), Patience);
             await writer.More(20, Patience);
             var failover = Assert.Single(await formation.MovesAfter(before.Epoch()));
-            Assert.Contains("its disk does not answer", $"{failover}", StringComparison.Ordinal);
+            Assert.Contains("its disk is not responding", $"{failover}", StringComparison.Ordinal);
         }
 
         await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", Patience);

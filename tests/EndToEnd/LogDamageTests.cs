@@ -32,7 +32,7 @@ public sealed class LogDamageTests(UsualFormation usual)
 
         await RejoinsWithEverything(formation, writer, standby);
         Assert.Matches(
-            $@"log is damaged and was moved aside \({log} at offset \d+: .*\); its replicas start empty",
+            $@"log is corrupt and was moved aside \({log} at offset \d+: .*\); its replicas start empty",
             formation.LogOf(standby)
         );
         Assert.True(File.Exists(Path.Combine(Damaged(log), Path.GetFileName(log))));

@@ -58,7 +58,7 @@ public sealed class MemoryTests
         Assert.InRange(stored, 30, 50);
         var told = await formation.Run("put", "color", "green");
         Assert.Equal(1, told.ExitCode);
-        Assert.Contains("of memory, and may take", told.Error, StringComparison.Ordinal);
+        Assert.Contains("of memory; the limit is", told.Error, StringComparison.Ordinal);
 
         (await formation.Run("delete", "big0")).Succeeded();
         (await formation.Run("delete", "big1")).Succeeded();

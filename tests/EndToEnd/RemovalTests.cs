@@ -30,6 +30,6 @@ public sealed class RemovalTests(UsualFormation usual)
         Assert.Equal(0, writer.Failures);
         Assert.Empty(writer.MissingFrom(await formation.StateOf(primary)));
         Assert.Equal(process, formation.Node(primary).Pid);
-        Assert.Contains("joins anew", formation.LogOf(primary), StringComparison.Ordinal);
+        Assert.Contains("restarting to rejoin", formation.LogOf(primary), StringComparison.Ordinal);
     }
 }

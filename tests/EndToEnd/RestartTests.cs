@@ -39,7 +39,7 @@ public sealed class RestartTests(UsualFormation usual)
         await writer.Stop();
 
         Assert.Equal(0, writer.Failures);
-        Assert.Contains("has left the cluster, as it was told", formation.LogOf(primary), StringComparison.Ordinal);
+        Assert.Contains("has left the cluster as requested", formation.LogOf(primary), StringComparison.Ordinal);
         Assert.Equal(
             "switchover",
             Assert.Single(await formation.MovesAfter(before.Epoch())).GetProperty("kind").GetString()

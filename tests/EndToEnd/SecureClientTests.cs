@@ -37,8 +37,8 @@ public sealed class SecureClientTests : IDisposable
         var refused = await CommandLine.Run("get", "color", "--endpoint", url);
         var plain = await CommandLine.Run("get", "color", "--endpoint", $"http://127.0.0.1:{node.Http}");
 
-        Assert.Contains("its address begins with https", plain.Error, StringComparison.Ordinal);
-        Assert.Contains("issued by 'failover CA', who is not trusted here", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("its address must start with https", plain.Error, StringComparison.Ordinal);
+        Assert.Contains("issued by 'failover CA', which is not trusted", refused.Error, StringComparison.Ordinal);
         var options = ConfigurationOptions.Parse($"127.0.0.1:{node.Redis},ssl=true");
         options.TrustIssuer(Authority);
         await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
@@ -105,8 +105,8 @@ public sealed class SecureClientTests : IDisposable
 
         (await CommandLine.Run("gate", "--endpoint", url, "--ca", Authority)).Succeeded();
 
-        await GateReports(url, "issued by 'failover CA', who is not trusted here");
-        await GateReports($"http://127.0.0.1:{node.Http}", "its address begins with https");
+        await GateReports(url, "issued by 'failover CA', which is not trusted");
+        await GateReports($"http://127.0.0.1:{node.Http}", "its address must start with https");
     }
 
     [InstalledFact("openssl", "/usr/bin/openssl")]

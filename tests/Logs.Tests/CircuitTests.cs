@@ -24,7 +24,7 @@ public sealed class CircuitTests
         await _circuit.Try(_ => Task.FromResult(true), default);
 
         Assert.Null(_circuit.Trouble);
-        Assert.Equal("This is over: events cannot be stored", _log[^1]);
+        Assert.Equal("Resolved: events cannot be stored", _log[^1]);
     }
 
     [Fact]

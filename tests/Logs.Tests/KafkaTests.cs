@@ -38,7 +38,7 @@ public sealed class KafkaTests : IDisposable
         var refused = await Assert.ThrowsAsync<EventTooLargeException>(() => _source.Append(events, default));
         await _source.Append(Events.Of("3"), default);
 
-        Assert.StartsWith("event 2 takes 1000", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("event 2 is 1000", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["3"], (await _source.Take(1)).Ids);
     }
 

@@ -30,7 +30,7 @@ public sealed class HealthTests : MonitorStories
 
         Primary.Reply(new Answer(asked.Id, new RequestOutcome.Refused(RefusalKind.Conflict, "app2 did not catch up")));
         Happenings.FishForMessage(m =>
-            m is Happening { Message: "partition 0: its unhealthy primary stays: app2 did not catch up" }
+            m is Happening { Message: "partition 0: keeping its unhealthy primary: app2 did not catch up" }
         );
         Time.Advance(TimeSpan.FromSeconds(1));
         FallsIll(monitor);

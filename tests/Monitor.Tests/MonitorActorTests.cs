@@ -10,7 +10,7 @@ public sealed class MonitorActorTests : MonitorStories
     public void Tells_its_node_when_it_starts_and_when_it_stops()
     {
         var monitor = Started(Mandate.Monitor);
-        Assert.Equal("the Monitor runs on monitor1", Happenings.ExpectMsg<Happening>().Message);
+        Assert.Equal("the Monitor is running on monitor1", Happenings.ExpectMsg<Happening>().Message);
 
         Sys.Stop(monitor);
 
@@ -162,7 +162,7 @@ public sealed class MonitorActorTests : MonitorStories
 
         var promote = Proposed<Change.Promote>();
         Assert.Equal(Replica2, promote.Target);
-        Assert.Contains("no Monitor was heard of for 2 s", promote.Evidence);
+        Assert.Contains("no Monitor has been seen for 2 s", promote.Evidence);
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class OperatorTests : MonitorStories
 
         ExpectMsg(
             new FailoverForced.Refused(
-                "no in-sync replica is alive; accepting data loss would allow one that is not in sync"
+                "no in-sync replica is alive; accepting data loss would allow an out-of-sync replica"
             )
         );
     }

@@ -176,7 +176,7 @@ public sealed class FailoverSpecs
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);
         Assert.Equal(failover.To, failover.By);
-        Assert.Contains("monitor1, where the Monitor ran, is down as well", failover.Evidence);
+        Assert.Contains("monitor1, which ran the Monitor, is also down", failover.Evidence);
         Assert.Equal("1", await formation.Get(formation.Running.First(), "k"));
     }
 

@@ -107,7 +107,7 @@ public sealed class RestartSpecs
         await formation.UntilAllInSync();
         await formation.Until(
             "it votes again",
-            () => formation.Journal.Count($"membership: {standby} votes again") == 1
+            () => formation.Journal.Count($"membership: {standby} is voting again") == 1
         );
 
         // Now every majority needs it.

@@ -49,7 +49,7 @@ internal static class Endpoints
             var formation = local.Read();
             endpoints = [.. formation.Running.Select(node => node.Endpoint)];
             if (endpoints.Length == 0)
-                throw new CommandException("no node of this formation runs; start it with: failover up");
+                throw new CommandException("no node of this formation is running; start it with: failover up");
             token ??= TokenOf(formation);
         }
 

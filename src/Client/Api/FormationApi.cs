@@ -102,7 +102,7 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
         }
         catch (JsonException e)
         {
-            throw new CommandException($"{answer.Endpoint} sent what this program does not understand: {e.Message}");
+            throw new CommandException($"{answer.Endpoint} sent an unexpected response: {e.Message}");
         }
     }
 
@@ -115,6 +115,6 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
             : throw new CommandException(
                 answer.Problem is { } problem
                     ? problem.Detail ?? problem.Title ?? ""
-                    : $"{answer.Endpoint} answered HTTP {answer.Status}"
+                    : $"{answer.Endpoint} returned HTTP {answer.Status}"
             );
 }

@@ -86,7 +86,9 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
         }
         else if (++_silences >= SilencesTold)
         {
-            var reason = answer is null ? $"does not answer: {failure}" : $"answers {answer.Status}, as no node does";
+            var reason = answer is null
+                ? $"is not responding: {failure}"
+                : $"returned HTTP {answer.Status} and does not appear to be a node";
             if (_reported.Add(reason))
                 error.WriteLine($"failover: waiting for {node.Authority}, which {reason}");
         }

@@ -32,7 +32,9 @@ internal sealed class InstalledNode(string directory = "/etc/failover")
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"cannot read {file}: {unreadable.Message} Use --endpoint, or another user");
+            throw new CommandException(
+                $"cannot read {file}: {unreadable.Message} Use --endpoint, or run as another user"
+            );
         }
     }
 }

@@ -13,7 +13,7 @@ internal static class KeyWatch
             (null, null) when after is null => null,
             ({ Length: > 0 }, null) => new(key, IsPrefix: false),
             (null, not null) => new(prefix, IsPrefix: true),
-            _ => throw new CommandException("give either --key KEY or --prefix TEXT"),
+            _ => throw new CommandException("specify either --key KEY or --prefix TEXT"),
         };
 
     /// <summary>Returns when it is cancelled.</summary>

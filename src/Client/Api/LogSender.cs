@@ -47,7 +47,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, Func<b
     public void Refuse(int line, string reason)
     {
         Refused++;
-        error.WriteLine($"failover: line {line} is not accepted: {reason}");
+        error.WriteLine($"failover: line {line} was rejected: {reason}");
     }
 
     private async Task<ApiAnswer> AskAsync(ApiRequest request, CancellationToken cancel)
@@ -68,7 +68,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, Func<b
             }
 
             if (!isTold)
-                await error.WriteLineAsync($"failover: {reason}; it is tried again until the events are accepted");
+                await error.WriteLineAsync($"failover: {reason}; retrying until the events are accepted");
             await Task.Delay(Pause, cancel);
         }
 
@@ -77,5 +77,5 @@ internal sealed class LogSender(FormationClient client, TextWriter error, Func<b
     }
 
     private static string ReasonOf(ApiAnswer answer) =>
-        answer.Problem?.Detail ?? $"{answer.Endpoint} answered HTTP {answer.Status}";
+        answer.Problem?.Detail ?? $"{answer.Endpoint} returned HTTP {answer.Status}";
 }

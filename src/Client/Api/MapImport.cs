@@ -46,7 +46,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
             return false;
         if (!answer.IsSuccess)
             throw new CommandException(
-                $"{answer.Problem?.Detail ?? $"{answer.Endpoint} answered HTTP {answer.Status}"}; nothing was applied"
+                $"{answer.Problem?.Detail ?? $"{answer.Endpoint} returned HTTP {answer.Status}"}; nothing was applied"
             );
         var done = FormationApi.Parse(answer, DocumentsContext.Default.JsonElement);
         return !(done.TryGetProperty("epoch", out var epoch) && epoch.GetInt64() == 0);
@@ -133,7 +133,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         {
             var problem = FormationApi.Parse(answer, DocumentsContext.Default.ProblemDocument);
             throw new CommandException(
-                $"key '{lines[0].Key}'{(lines.Length > 1 ? $" and {lines.Length - 1} more" : "")}: {problem.Detail}; not all of the map is written: import it again"
+                $"key '{lines[0].Key}'{(lines.Length > 1 ? $" and {lines.Length - 1} more" : "")}: {problem.Detail}; the import is incomplete: run it again"
             );
         }
     }
@@ -145,7 +145,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         var delete = new ApiRequest(HttpMethod.Delete, FormationApi.KeyPath(line.Key)) { IsIdempotent = true };
         var remains =
             line.Part > 1 && await api.Client.SendAsync(delete, cancel) is { IsSuccess: false, IsMissing: false };
-        Refuse?.Invoke(line.Key, remains ? $"{why}; its first parts remain" : why);
+        Refuse?.Invoke(line.Key, remains ? $"{why}; the parts already imported remain" : why);
     }
 
     private ApiRequest RequestFor(MapLine[] lines) =>

@@ -130,7 +130,7 @@ internal sealed record MapLine(
         {
             return malformed.BytePositionInLine is { } at
                 ? $"{NotAnObject(line)} (invalid JSON at byte {at + 1})"
-                : "a field is given twice";
+                : "duplicate field";
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed record MapLine(
             "expiresAt" => "a Unix time in milliseconds",
             "part" => "a positive whole number, on a line of a collection",
             "version" => "a whole number",
-            _ => "as export wrote it",
+            _ => "unchanged from the export",
         };
 }
 

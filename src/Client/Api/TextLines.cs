@@ -54,7 +54,7 @@ internal static class TextLines
         if (number == 1 && line.StartsWith(Encoding.UTF8.Preamble))
             line = line[Encoding.UTF8.Preamble.Length..];
         if (line.Contains((byte)0))
-            return new(number, "", "there is a character U+0000; if this is UTF-16, save it as UTF-8");
+            return new(number, "", "found a NUL character (U+0000); if the file is UTF-16, save it as UTF-8");
         try
         {
             return new(number, Strict.GetString(line));
@@ -62,7 +62,7 @@ internal static class TextLines
         catch (DecoderFallbackException)
         {
             var ansi = CodePagesEncodingProvider.Instance.GetEncoding(Windows1252)!.GetString(line);
-            return new(number, "", $"this is not UTF-8 but probably Windows-1252: '{Shorten(ansi)}'; save it as UTF-8");
+            return new(number, "", $"invalid UTF-8, probably Windows-1252: '{Shorten(ansi)}'; save it as UTF-8");
         }
     }
 

@@ -63,7 +63,7 @@ internal static partial class UpdateFile
             }
 
             if (!entries.TryAdd(key, value))
-                throw Problem($"key '{key}' is given twice");
+                throw Problem($"duplicate key '{key}'");
 
             CommandException Problem(string problem) =>
                 file is null ? new(problem, ExitCode.BadUsage) : Refused(file, index + 1, problem);
@@ -71,7 +71,7 @@ internal static partial class UpdateFile
 
         foreach (var (doubt, line) in doubts)
             warn?.Invoke($"{file}:{line}: {doubt}");
-        return entries.Count > 0 ? entries : throw new CommandException("there is no entry to update");
+        return entries.Count > 0 ? entries : throw new CommandException("no entries to update");
     }
 
     /// <returns>Null unless it is one word without expansions.</returns>

@@ -36,7 +36,10 @@ internal static class ValueText
             text.Contains('\uFFFD', StringComparison.Ordinal)
             && File.Exists(commandLine)
             && !Utf8.IsValid(File.ReadAllBytes(commandLine))
-            ? throw new CommandException($"'{text}' was not typed in UTF-8: set the terminal to it", ExitCode.BadUsage)
+            ? throw new CommandException(
+                $"'{text}' is not valid UTF-8: set the terminal's encoding to UTF-8",
+                ExitCode.BadUsage
+            )
             : text;
     }
 

@@ -72,7 +72,7 @@ internal static class Application
         var remote = new Remote(surroundings);
         return Symbols.Command(
             RootName,
-            "Starts, watches and commands a formation: a replicated map that fails over by itself.",
+            "Start, monitor and manage a formation: a replicated key-value store with automatic failover.",
             [
                 new HelpOption("--help", "-h", "-?"),
                 new VersionOption(),
@@ -103,7 +103,7 @@ internal static class Application
                 parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
             );
         if (!word.StartsWith('-') && parsed.CommandResult.Command.Subcommands.Count == 0)
-            return $"there is nothing to do with '{word}'";
+            return $"unexpected argument '{word}'";
         ((ParseErrorAction)parsed.Action!).ShowHelp = false;
         // The library knows what is spelled alike; it prints it below a question of its own, up to the next empty line.
         var guesses = Print(parsed)
@@ -115,7 +115,7 @@ internal static class Application
             .Where(guess => guess[0] == word[0])
             .ToArray();
         if (guesses.Contains(word))
-            return $"{word} belongs behind the command: failover COMMAND {word}";
+            return $"{word} must come after the command: failover COMMAND {word}";
         return $"unknown {(word.StartsWith('-') ? "option" : "command")} '{word}'"
             + (guesses.Length > 0 ? $"; did you mean {string.Join(" or ", guesses)}?" : "");
     }

@@ -12,23 +12,23 @@ internal static class BackupCommands
 
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
     {
-        var to = Symbols.Argument("FILE", "where to write it [default: standard output]");
+        var to = Symbols.Argument("FILE", "output file [default: standard output]");
         to.DefaultValueFactory = _ => Stream;
         var from = Symbols.Argument(
             "FILE",
-            "what export has written; - reads standard input; redis://HOST:PORT copies a Redis"
+            "a file written by export; - reads standard input; redis://HOST:PORT copies from a Redis server"
         );
-        var partial = Symbols.Flag("--partial", "accept a backup whose end is missing");
+        var partial = Symbols.Flag("--partial", "accept a truncated backup");
         var noBump = Symbols.Flag(
             "--no-bump",
-            "do not raise epochs and versions: the file is not from another formation"
+            "do not raise epochs and versions; for a file that is not from another formation"
         );
-        var ignoreUnknown = Symbols.Flag("--ignore-unknown-fields", "skip fields that export does not write");
+        var ignoreUnknown = Symbols.Flag("--ignore-unknown-fields", "ignore fields that export does not write");
         return
         [
             remote.Command(
                 "export",
-                "The whole map, a key a line: a backup of any size",
+                "Back up all keys as JSON lines",
                 async (api, parsed, cancel) =>
                 {
                     var file = parsed.GetRequiredValue(to);
@@ -43,7 +43,7 @@ internal static class BackupCommands
             ),
             remote.Command(
                 "import",
-                "Write all keys of an exported map or a Redis; others stay as they are",
+                "Import keys from a backup or a Redis server; other keys are unchanged",
                 async (api, parsed, cancel) =>
                 {
                     var name = parsed.GetRequiredValue(from);

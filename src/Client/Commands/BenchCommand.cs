@@ -11,19 +11,19 @@ internal static class BenchCommand
 {
     public static Command Create(Surroundings surroundings, Remote remote)
     {
-        var clients = Symbols.Number("--clients", "callers at the same time", 1, 10_000, otherwise: 16);
-        var seconds = Symbols.Number("--seconds", "how long", 1, 86_400, otherwise: 10);
-        var size = Symbols.Number("--size", "bytes of each value", 0, 1_048_574, otherwise: 100);
-        var keys = Symbols.Number("--keys", "how many keys", 1, 1_000_000, otherwise: 100);
+        var clients = Symbols.Number("--clients", "number of concurrent clients", 1, 10_000, otherwise: 16);
+        var seconds = Symbols.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
+        var size = Symbols.Number("--size", "value size in bytes", 0, 1_048_574, otherwise: 100);
+        var keys = Symbols.Number("--keys", "number of keys", 1, 1_000_000, otherwise: 100);
         var mode = new Option<LoadMode>("--mode")
         {
-            Description = "mixed: half and half",
+            Description = "operation type; mixed is half reads, half writes",
             HelpName = "write|read|mixed",
         };
         mode.AcceptOnlyFromAmong("write", "read", "mixed");
         return remote.Command(
             "bench",
-            "Load: throughput, latency percentiles, errors, and the longest gap between acknowledged writes",
+            "Run a load test: throughput, latency percentiles, errors, and the longest gap between acknowledged writes",
             (api, parsed, cancel) =>
             {
                 var options = new LoadOptions(
@@ -84,7 +84,7 @@ internal static class BenchCommand
                 surroundings.Out.WriteLine($"{name, -20}  {value}");
         await load.CleanUpAsync(surroundings.Interruption.Insisted);
         if (load.Writes + load.Reads == 0 && !cancel.IsCancellationRequested)
-            throw new CommandException("not one operation succeeded");
+            throw new CommandException("no operation succeeded");
     }
 
     private static JsonObject Result(LoadGenerator load, LoadOptions options) =>

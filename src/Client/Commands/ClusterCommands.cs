@@ -12,38 +12,42 @@ internal static class ClusterCommands
     {
         var address = new Argument<string?>("HOST:PORT")
         {
-            Description = "the node to ask, where it serves HTTP [default: any node]",
+            Description = "HTTP address of the node to query [default: any node]",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var remote = new Remote(surroundings);
         remote.Endpoint.DefaultValueFactory = option => option.GetValue(address) is { } given ? [given] : [];
-        return Symbols.Command("pbm", "Petabridge.Cmd's palettes, over HTTP", address, Create(surroundings, remote));
+        return Symbols.Command("pbm", "Run Petabridge.Cmd commands over HTTP", address, Create(surroundings, remote));
     }
 
     public static Command Create(Surroundings surroundings, Remote remote)
     {
         var output = surroundings.Out;
-        var member = remote.Node("a node's name, or an address as `cluster show` prints it");
-        var leaving = remote.Node("a member, named likewise [default: the only --endpoint]");
+        var member = remote.Node("a node name, or an address as printed by `cluster show`");
+        var leaving = remote.Node("a node name or address [default: the only --endpoint]");
         leaving.Arity = ArgumentArity.ZeroOrOne;
         return Symbols.Command(
             "cluster",
-            "The cluster's members, as pbm shows and changes them",
-            View("show", "All members", Show),
+            "Show or change cluster membership (pbm-compatible)",
+            View("show", "List all members", Show),
             View(
                 "status",
-                "The member that answers",
+                "Show the status of the responding member",
                 cluster => cluster.Nodes.Where(node => node.Node == cluster.Self).Select(Line)
             ),
             View(
                 "leader",
-                "The cluster's leader",
+                "Show the cluster leader",
                 cluster =>
-                    [cluster.Leader ?? Leader(cluster) ?? throw new CommandException("the cluster has no leader now")]
+                    [
+                        cluster.Leader
+                            ?? Leader(cluster)
+                            ?? throw new CommandException("the cluster currently has no leader"),
+                    ]
             ),
             remote.Command(
                 "tail",
-                "All members, then every change as it happens; Ctrl+C ends",
+                "List all members, then stream membership changes until Ctrl+C",
                 async (api, _, cancel) =>
                 {
                     foreach (var line in Show(await api.ClusterAsync(cancel)))
@@ -51,11 +55,11 @@ internal static class ClusterCommands
                     await EventStream.FollowAsync(api.Client, output.WriteLine, cancel, "membership");
                 }
             ),
-            Change("leave", "Make a member leave the cluster; its process ends", leaving),
-            Change("down", "Declare a member dead", member),
+            Change("leave", "Make a member leave the cluster; its process exits", leaving),
+            Change("down", "Mark a member as down", member),
             remote.Command(
                 "down-unreachable",
-                "Declare all members dead that the answering node cannot reach",
+                "Mark all members that the responding node cannot reach as down",
                 async (api, _, cancel) =>
                     output.WriteLine(await api.OperateAsync(HttpMethod.Post, "/members/down-unreachable", null, cancel))
             )

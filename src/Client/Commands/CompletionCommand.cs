@@ -13,7 +13,7 @@ internal static class CompletionCommand
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore, Hidden = true };
         var command = Symbols.Command(
             "completion",
-            "For your shell: complete -C 'failover completion' failover (in zsh, first: autoload bashcompinit; bashcompinit)",
+            "Shell completion: complete -C 'failover completion' failover (in zsh, first run: autoload bashcompinit; bashcompinit)",
             words
         );
         command.SetAction(_ =>

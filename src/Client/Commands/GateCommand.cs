@@ -11,20 +11,20 @@ internal static class GateCommand
     public static Command Create(Surroundings surroundings, Remote remote)
     {
         var grace = Symbols.Number("--grace", "seconds between SIGTERM and SIGKILL", 0, 3600, otherwise: 5);
-        var site = Symbols.Flag("--site", "wait until this node's site is active, whichever of its nodes is primary");
+        var site = Symbols.Flag("--site", "wait until this node's site is active, regardless of which node is primary");
         var lease = new Option<string?>("--lease")
         {
-            Description = "wait for the lease of this name, which may be on another node than others",
+            Description = "wait for the named lease; different leases may be held by different nodes",
             HelpName = "NAME",
         };
         var program = new Argument<string[]>("COMMAND")
         {
-            Description = "a program to run for as long as this node is primary, behind --",
+            Description = "a program to run while this node is primary, given after --",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var command = Symbols.Command(
             "gate",
-            "Waits until this node is primary, and ends or runs a command: for init containers, systemd, scripts",
+            "Wait until this node is primary, then exit or run a command (for init containers, systemd and scripts)",
             [program, site, lease, grace, remote.Endpoint, remote.Authorities]
         );
         command.SetAction(
@@ -32,10 +32,13 @@ internal static class GateCommand
             {
                 using var api = remote.Connect(parsed, TimeSpan.FromSeconds(10));
                 if (api.Client.Endpoints is not [var node])
-                    throw new CommandException("name this node alone: --endpoint URL", ExitCode.BadUsage);
+                    throw new CommandException(
+                        "specify exactly one endpoint, this node's: --endpoint URL",
+                        ExitCode.BadUsage
+                    );
                 var name = parsed.GetValue(lease);
                 if (name is not null && parsed.GetValue(site))
-                    throw new CommandException("a site has no leases: --site or --lease", ExitCode.BadUsage);
+                    throw new CommandException("--site and --lease cannot be combined", ExitCode.BadUsage);
                 var check =
                     parsed.GetValue(site) ? "/readiness"
                     : name is null ? "/primary"
@@ -77,7 +80,7 @@ internal static class GateCommand
         var exit = program.Process.WaitForExitAsync(CancellationToken.None);
         var closed = gate.ClosedAsync(role.Epoch, ended.Token);
         if (await Task.WhenAny(exit, closed) == closed && !cancel.IsCancellationRequested)
-            surroundings.Error.WriteLine($"failover: {role.Node} has lost the role: ending {name}");
+            surroundings.Error.WriteLine($"failover: {role.Node} has lost the role: stopping {name}");
         // Also what a command has left behind that ended by itself.
         await program.EndAsync(grace);
         await exit;
@@ -101,6 +104,6 @@ internal static class GateCommand
         return
             folders.Prepend("").Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) is { } found
             ? Path.GetFullPath(found)
-            : throw new CommandException($"there is no program \"{program}\"");
+            : throw new CommandException($"program \"{program}\" not found");
     }
 }

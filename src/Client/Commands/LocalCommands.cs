@@ -9,8 +9,8 @@ internal static class LocalCommands
 {
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
     {
-        var partition = Symbols.Number("--partition", "of which partition", 0, 1023, otherwise: 0);
-        var node = remote.Node("a node of the local formation");
+        var partition = Symbols.Number("--partition", "partition number", 0, 1023, otherwise: 0);
+        var node = remote.Node("name of a node in the local formation");
         return
         [
             UpCommand.Create(surroundings, remote),
@@ -32,14 +32,14 @@ internal static class LocalCommands
             ),
             Local(
                 "kill",
-                "End a node's process at once (SIGKILL)",
+                "Kill a node's process (SIGKILL)",
                 async (local, parsed, cancel) =>
                     $"killed {await local.EndAsync(parsed.GetRequiredValue(node), atOnce: true, cancel)}",
                 node
             ),
             remote.Command(
                 "kill-primary",
-                "End the process of the primary at once, and see the failover",
+                "Kill the primary's process to trigger a failover",
                 async (api, parsed, cancel) =>
                 {
                     var number = parsed.GetValue(partition);
@@ -53,7 +53,7 @@ internal static class LocalCommands
 
                     var view = cluster.Partitions.FirstOrDefault(each => each.Partition == number);
                     if (view?.Primary is null)
-                        throw new CommandException($"partition {number} has no primary now");
+                        throw new CommandException($"partition {number} currently has no primary");
                     var killed = await remote.Local(parsed).EndAsync(view.Primary, atOnce: true, cancel);
                     surroundings.Out.WriteLine(
                         $"killed {killed}, the primary of partition {number} in epoch {view.Epoch}"

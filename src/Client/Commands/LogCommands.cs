@@ -16,7 +16,7 @@ internal static class LogCommands
     public static Command Create(Surroundings surroundings, Remote remote) =>
         Symbols.Command(
             "logs",
-            "The log pipeline: events in, and each stored once. Start it with: up --logs",
+            "Use the log pipeline, which stores each event exactly once; start it with: up --logs",
             Post(surroundings, remote),
             Tail(surroundings, remote),
             LogStatusCommand.Create(surroundings, remote),
@@ -27,14 +27,14 @@ internal static class LogCommands
     {
         var message = new Argument<string?>("MESSAGE")
         {
-            Description = "one event; without it each line of the input is one",
+            Description = "a single event; if omitted, each line of standard input is an event",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var level = Symbols.Option<string?>("--level", "LEVEL", "such as ERROR [default: INFO]");
-        var source = Symbols.Option<string?>("--source", "NAME", "who tells it [default: the user's name]");
+        var level = Symbols.Option<string?>("--level", "LEVEL", "log level, such as ERROR [default: INFO]");
+        var source = Symbols.Option<string?>("--source", "NAME", "event source [default: the user name]");
         return remote.Command(
             "post",
-            "Hand in events: returns when they are on disk",
+            "Submit events and wait until they are on disk",
             async (api, parsed, cancel) =>
             {
                 // What has been read is still handed in when somebody ends the command; the second time it ends at once.
@@ -75,15 +75,15 @@ internal static class LogCommands
 
     private static Command Tail(Surroundings surroundings, Remote remote)
     {
-        var last = Symbols.Number("--last", "begin with the last N events", 0, 10_000, otherwise: 20);
+        var last = Symbols.Number("--last", "start with the last N events", 0, 10_000, otherwise: 20);
         last.Aliases.Add("-n");
-        var level = Symbols.Option<string?>("--level", "LEVEL", "only these");
-        var source = Symbols.Option<string?>("--source", "NAME", "only from there");
-        var follow = Symbols.Flag("--follow", "go on as events are stored; Ctrl+C ends");
+        var level = Symbols.Option<string?>("--level", "LEVEL", "show only events of this level");
+        var source = Symbols.Option<string?>("--source", "NAME", "show only events from this source");
+        var follow = Symbols.Flag("--follow", "stream new events until Ctrl+C");
         follow.Aliases.Add("-f");
         return remote.Command(
             "tail",
-            "The last stored events",
+            "Show the most recently stored events",
             async (api, parsed, cancel) =>
             {
                 var filter =
@@ -118,11 +118,11 @@ internal static class LogCommands
 
     private static Command Load(Surroundings surroundings, Remote remote)
     {
-        var rate = Symbols.Number("--rate", "events a second; without it as many as possible", 1, 100_000);
-        var seconds = Symbols.Number("--seconds", "how long", 1, 86_400, otherwise: 10);
+        var rate = Symbols.Number("--rate", "events per second; unlimited if omitted", 1, 100_000);
+        var seconds = Symbols.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
         return remote.Command(
             "load",
-            "Post events and compare them with what is stored: how long it took (RTO), what is lost (RPO), what is there twice",
+            "Post events and verify that they are stored; reports the longest wait (RTO), lost events (RPO) and duplicates",
             async (api, parsed, cancel) =>
             {
                 var load = new LogLoad(api, TimeProvider.System);

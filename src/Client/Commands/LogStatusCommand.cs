@@ -15,7 +15,7 @@ internal static class LogStatusCommand
     public static Command Create(Surroundings surroundings, Remote remote) =>
         remote.Command(
             "status",
-            "Who stores the events, how many wait, what is set aside, and whether broker and store answer",
+            "Show the consumer, the backlog, events set aside, and broker and store availability",
             async (api, parsed, cancel) =>
             {
                 var cluster = await api.ClusterAsync(cancel);

@@ -9,26 +9,29 @@ internal static class MapCommands
 {
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
     {
-        var key = Symbols.Argument("KEY", "the key's name");
+        var key = Symbols.Argument("KEY", "key name");
         var value = Symbols.Argument(
             "VALUE",
-            "JSON if it is an object, array, number, true, false or null; else a string"
+            "parsed as JSON if it is an object, array, number, true, false or null; otherwise a string"
         );
         var ifVersion = Symbols.Number(
             "--if-version",
-            "only if the key has this version (compare and set); 0: only if there is no such key",
+            "only if the key has this version (compare-and-set); 0: only if the key does not exist",
             0,
             long.MaxValue
         );
-        var ttl = Symbols.Number("--ttl", "delete the key after so many seconds", 1, 3_000_000_000);
-        var stale = Symbols.Flag("--stale", "what the answering node holds, without asking the primary");
-        var replica = Symbols.Argument("REPLICA", "primary, standby, or a node's name");
+        var ttl = Symbols.Number("--ttl", "expire the key after this many seconds", 1, 3_000_000_000);
+        var stale = Symbols.Flag(
+            "--stale",
+            "read from the responding node without contacting the primary; the value may be stale"
+        );
+        var replica = Symbols.Argument("REPLICA", "primary, standby, or a node name");
         replica.CompletionSources.Add(_ => ["primary", "standby", .. remote.NodeNames()]);
         return
         [
             remote.MapCommand(
                 "get-state",
-                "The whole map as that replica holds it",
+                "Print all keys and values held by a replica",
                 async (map, parsed, cancel) =>
                 {
                     var state = await map.StateAsync(parsed.GetRequiredValue(replica), cancel);
@@ -47,7 +50,7 @@ internal static class MapCommands
             Update(surroundings, remote),
             remote.MapCommand(
                 "put",
-                "Set one key",
+                "Set a key",
                 async (map, parsed, cancel) =>
                 {
                     var (name, json) = (parsed.GetRequiredValue(key), ValueText.ToJson(parsed.GetRequiredValue(value)));
@@ -67,7 +70,7 @@ internal static class MapCommands
             ),
             remote.MapCommand(
                 "get",
-                "The value of one key",
+                "Print the value of a key",
                 async (map, parsed, cancel) =>
                 {
                     var name = parsed.GetRequiredValue(key);
@@ -83,7 +86,7 @@ internal static class MapCommands
             ),
             remote.MapCommand(
                 "delete",
-                "Remove one key",
+                "Delete a key",
                 async (map, parsed, cancel) =>
                 {
                     var name = parsed.GetRequiredValue(key);
@@ -138,7 +141,7 @@ internal static class MapCommands
         };
         var update = remote.MapCommand(
             "update",
-            "Set all given entries at once: all of them or none",
+            "Set multiple keys atomically",
             async (map, parsed, cancel) =>
             {
                 var name = parsed.GetValue(file);
@@ -166,5 +169,5 @@ internal static class MapCommands
         return update;
     }
 
-    private static CommandException NoSuchKey(string key) => new($"there is no key '{key}'");
+    private static CommandException NoSuchKey(string key) => new($"key '{key}' not found");
 }

@@ -15,16 +15,19 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
     /// <summary>A node that has just been started needs a moment to be heard by every member.</summary>
     private const int LooksForNewNode = 50;
 
-    private readonly Option<bool> _yes = Symbols.Flag("--yes", "even if fewer than three voters are left");
-    private readonly Option<bool> _noWait = Symbols.Flag("--no-wait", "return at once; `node list` shows the progress");
+    private readonly Option<bool> _yes = Symbols.Flag("--yes", "proceed even if fewer than three voters would remain");
+    private readonly Option<bool> _noWait = Symbols.Flag(
+        "--no-wait",
+        "return immediately; `node list` shows the progress"
+    );
     private readonly Option<bool> _monitor = Symbols.Flag(
         "--monitor",
-        "in a local formation: start a monitor, not a data node"
+        "local formation only: start a monitor instead of a data node"
     );
     private readonly Option<string?> _zone = Symbols.Option<string?>(
         "--zone",
         "ZONE",
-        "in a local formation: the new node's zone"
+        "local formation only: zone of the new node"
     );
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]
@@ -35,20 +38,23 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
 
     private Command Create()
     {
-        var (member, added) = (remote.Node("a member, alive or dead"), Symbols.Argument("NEW", "the new node's name"));
+        var (member, added) = (
+            remote.Node("name of a member, running or not"),
+            Symbols.Argument("NEW", "name of the new node")
+        );
         return Symbols.Command(
             "node",
-            "Add, remove or replace a node; safe to interrupt and to repeat",
+            "Add, remove or replace a node; safe to interrupt and retry",
             remote.View(
                 "list",
-                "The members, and their share of the partitions",
+                "List the members and their share of the partitions",
                 "/nodes",
                 d => d.MembersDocument,
                 (members, _) => Show(members)
             ),
             remote.Command(
                 "add",
-                "Add a node that runs with failover.join, and move its share of the data to it",
+                "Add a node started with failover.join, and move its share of the data to it",
                 (_, parsed, cancel) => ChangeAsync(parsed, parsed.GetRequiredValue(added), null, cancel),
                 added,
                 _monitor,
@@ -57,7 +63,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             ),
             remote.Command(
                 "remove",
-                "Move a node's replicas and its vote to the others; its process exits",
+                "Move a node's replicas and vote to the other nodes; its process then exits",
                 (_, parsed, cancel) => ChangeAsync(parsed, null, parsed.GetRequiredValue(member), cancel),
                 member,
                 _yes,
@@ -65,7 +71,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             ),
             remote.Command(
                 "replace",
-                "Add one node and remove another, without lowering the number of copies in between",
+                "Add one node and remove another without reducing the number of copies",
                 (_, parsed, cancel) =>
                     ChangeAsync(parsed, parsed.GetRequiredValue(added), parsed.GetRequiredValue(member), cancel),
                 member,
@@ -85,14 +91,14 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             )
         )
             throw new CommandException(
-                $"'{name}' is not a name: use letters, digits, '-', '_' and '.'",
+                $"'{name}' is not a valid node name: use letters, digits, '-', '_' and '.'",
                 ExitCode.BadUsage
             );
 
         var local = remote.LocalIfAddressed(parsed);
         if (local is null && (parsed.GetValue(_monitor) || parsed.GetValue(_zone) is not null))
             throw new CommandException(
-                "--monitor and --zone are for a local formation; set the roles and failover.zone on the node",
+                "--monitor and --zone apply only to a local formation; set the roles and failover.zone on the node",
                 ExitCode.BadUsage
             );
         if (local is not null && add is not null)
@@ -145,7 +151,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         );
         using var api = remote.Connect(parsed, [node.Http]);
         await local.WaitAsync(api.Client, [node], cluster => cluster.Formation is not null, cancel);
-        surroundings.Out.WriteLine($"{node} runs at {node.Http}");
+        surroundings.Out.WriteLine($"{node} is running at {node.Http}");
     }
 
     private static async Task<OperationDocument> AskAsync(

@@ -9,32 +9,32 @@ internal static class OperationCommands
 {
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
     {
-        var to = Symbols.Option<string?>("--to", "NODE", "the node that becomes primary");
+        var to = Symbols.Option<string?>("--to", "NODE", "the node to promote");
         to.CompletionSources.Add(_ => remote.NodeNames());
         var acceptDataLoss = Symbols.Flag(
             "--accept-data-loss",
-            "promote even a standby that may lack acknowledged writes"
+            "allow promoting a standby that may be missing acknowledged writes"
         );
         var partition = Symbols.Number(
             "--partition",
-            "which partition [default: all that wait for recovery, or else 0]",
+            "partition number [default: all partitions awaiting recovery, otherwise 0]",
             0,
             1023
         );
-        var yes = Symbols.Flag("--yes", "even if only one voter is left");
-        var node = remote.Node("the node");
+        var yes = Symbols.Flag("--yes", "proceed even if only one voter would remain");
+        var node = remote.Node("node name");
         return
         [
             remote.MapCommand(
                 "switchover",
-                "Hand the primary's role over, planned: no request fails",
+                "Transfer the primary role gracefully, without failing any request",
                 async (map, parsed, cancel) =>
                     surroundings.Out.WriteLine(await map.SwitchoverAsync(parsed.GetValue(to), cancel)),
                 to
             ),
             remote.Command(
                 "failover",
-                "Promote a standby without waiting for the primary's consent",
+                "Force the promotion of a standby without the primary's cooperation",
                 async (api, parsed, cancel) =>
                 {
                     var request = new JsonObject();
@@ -48,38 +48,35 @@ internal static class OperationCommands
                 acceptDataLoss,
                 partition
             ),
-            Plain("rebalance", "Spread the partitions' primaries evenly, by as few switchovers as it takes"),
-            Plain(
-                "upgrade",
-                "Use what a newer release adds, once all nodes run it; the older one cannot come back then"
-            ),
-            Plain("pause", "Stop automatic failover, and nothing else"),
-            Plain("resume", "Allow automatic failover again"),
+            Plain("rebalance", "Distribute primaries evenly across nodes, using as few switchovers as possible"),
+            Plain("upgrade", "Enable a new release's features once all nodes run it; prevents rolling back"),
+            Plain("pause", "Pause automatic failover; nothing else is affected"),
+            Plain("resume", "Resume automatic failover"),
             Symbols.Command(
                 "maintenance",
-                "Take a node out of candidacy, or put it back",
+                "Enable or disable maintenance mode for a node",
                 OnNode(
                     "enable",
-                    "Do not promote the node; it goes on replicating and voting",
+                    "Exclude the node from promotion; it continues to replicate and vote",
                     HttpMethod.Post,
                     "maintenance"
                 ),
-                OnNode("disable", "Let the node take part again", HttpMethod.Delete, "maintenance")
+                OnNode("disable", "Make the node eligible for promotion again", HttpMethod.Delete, "maintenance")
             ),
             Symbols.Command(
                 "voters",
-                "Show or change the nodes whose majority decides who is primary",
+                "List or change the voters, whose majority elects the primary",
                 remote.View(
                     "list",
-                    "The nodes that vote",
+                    "List the voters",
                     "/voters",
                     documents => documents.VotersDocument,
                     (document, _) => Show(document, surroundings.Out)
                 ),
-                OnNode("add", "Give the node a vote", HttpMethod.Put, "voters"),
+                OnNode("add", "Add a node to the voters", HttpMethod.Put, "voters"),
                 remote.Command(
                     "remove",
-                    "Take the node's vote away; it keeps its data",
+                    "Remove a node from the voters; it keeps its data",
                     async (api, parsed, cancel) =>
                     {
                         var name = parsed.GetRequiredValue(node);
@@ -122,7 +119,7 @@ internal static class OperationCommands
         var left = document.Voters.Except([leaving]).ToArray();
         if (left.Length is 1 or 2)
             throw new CommandException(
-                $"only {string.Join(" and ", left)} would vote: no write is accepted and nothing fails over without {(left.Length == 1 ? "it" : "both")}; add --yes to do it all the same"
+                $"only {string.Join(" and ", left)} would vote: writes and failover would depend on {(left.Length == 1 ? "it" : "both")}; add --yes to proceed anyway"
             );
     }
 
@@ -132,7 +129,7 @@ internal static class OperationCommands
             output.WriteLine(voter);
         if (document.Former.Count > 0)
             output.WriteLine(
-                $"the list is changing: until then a majority of the former one ({string.Join(", ", document.Former)}) is needed, too"
+                $"a voter change is in progress: a majority of the previous voters ({string.Join(", ", document.Former)}) is also required"
             );
     }
 }

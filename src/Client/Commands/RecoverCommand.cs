@@ -11,12 +11,12 @@ internal static class RecoverCommand
 
     public static Command Create(Surroundings surroundings, Remote remote)
     {
-        var yes = Symbols.Flag("--yes", "do not ask");
-        var survivor = remote.Node("the data node to keep [default: the one that answers]");
+        var yes = Symbols.Flag("--yes", "skip the confirmation prompt");
+        var survivor = remote.Node("the data node to keep [default: the responding node]");
         survivor.Arity = ArgumentArity.ZeroOrOne;
         return remote.Command(
             "recover",
-            "Rebuild the formation from one data node, after the majority of the voters is lost for good",
+            "Rebuild the formation from one data node after permanently losing a majority of the voters",
             async (any, parsed, cancel) =>
             {
                 var local = remote.LocalIfAddressed(parsed);
@@ -34,7 +34,7 @@ internal static class RecoverCommand
                 );
                 if (name is not null && name != plan.Node)
                     throw new CommandException(
-                        $"{plan.Node} answers, not {name}; give the address of {name} with --endpoint"
+                        $"the responding node is {plan.Node}, not {name}; specify the address of {name} with --endpoint"
                     );
 
                 foreach (var line in Describe(plan))
@@ -49,7 +49,7 @@ internal static class RecoverCommand
                     await local.ForgetAsync(plan.Former, cancel);
                 await AwaitRestartAsync(api, new Uri(endpoint), plan, cancel);
                 surroundings.Out.WriteLine(
-                    $"recovered: {plan.Node} serves alone. Add nodes with empty data directories now: failover node add NAME"
+                    $"recovered: {plan.Node} is the only member. Next, add nodes with empty data directories: failover node add NAME"
                 );
             },
             survivor,
@@ -61,16 +61,16 @@ internal static class RecoverCommand
     {
         yield return $"{plan.Node} will become the only member. Of {plan.InSync + plan.Behind + plan.Missing} partitions:";
         if (plan.InSync > 0)
-            yield return $"  {plan.InSync} were in sync when {plan.Node} last saw a majority. Writes that were acknowledged after that are LOST.";
+            yield return $"  {plan.InSync} were in sync when {plan.Node} last saw a majority. Writes acknowledged after that are LOST.";
         if (plan.Behind > 0)
-            yield return $"  {plan.Behind} were not in sync here. An unknown number of their acknowledged writes is LOST.";
+            yield return $"  {plan.Behind} were not in sync on this node. An unknown number of their acknowledged writes are LOST.";
         if (plan.Missing > 0)
-            yield return $"  {plan.Missing} have no copy here. They start EMPTY.";
+            yield return $"  {plan.Missing} have no copy on this node. They start EMPTY.";
         foreach (var (node, inSync) in plan.Reachable.Where(other => other.Value > 0))
-            yield return $"{node} still runs and was in sync in {inSync} partitions. Export its data first, or recover from it instead.";
-        yield return $"Shut out for good: {string.Join(", ", plan.Former)}. Their data directories are not changed.";
-        yield return "Make sure that they are down: if a majority of them runs anywhere, it keeps accepting writes.";
-        yield return "Epochs and versions will jump above all earlier ones, so fencing tokens keep growing.";
+            yield return $"{node} is still running and was in sync in {inSync} partitions. Export its data first, or recover from it instead.";
+        yield return $"Permanently excluded: {string.Join(", ", plan.Former)}. Their data directories are not changed.";
+        yield return "Make sure they are down: if a majority of them is running anywhere, it will keep accepting writes.";
+        yield return "Epochs and versions will jump above all earlier ones, so fencing tokens keep increasing.";
     }
 
     private static void Confirm(Surroundings surroundings, string node)
@@ -106,6 +106,6 @@ internal static class RecoverCommand
                 return;
         }
 
-        throw new CommandException($"{plan.Node} has not come back; start it, and it completes the recovery");
+        throw new CommandException($"{plan.Node} has not restarted; start it to complete the recovery");
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Remote
     public Option<string[]> Endpoint { get; } =
         new("--endpoint", "-e")
         {
-            Description = $"a node's HTTP address; repeatable, any node will do [or {Endpoints.VariableName}]",
+            Description = $"HTTP address of any node; repeatable [or {Endpoints.VariableName}]",
             HelpName = "URL",
             DefaultValueFactory = _ => [],
         };
@@ -42,14 +42,14 @@ internal sealed class Remote
         new("--ca")
         {
             Description =
-                $"the authorities, in PEM, whose certificates are accepted at https addresses [or {CertificateCheck.VariableName}; default: those of this machine]",
+                $"CA certificates (PEM) to trust for https endpoints [or {CertificateCheck.VariableName}; default: the system trust store]",
             HelpName = "FILE",
         };
 
     public Option<string?> Directory { get; } =
         new("--dir")
         {
-            Description = $"the directory of the local formation [default: {LocalFormation.DefaultDirectory}]",
+            Description = $"directory of the local formation [default: {LocalFormation.DefaultDirectory}]",
             HelpName = "DIR",
         };
 
@@ -58,7 +58,7 @@ internal sealed class Remote
     private Option<double> Timeout { get; } =
         new("--timeout")
         {
-            Description = "how long to go on trying, in seconds",
+            Description = "how long to keep retrying, in seconds",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 10,
         };

@@ -12,17 +12,14 @@ internal static class SiteCommands
 
     public static Command Create(Surroundings surroundings, Remote remote)
     {
-        var to = Symbols.Option<string?>("--to", "SITE", "the site that becomes active: the other one");
-        var force = Symbols.Flag(
-            "--force",
-            "also without the witness that the sites agreed on; the other site must be down"
-        );
+        var to = Symbols.Option<string?>("--to", "SITE", "the site to activate (the one currently following)");
+        var force = Symbols.Flag("--force", "take over without the agreed witness; the other site must be down");
         return Symbols.Command(
             "site",
-            "Two sites: which one is active, and changing that",
+            "Show or change the active site of a two-site deployment",
             remote.Command(
                 "status",
-                "Each site that answers: active or following, and how far behind",
+                "Show each reachable site's role (active or following) and replication lag",
                 async (api, parsed, cancel) =>
                 {
                     var sites = await SitesAsync(api, cancel);
@@ -38,21 +35,21 @@ internal static class SiteCommands
                         {
                             surroundings.Out.WriteLine(StatusView.Line(document));
                             foreach (var tail in document.Tails)
-                                surroundings.Out.WriteLine($"  kept for you: {tail}");
+                                surroundings.Out.WriteLine($"  tail file: {tail}");
                         }
                 },
                 remote.Json
             ),
             remote.Command(
                 "takeover",
-                "Make the site active that follows; its former one must be silent",
+                "Activate the following site; the active site must be unreachable",
                 async (api, parsed, cancel) =>
                 {
                     var (sites, isForced) = (await SitesAsync(api, cancel), parsed.GetValue(force));
                     var (_, node) = Choose(
                         sites,
                         site => site.Active != site.Site || (isForced && sites.Count == 1),
-                        "no site that follows answers"
+                        "no following site is reachable"
                     );
                     await OperateAsync(
                         api,
@@ -66,13 +63,13 @@ internal static class SiteCommands
             ),
             remote.Command(
                 "handover",
-                "Let the active site hand over to the other one, planned: no request fails and nothing is lost",
+                "Transfer the active role to the other site gracefully, without failing requests or losing data",
                 async (api, parsed, cancel) =>
                 {
                     var (_, node) = Choose(
                         await SitesAsync(api, cancel),
                         site => site.Active == site.Site,
-                        "no active site answers"
+                        "no active site is reachable"
                     );
                     var json = parsed.GetValue(to) is { } name ? $$"""{"to":{{ValueText.Quote(name)}}}""" : "{}";
                     await OperateAsync(api, node, "/site/handover", json, cancel);
@@ -119,6 +116,6 @@ internal static class SiteCommands
             .ToArray();
         return sites.Length > 0
             ? sites
-            : throw new CommandException("no node of two sites answers: is failover.site.name set?");
+            : throw new CommandException("no reachable node belongs to a site: is failover.site.name set?");
     }
 }

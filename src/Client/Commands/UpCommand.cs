@@ -13,14 +13,19 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
 
     public static Command Create(Surroundings surroundings, Remote remote)
     {
-        var nodes = Symbols.Number("--nodes", "how many data nodes [default: 2]", 1, 99);
-        var monitors = Symbols.Number("--monitors", "how many monitors [default: 1]", 1, 9);
-        var partitions = Symbols.Number("--partitions", "how many partitions [default: 1]", 1, 1024);
+        var nodes = Symbols.Number("--nodes", "number of data nodes [default: 2]", 1, 99);
+        var monitors = Symbols.Number("--monitors", "number of monitors [default: 1]", 1, 9);
+        var partitions = Symbols.Number("--partitions", "number of partitions [default: 1]", 1, 1024);
         var zones = Symbols.Number("--zones", "spread the nodes over this many zones", 1, 99);
-        var sites = Symbols.Number("--sites", "2: a second formation follows the first one [default: 1]", 1, 2);
+        var sites = Symbols.Number(
+            "--sites",
+            "number of sites; with 2, a second formation follows the first [default: 1]",
+            1,
+            2
+        );
         var httpPort = Symbols.Number(
             "--http-port",
-            "the first node's HTTP port, the others follow; 0: any free ones",
+            "HTTP port of the first node, incremented for the others; 0 picks free ports",
             0,
             65_000,
             otherwise: 8080
@@ -38,18 +43,24 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             )
                 result.AddError($"--set takes KEY=VALUE, not '{wrong.Value}'");
         });
-        var logs = Symbols.Flag("--logs", "its nodes also run the log pipeline; see `failover logs`");
+        var logs = Symbols.Flag("--logs", "also run the log pipeline on the nodes; see `failover logs`");
         var garnet = Symbols.Flag(
             "--garnet",
-            "a Garnet beside each data node: a whole Redis, which fails over with it"
+            "run Garnet, a Redis-compatible server, next to each data node and fail over with it"
         );
-        var fresh = Symbols.Flag("--fresh", "discard what a former formation left in DIR");
-        var empty = Symbols.Flag("--empty", "start a new formation without the demo keys, as for a restore");
-        var detach = Symbols.Flag("--detach", "return when the formation is ready; `down` stops it");
-        var verbose = Symbols.Flag("--verbose", "show everything that the nodes tell, not only what was decided");
+        var fresh = Symbols.Flag("--fresh", "delete any existing formation data in DIR");
+        var empty = Symbols.Flag(
+            "--empty",
+            "start a new formation without the demo keys, for example to restore a backup"
+        );
+        var detach = Symbols.Flag(
+            "--detach",
+            "run in the background and return once the formation is ready; stop it with `down`"
+        );
+        var verbose = Symbols.Flag("--verbose", "show all node events, not only decisions");
         var up = Symbols.Command(
             "up",
-            "Start a formation on this machine, each node a process; Ctrl+C stops it",
+            "Start a local formation with one process per node; Ctrl+C stops it",
             nodes,
             monitors,
             partitions,
@@ -120,9 +131,9 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             surroundings.Out.WriteLine($"ready after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s");
             foreach (var cluster in clusters)
                 surroundings.Console.Write(StatusView.Of(cluster, surroundings.Console.Profile.Width));
-            surroundings.Out.WriteLine($"clients of Redis: {Addresses(node => node.Redis)}");
+            surroundings.Out.WriteLine($"Redis clients: {Addresses(node => node.Redis)}");
             if (formation.Garnet is not null)
-                surroundings.Out.WriteLine($"clients of Garnet: {Addresses(node => node.Garnet)}\n{Garnet.Advice}");
+                surroundings.Out.WriteLine($"Garnet clients: {Addresses(node => node.Garnet)}\n{Garnet.Advice}");
             Suggest(detach);
             isDetached = detach;
             if (!detach)
@@ -206,10 +217,10 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         surroundings.Out.WriteLine(
             $"""
             try {(isDetached ? "this" : "this in another terminal")}:
-              {command} get-state primary{directory}   the data
-              {command} kill-primary{directory}        and see the standby take over
-              {command} history{directory}             why, and how long it took
-              {command} down{directory}                stop it{(isDetached ? "" : "; Ctrl+C here does, too")}
+              {command} get-state primary{directory}   show the data
+              {command} kill-primary{directory}        watch the standby take over
+              {command} history{directory}             see why, and how long it took
+              {command} down{directory}                stop the formation{(isDetached ? "" : " (or press Ctrl+C here)")}
             """
         );
     }

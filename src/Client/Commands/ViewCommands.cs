@@ -12,15 +12,15 @@ internal static class ViewCommands
 
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
     {
-        var last = Symbols.Number("--last", "only the last N decisions", 1, int.MaxValue);
+        var last = Symbols.Number("--last", "show only the last N decisions", 1, int.MaxValue);
         last.Aliases.Add("-n");
-        var events = Symbols.Flag("--events", "everything that the nodes tell as it happens, instead of the table");
-        var key = Symbols.Option<string?>("--key", "KEY", "print a key and each change to it, as JSON lines");
-        var prefix = Symbols.Option<string?>("--prefix", "TEXT", "the same for all keys with this prefix");
+        var events = Symbols.Flag("--events", "stream all node events instead of showing the table");
+        var key = Symbols.Option<string?>("--key", "KEY", "print a key and each change to it as JSON lines");
+        var prefix = Symbols.Option<string?>("--prefix", "TEXT", "like --key, for all keys with this prefix");
         var after = Symbols.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
         var status = remote.View(
             "status",
-            "The nodes: roles, reported and assigned state, epoch, position, lag, last heartbeat",
+            "Show each node's roles, reported and assigned state, epoch, position, lag and last heartbeat",
             "/cluster",
             documents => documents.ClusterDocument,
             (cluster, _) => surroundings.Console.Write(StatusView.Of(cluster, surroundings.Console.Profile.Width))
@@ -31,7 +31,7 @@ internal static class ViewCommands
             status,
             remote.Command(
                 "watch",
-                "The table of `status`, redrawn twice a second; Ctrl+C leaves",
+                "Show the `status` table, refreshed twice a second, until Ctrl+C",
                 async (api, parsed, cancel) =>
                 {
                     var target = KeyWatch.TargetOf(
@@ -58,7 +58,7 @@ internal static class ViewCommands
             ),
             remote.View(
                 "history",
-                "What was decided, when, why (the evidence), and how long it took",
+                "Show past decisions with their time, reason, evidence and duration",
                 "/history",
                 documents => documents.HistoryDocument,
                 (history, parsed) =>

@@ -21,7 +21,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
     public async Task<int> RunAsync()
     {
-        surroundings.Out.WriteLine("Tab completes, ↑ recalls, `help` lists the commands, `exit` leaves");
+        surroundings.Out.WriteLine("Tab completes, ↑ recalls history, `help` lists commands, `exit` quits");
         await using var prompt = new Prompt(
             callbacks: new Completion(surroundings),
             console: new Keyboard(),

@@ -66,7 +66,7 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
             CommandResult.VersionMismatch found => throw new CommandException(
                 $"'{key}' has version {found.Actual}, not {ifVersion}"
             ),
-            _ => throw new UnreachableException($"a put was answered with {written}"),
+            _ => throw new UnreachableException($"unexpected response to a put: {written}"),
         };
     }
 
@@ -135,12 +135,12 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
             {
                 T wanted => wanted,
                 RequestOutcome.Refused refused => throw new CommandException(refused.Reason),
-                var other => throw new UnreachableException($"{request} was answered with {other}"),
+                var other => throw new UnreachableException($"unexpected response to {request}: {other}"),
             };
         }
         catch (AskTimeoutException)
         {
-            throw new CommandException($"no answer within {Patience.TotalSeconds} s");
+            throw new CommandException($"no response within {Patience.TotalSeconds} s");
         }
     }
 

@@ -41,7 +41,7 @@ internal static class FormationPlan
             ?? Choose("--partitions", request.Partitions, former?.Partitions, 1);
         var sites = Choose("--sites", request.Sites, former?.Sites.Count(), 1);
         if (sites == 2 && request.Garnet is not null)
-            throw new CommandException("--garnet is for one site", ExitCode.BadUsage);
+            throw new CommandException("--garnet supports only one site", ExitCode.BadUsage);
         string?[] siteNames = sites == 1 ? [null] : ["a", "b"];
         (string Name, string? Site)[] nodes = former is not null
             ? [.. former.Nodes.Select(node => (node.Name, node.Site))]
@@ -103,7 +103,9 @@ internal static class FormationPlan
             }
 
             CommandException InUse(int port, string what) =>
-                new($"port {port}, the {what} port of {name}, is in use; choose another with --http-port, 0 for any");
+                new(
+                    $"port {port}, the {what} port of {name}, is in use; choose another with --http-port (0 picks free ports)"
+                );
         }
 
         int? Keep(int? port) => port is { } known && !http.Contains(known) && IsFree(known) ? known : null;
@@ -169,7 +171,7 @@ internal static class FormationPlan
         asked is null || kept is null || asked == kept
             ? asked ?? kept ?? otherwise
             : throw new CommandException(
-                $"{option} {asked} does not fit the formation already in this directory, which has {kept}; add --fresh to discard its data, or use another --dir"
+                $"{option} {asked} does not match the existing formation in this directory, which has {kept}; add --fresh to discard its data, or use another --dir"
             );
 
     // Below the range from which kernels serve outgoing connections: a port from there may be taken by any client

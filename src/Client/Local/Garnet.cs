@@ -9,7 +9,7 @@ internal static class Garnet
 {
     /// <summary>For its users, when it is ready.</summary>
     public const string Advice =
-        "  Connect as to a Redis Cluster: redis-cli -c. Garnet answers a write before its standby has it, so a primary that dies\n  takes its last writes along, usually those of a few milliseconds.";
+        "  Connect in Redis Cluster mode: redis-cli -c. Garnet replicates asynchronously, so a primary that crashes\n  loses its most recent writes, usually a few milliseconds' worth.";
 
     /// <summary>The one that the handler was tried with.</summary>
     private const string Version = "2.2.13";
@@ -65,9 +65,9 @@ internal static class Garnet
             return program;
         if (dotnet is null)
             throw new CommandException(
-                $"there is no garnet-server in PATH; with the .NET SDK: dotnet tool install --global garnet-server --version {Version}"
+                $"garnet-server not found in PATH; install it with the .NET SDK: dotnet tool install --global garnet-server --version {Version}"
             );
-        surroundings.Out.WriteLine($"installing Garnet {Version} in {folder}, once …");
+        surroundings.Out.WriteLine($"installing Garnet {Version} in {folder} (first run only) …");
         string[] install = ["tool", "install", "garnet-server", "--version", Version, "--tool-path", folder];
         using var process = Process.Start(
             new ProcessStartInfo(dotnet, install) { RedirectStandardOutput = true, RedirectStandardError = true }
@@ -78,7 +78,7 @@ internal static class Garnet
         return process.ExitCode == 0
             ? program
             : throw new CommandException(
-                $"Garnet could not be installed, and there is no garnet-server in PATH: {said}{await wrong}".Trim()
+                $"Garnet could not be installed, and garnet-server is not in PATH: {said}{await wrong}".Trim()
             );
 
         string? InPath(string name) =>
@@ -156,7 +156,7 @@ internal static class Garnet
                 return;
             if (Stopwatch.GetElapsedTime(start) > Patience)
                 throw new CommandException(
-                    $"not every Garnet follows the primary's after {Patience.TotalSeconds} s; see the logs"
+                    $"not all Garnet servers are replicating from the primary after {Patience.TotalSeconds} s; see the logs"
                 );
             await Task.Delay(LookEvery, cancel);
         }

@@ -52,7 +52,9 @@ internal sealed class LocalFormation(string directory)
         }
         catch (JsonException e)
         {
-            throw new CommandException($"{FullName} is damaged ({e.Message}); without it `failover up` starts anew");
+            throw new CommandException(
+                $"{FullName} is corrupt ({e.Message}); delete it to let `failover up` start over"
+            );
         }
     }
 
@@ -70,7 +72,7 @@ internal sealed class LocalFormation(string directory)
         var former = TryRead();
         if (former?.Running.Any() == true)
             throw new CommandException(
-                $"a formation already runs in {directory}; stop it with `failover down`, or use another --dir"
+                $"a formation is already running in {directory}; stop it with `failover down`, or use another --dir"
             );
         var formation = FormationPlan.Make(request, fresh ? null : former);
         if (fresh)
@@ -91,7 +93,7 @@ internal sealed class LocalFormation(string directory)
         var formation = Read();
         var node = Find(formation, name);
         if (node.Pid is not null)
-            throw new CommandException($"{node} already runs");
+            throw new CommandException($"{node} is already running");
         node = Start(formation, node, program);
         Write(formation.With(node));
         return node;
@@ -113,7 +115,7 @@ internal sealed class LocalFormation(string directory)
         if (formation.Nodes.FirstOrDefault(each => each.Name == name) is not { } node)
         {
             if (formation.Garnet is not null)
-                throw new CommandException("a formation that was started with --garnet cannot grow");
+                throw new CommandException("nodes cannot be added to a formation started with --garnet");
             var model = like is null ? null : Find(formation, like);
             // Of two sites, the name says which: a-app3.
             var site =
@@ -125,8 +127,8 @@ internal sealed class LocalFormation(string directory)
                 formation.Running.FirstOrDefault(each => each.Site == site)
                 ?? throw new CommandException(
                     formation.Nodes[0].Site is { } first && site is null
-                        ? $"with two sites the name must begin with the site, as in {first}-{name}"
-                        : "no node of this formation runs; start it with: failover up"
+                        ? $"with two sites, the node name must start with the site name, as in {first}-{name}"
+                        : "no node of this formation is running; start it with: failover up"
                 );
             node = FormationPlan.Add(
                 formation,
@@ -171,7 +173,7 @@ internal sealed class LocalFormation(string directory)
         var formation = Read();
         var node = Find(formation, name);
         if (node.Pid is null)
-            throw new CommandException($"{name} does not run");
+            throw new CommandException($"{name} is not running");
         await EndAsync(node, atOnce ? new CancellationToken(canceled: true) : cancel);
         Write(formation.With(node with { Pid = null }));
         return node;
@@ -205,7 +207,7 @@ internal sealed class LocalFormation(string directory)
         while (true)
         {
             if (nodes.FirstOrDefault(node => !IsAlive(node)) is { } dead)
-                throw new CommandException($"{dead.Name} ended while starting; {LastWordsOf(dead)}");
+                throw new CommandException($"{dead.Name} exited during startup; {LastWordsOf(dead)}");
             var answers = await Task.WhenAll(
                 nodes.Select(node => client.AskAsync(node.Endpoint, "/cluster", TimeSpan.FromSeconds(1), cancel))
             );
@@ -222,7 +224,7 @@ internal sealed class LocalFormation(string directory)
                         cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
                     )
                     ?? throw new CommandException(
-                        $"not ready after {patience.TotalSeconds:0} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node answers")}; see the logs in {directory}"
+                        $"not ready after {patience.TotalSeconds:0} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
             await Task.Delay(PollEvery, cancel);
         }
@@ -312,6 +314,6 @@ internal sealed class LocalFormation(string directory)
             lines,
             line => line.StartsWith(NodeProcess.Beginning, StringComparison.Ordinal)
         );
-        return $"the end of {LogOf(node)}:\n{string.Join('\n', lines.Skip(start + 1).TakeLast(12))}";
+        return $"last lines of {LogOf(node)}:\n{string.Join('\n', lines.Skip(start + 1).TakeLast(12))}";
     }
 }

@@ -76,7 +76,7 @@ internal sealed partial record NodeProcess(int Pid, string Directory)
     {
         if (IsAlive && Kill(Pid, signal) != 0 && IsAlive)
             throw new CommandException(
-                $"process {Pid} did not take signal {signal}: {Marshal.GetLastPInvokeErrorMessage()}"
+                $"cannot send signal {signal} to process {Pid}: {Marshal.GetLastPInvokeErrorMessage()}"
             );
     }
 

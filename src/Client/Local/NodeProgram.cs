@@ -90,14 +90,14 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
         {
             if (Dotnet is null)
                 throw new CommandException(
-                    "the log pipeline is not part of this installation; in the sources, run: ./failover up --logs"
+                    "the log pipeline is not part of this installation; in a source checkout, run: ./failover up --logs"
                 );
             const string Program = "Failover.Logs.dll";
             var here = new DirectoryInfo(AppContext.BaseDirectory);
             var built = Path.Combine(here.FullName, "../../../../Logs/bin", here.Parent!.Name, here.Name, Program);
             return new[] { Path.Combine(here.FullName, Program), Path.GetFullPath(built) }.FirstOrDefault(File.Exists)
                 ?? throw new CommandException(
-                    $"the log pipeline is not installed; in the sources, run: dotnet publish src/Logs -c Release -o {here.FullName}"
+                    $"the log pipeline is not installed; in a source checkout, run: dotnet publish src/Logs -c Release -o {here.FullName}"
                 );
         }
     }

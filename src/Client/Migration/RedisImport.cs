@@ -65,8 +65,8 @@ internal static class RedisImport
             RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
                 "the password is missing or wrong",
             RedisConnectionException { InnerException: { } cause } => cause.GetBaseException().Message,
-            RedisConnectionException => "no Redis answers there",
-            RedisTimeoutException => "it has stopped replying",
+            RedisConnectionException => "no Redis server is reachable at that address",
+            RedisTimeoutException => "the server stopped responding",
             _ => failure.Message,
         };
 

@@ -156,7 +156,7 @@ internal sealed class RedisSource : IAsyncDisposable
             }
             catch (RedisServerException error)
             {
-                refuse(name, part == 0 ? error.Message : $"{error.Message}; its first parts remain");
+                refuse(name, part == 0 ? error.Message : $"{error.Message}; the parts already imported remain");
                 return false;
             }
         }

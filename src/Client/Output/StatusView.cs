@@ -34,11 +34,9 @@ internal static class StatusView
             ? []
             : [.. cluster.Partitions.Where(each => !each.Serving).Select(each => $"{each.Partition}")];
         string[] first =
-            unserved.Length > MostListed
-                ? [$"each of {unserved.Length} partitions has no primary: no writes are accepted there"]
-            : unserved.Length > 0
-                ? [$"partition {string.Join(", ", unserved)} has no primary: no writes are accepted there"]
-            : silent.Length > 0 ? [$"no answer from {string.Join(", ", silent)}"]
+            unserved.Length > MostListed ? [$"{unserved.Length} partitions have no primary and accept no writes"]
+            : unserved.Length > 0 ? [$"partition {string.Join(", ", unserved)} has no primary and accepts no writes"]
+            : silent.Length > 0 ? [$"no response from {string.Join(", ", silent)}"]
             : [];
         return [.. first, .. cluster.Problems ?? [], .. (cluster.Alarms ?? []).Select(alarm => $"alarm: {alarm}")];
     }
@@ -47,12 +45,12 @@ internal static class StatusView
         site.Following is { } active
             ? $"site {site.Site} follows site {active}, {(site.Lag is { } lag ? $"{lag} entries behind" : "lag unknown")}"
                 + (site.LagSeconds > 1 ? $" ({site.LagSeconds:0.0} s)" : "")
-        : site.Active is null ? $"site {site.Site} has not heard of the other one yet"
+        : site.Active is null ? $"site {site.Site} has had no contact with the other site yet"
         : $"site {site.Site} is active in term {site.Term}, "
             + (
                 site is { LastHeard: { } heard, Lag: var unsent }
-                    ? $"the other one lacks {(unsent is null ? "an unknown part" : $"at most {unsent} entries")} (heard {heard:0.0} s ago)"
-                    : "the other one is silent"
+                    ? $"the other site is behind by {(unsent is null ? "an unknown amount" : $"at most {unsent} entries")} (last contact {heard:0.0} s ago)"
+                    : "the other site is unreachable"
             );
 
     private static string Line(IReadOnlyDictionary<string, string?> leases) =>
@@ -87,7 +85,7 @@ internal static class StatusView
             $"monitor {cluster.Monitor ?? "none"}",
             .. partitions,
             .. cluster.LevelHeldBy is { Count: > 0 } held
-                ? [$"protocol level {cluster.Level} until {string.Join(", ", held)} can do more"]
+                ? [$"protocol level {cluster.Level} pending an upgrade of {string.Join(", ", held)}"]
             : cluster is { LevelHeldBy: not null, Level: 0, Formation: not null }
                 ? ["protocol level 0 until `failover upgrade`"]
             : Array.Empty<string>(),
@@ -123,7 +121,7 @@ internal static class StatusView
             table.AddRow(cells.Select(cell => new Text(cell.Value is null or "" ? "-" : cell.Value, style)));
         }
 
-        return table ?? PlainTable.Of("no node is known");
+        return table ?? PlainTable.Of("no known nodes");
     }
 
     /// <param name="isCounted">Replicas in the same roles share a row, which shows the one that lags most.</param>

@@ -142,7 +142,7 @@ public sealed class PeerHealth(NodeId node, DetectionOptions options)
         }
 
         if (_clusterUnreachable)
-            evidence.Add($"the cluster's failure detector calls {node} unreachable");
+            evidence.Add($"the cluster's failure detector reports {node} as unreachable");
         if (_actorTerminated)
             evidence.Add($"the watched actor of {node} terminated");
         return evidence.ToImmutable();

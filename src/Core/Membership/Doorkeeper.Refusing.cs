@@ -21,8 +21,9 @@ public sealed partial class Doorkeeper
         ];
 
     private string WhyItStaysOut =>
-        $"{_self.Node} stays out: its name was in use when it started, and its data may lack what the other process has acknowledged since. "
-        + "Start it again once the other one is gone, if these data are the newest, and else with an empty data directory";
+        $"{_self.Node} will not join: its name was in use when it started, and its data may lack writes that "
+        + "the other process has acknowledged since. Once the other process is gone, restart this node: with "
+        + "its data if that is the newest, otherwise with an empty data directory";
 
     private Instant? NextForgotten => _refusals.Count == 0 ? null : _refusals.Values.Select(r => r.Until).Min();
 
@@ -32,7 +33,7 @@ public sealed partial class Doorkeeper
         if (Mutant.MeetAnyone)
             return null;
         if (!greeting.IsTrusted)
-            return new Objection(ObjectionKind.NoSecret, "the greeting is not signed with failover.secret");
+            return new Objection(ObjectionKind.NoSecret, "the handshake is not signed with failover.secret");
         if (caller.IsNamed && !IsOfOurFormation(caller))
             return new Objection(ObjectionKind.OtherFormation, $"{Describe(caller)} is not {Describe(_self)}");
         if (caller.Node == _self.Node)
@@ -40,7 +41,7 @@ public sealed partial class Doorkeeper
         if (!caller.Speaks.Contains(Guests.Level))
             return new Objection(
                 ObjectionKind.OtherLevel,
-                $"its release speaks protocol level {caller.Speaks.Newest} at most, and the formation is at level {Guests.Level}"
+                $"its release supports protocol level {caller.Speaks.Newest} at most, but the formation is at level {Guests.Level}"
             );
         return ObjectionToName(caller);
     }
@@ -80,7 +81,7 @@ public sealed partial class Doorkeeper
         return caller.Incarnation < guest.Incarnation
             ? new Objection(
                 ObjectionKind.Outdated,
-                $"incarnation {guest.Incarnation} of it was known, and this one is older",
+                $"its incarnation is older than the known incarnation {guest.Incarnation}",
                 guest.Incarnation
             )
             : null;

@@ -221,7 +221,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
                 _self.Address,
                 ObjectionKind.OtherFormation,
                 ours: true,
-                $"does not know where it belongs: {string.Join(", ", known.Select(c => $"{c!.Node} at {c.Address} is {Describe(c)}"))}"
+                $"cannot determine which formation to join: {string.Join(", ", known.Select(c => $"{c!.Node} at {c.Address} is {Describe(c)}"))}"
             );
             _asksUntil = _now + options.AskFor;
             return false;

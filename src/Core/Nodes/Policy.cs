@@ -38,7 +38,7 @@ public abstract record PolicyInput
                 {
                     RequestOutcome.SwitchedOver => null,
                     RequestOutcome.Refused refused => refused.Reason,
-                    _ => $"{move.Primary} does not serve",
+                    _ => $"{move.Primary} is not serving",
                 }
             );
     }

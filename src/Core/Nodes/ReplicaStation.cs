@@ -37,7 +37,7 @@ public sealed class ReplicaStation(
     {
         if (_isDeleted)
             return;
-        var trouble = replica.Trouble ?? "it has ended";
+        var trouble = replica.Trouble ?? "it has stopped";
         board.Post(Status() with { Role = ReplicaRole.Failed, Released = true, Trouble = trouble });
         host.Tell(VoterInput.ReplicaChanged.Instance);
     }
@@ -93,7 +93,7 @@ public sealed class ReplicaStation(
             ? status
             : status with
             {
-                Trouble = status.Trouble ?? "its disk does not answer",
+                Trouble = status.Trouble ?? "its disk is not responding",
                 ActiveAt = status.ActiveAt - silent,
             };
     }

@@ -250,7 +250,7 @@ public static class EntryCodec
                     );
                 return new Command.Transaction([.. expected], [.. changes]);
             case var kind:
-                throw new InvalidDataException($"an unknown kind of record ({kind})");
+                throw new InvalidDataException($"unknown record kind ({kind})");
         }
     }
 
@@ -260,7 +260,7 @@ public static class EntryCodec
         var start = reader;
         var kind = reader.ReadByte();
         if (kind > Effects)
-            throw new InvalidDataException($"an unknown kind of record ({kind})");
+            throw new InvalidDataException($"unknown record kind ({kind})");
         if (kind != Effects)
         {
             reader = start;

@@ -63,7 +63,7 @@ public sealed partial class Replica
         if (Role != ReplicaRole.Primary)
             return "the primary is already changing";
         if (to == _options.Self.Node)
-            return $"{to} is the primary already";
+            return $"{to} is already the primary";
         var candidates = _followers.Values.Where(f => f.InSync && !f.Removing && (to is null || f.Id.Node == to));
         if (candidates.MaxBy(f => f.Match) is not { } chosen)
             return to is null ? "no standby is in sync" : $"{to} is not in sync";
@@ -172,7 +172,7 @@ public sealed partial class Replica
         RequestOutcome outcome =
             next.Primary == handOver.Target
                 ? new RequestOutcome.SwitchedOver(next.Epoch, next.Primary.Node)
-                : new RequestOutcome.Refused(RefusalKind.Conflict, "another change of primary came first");
+                : new RequestOutcome.Refused(RefusalKind.Conflict, "another primary change happened first");
         effects.Add(new ReplicaEffect.Answer(handOver.Token, outcome));
         _handOver = null;
     }
@@ -182,7 +182,7 @@ public sealed partial class Replica
     {
         if (_handOver is not { } handOver)
             return;
-        var refused = new RequestOutcome.Refused(RefusalKind.Conflict, $"the switchover was called off: {reason}");
+        var refused = new RequestOutcome.Refused(RefusalKind.Conflict, $"the switchover was aborted: {reason}");
         effects.Add(new ReplicaEffect.Answer(handOver.Token, refused));
         _handOver = null;
         _measured = null;

@@ -73,7 +73,7 @@ public sealed partial class Replica
             if (follower.Waiting && now - follower.SilentSince >= PatienceWith(follower))
                 GiveUp(
                     follower,
-                    $"{follower.Id.Node} did not answer for {PatienceWith(follower).TotalMilliseconds:0} ms",
+                    $"{follower.Id.Node} did not respond for {PatienceWith(follower).TotalMilliseconds:0} ms",
                     effects
                 );
             else if (IsStuck(follower, now))
@@ -94,8 +94,8 @@ public sealed partial class Replica
     private void GiveUpStuck(Follower follower, ICollection<ReplicaEffect> effects)
     {
         follower.StuckAt = follower.Match;
-        var reason = $"{follower.Id.Node} does not take the entries behind {follower.Match}";
-        effects.Add(new ReplicaEffect.Noted($"{reason}: writes go on without it"));
+        var reason = $"{follower.Id.Node} is not accepting entries after {follower.Match}";
+        effects.Add(new ReplicaEffect.Noted($"{reason}: writes continue without it"));
         GiveUp(follower, reason, effects);
     }
 

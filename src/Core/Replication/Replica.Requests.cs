@@ -57,7 +57,7 @@ public sealed partial class Replica
         }
         else if (write.Term < Epoch)
         {
-            var reason = $"the service's term in epoch {write.Term} is over: epoch {Epoch} has begun";
+            var reason = $"the service's term in epoch {write.Term} is over: the current epoch is {Epoch}";
             effects.Add(
                 new ReplicaEffect.Answer(write.Token, new RequestOutcome.Refused(RefusalKind.Conflict, reason))
             );
@@ -80,7 +80,7 @@ public sealed partial class Replica
         else if (!Executes && write.Command.AddsData && _map.Size >= _options.MaxMapBytes)
         {
             var reason =
-                $"the data takes {_map.Size >> 20} MiB of memory, and may take {_options.MaxMapBytes >> 20} MiB";
+                $"the data uses {_map.Size >> 20} MiB of memory; the limit is {_options.MaxMapBytes >> 20} MiB";
             effects.Add(new ReplicaEffect.Answer(write.Token, new RequestOutcome.Refused(RefusalKind.Full, reason)));
         }
         else
@@ -97,7 +97,10 @@ public sealed partial class Replica
     }
 
     private ReplicaEffect.Answer Overloaded(RequestToken token) =>
-        new(token, new RequestOutcome.Refused(RefusalKind.Overloaded, $"{WaitingRequests} requests wait already"));
+        new(
+            token,
+            new RequestOutcome.Refused(RefusalKind.Overloaded, $"{WaitingRequests} requests are already queued")
+        );
 
     private static RequestToken TokenOf(ReplicaInput input) =>
         input switch

@@ -247,9 +247,9 @@ public sealed class Router(
     private string WhyNot(Errand errand)
     {
         if (IsForOneNode(errand))
-            return $"{errand.Node} did not answer in time";
+            return $"{errand.Node} did not respond in time";
         return _state?.ViewOf(errand.Partition) is { } view
-            ? $"the primary of partition {errand.Partition}, {view.Primary.Node} in epoch {view.Epoch}, could not answer in time"
-            : "no formation state could be read in time";
+            ? $"the primary of partition {errand.Partition}, {view.Primary.Node} in epoch {view.Epoch}, did not respond in time"
+            : "the formation state could not be read in time";
     }
 }

@@ -62,7 +62,7 @@ public sealed partial class SiteKeeper
             && _other is { State: null, Partitions.IsEmpty: false }
             && _other.IsFirst == options.IsFirst
         )
-            yield return $"failover.site.first is {(options.IsFirst ? "on" : "off")} at both sites, so neither begins: turn it on at exactly one";
+            yield return $"failover.site.first is {(options.IsFirst ? "on" : "off")} at both sites, so neither becomes active: turn it on at exactly one site";
         if (State?.Witness is not { } agreed)
             yield break;
         if (OwnWitness is { } own && own != agreed.Id)

@@ -110,13 +110,13 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     internal string? WhyNotTakeOver(Instant now, bool isForced)
     {
         if (HeldUntil(now) > now)
-            return $"site {Name} is active already";
+            return $"site {Name} is already active";
         if (Mismatch is { } mismatch && State is not { IsActive: true })
             return mismatch;
         if (OwnWitness is not null && !HasAgreedWitness && !isForced)
-            return $"{WitnessDifference}, so it cannot tell whether the other site still serves: correct failover.site.witness, or make sure that the other site is down and use --force";
+            return $"{WitnessDifference}, so it cannot tell whether the other site is still serving: correct failover.site.witness, or make sure that the other site is down and use --force";
         return _other?.State is { IsActive: true } && now - _otherAt < options.AskEvery * 3
-            ? $"site {_other.Name} is active and answers: let it hand over instead"
+            ? $"site {_other.Name} is active and reachable: use a handover instead"
             : null;
     }
 
@@ -234,7 +234,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
         {
             if (IsOrdered && _isForced && OwnWitness is { } own)
                 Propose(
-                    new Change.TakeSite(After(state.Term), null, "an operator forces it to take over")
+                    new Change.TakeSite(After(state.Term), null, "an operator forced the takeover")
                     {
                         Witness = new AgreedWitness(own, state.Witness!.Generation + 1),
                     }
@@ -261,9 +261,9 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 
     private string Why =>
         MaySucceed ? $"site {_other!.Name} has handed over"
-        : _own!.NeedsTerm && State!.IsActive ? "a backup is imported"
-        : IsOrdered ? "an operator orders it to take over"
-        : $"site {_own!.State!.Active} is silent, here and at the witness";
+        : _own!.NeedsTerm && State!.IsActive ? "a backup is being imported"
+        : IsOrdered ? "an operator requested the takeover"
+        : $"site {_own!.State!.Active} is unreachable from both this site and the witness";
 
     private void Join()
     {

@@ -29,7 +29,7 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     public KeyEvents Events => events;
 
     public static DataType Of(byte tag) =>
-        tag < ByTag.Length ? ByTag[tag] : throw new InvalidDataException($"an unknown type of value ({tag})");
+        tag < ByTag.Length ? ByTag[tag] : throw new InvalidDataException($"unknown value type ({tag})");
 
     /// <returns>Null for an unknown name. A JSON document has no name of its own.</returns>
     public static DataType? Named(string name) => Array.Find(ByTag, type => type != Json && type.Name == name);
@@ -38,7 +38,7 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     /// <param name="before">May be no value.</param>
     /// <returns>No value if the key is to be deleted.</returns>
     public virtual Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments) =>
-        throw new InvalidDataException($"an unknown edit of a {name} ({operation})");
+        throw new InvalidDataException($"unknown {name} edit ({operation})");
 
     public abstract Bytes ToJson(in Value value);
 

@@ -58,7 +58,7 @@ internal readonly record struct Effect(
     {
         var kind = (EffectKind)reader.ReadByte();
         if (kind > EffectKind.Event)
-            throw new InvalidDataException($"an unknown kind of effect ({kind})");
+            throw new InvalidDataException($"unknown effect kind ({kind})");
         var key = HasKey(kind) ? reader.ReadText() : default;
         var type = kind <= EffectKind.Edit ? DataType.Of(reader.ReadByte()).Tag : default;
         var operand = HasOperand(kind) ? reader.ReadText() : default;

@@ -76,7 +76,7 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
                 return (long)number;
         }
 
-        throw new InvalidDataException("a number with more than 64 bits");
+        throw new InvalidDataException("number exceeds 64 bits");
     }
 
     /// <summary>Of things that take a byte each at least.</summary>
@@ -106,5 +106,5 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
         return _span.Slice(At - length, length);
     }
 
-    private static void ThrowTruncated() => throw new InvalidDataException("a record that ends too early");
+    private static void ThrowTruncated() => throw new InvalidDataException("truncated record");
 }

@@ -56,7 +56,7 @@ internal static class ResultCodec
             7 => CommandResult.RequestReused.Instance,
             8 => new CommandResult.Added(number),
             9 => CommandResult.NotAdded.Instance,
-            _ => throw new InvalidDataException($"an unknown kind of result ({kind})"),
+            _ => throw new InvalidDataException($"unknown result kind ({kind})"),
         };
     }
 }

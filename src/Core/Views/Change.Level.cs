@@ -13,9 +13,9 @@ public abstract partial record Change
 
         internal ChangeResult Apply(FormationState state, Signature signature) =>
             state.Level >= To ? new ChangeResult.Unchanged(state)
-            : VotersSince < state.VotersSince ? new ChangeResult.Refused("the voters have changed meanwhile")
+            : VotersSince < state.VotersSince ? new ChangeResult.Refused("the voters changed concurrently")
             : new ChangeResult.Next(
-                Raise(state).Next(signature, DecisionKind.LevelRaised, $"all members speak protocol level {To}")
+                Raise(state).Next(signature, DecisionKind.LevelRaised, $"all members support protocol level {To}")
             );
 
         private FormationState Raise(FormationState state) =>
@@ -44,7 +44,7 @@ public abstract partial record Change
                     (state with { Site = site with { AwaitsUpgrade = false } }).Next(
                         signature,
                         DecisionKind.LevelRaised,
-                        $"all sites speak protocol level {Level.Executed}"
+                        $"all sites support protocol level {Level.Executed}"
                     )
                 )
                 : new ChangeResult.Unchanged(state);
@@ -60,7 +60,7 @@ public abstract partial record Change
                     (state with { IsSigned = true }).Next(
                         signature,
                         DecisionKind.SecretRequired,
-                        "all members know failover.secret"
+                        "all members have failover.secret"
                     )
                 );
     }

@@ -64,7 +64,7 @@ public abstract partial record Change
                 return (state, null);
             return next.Members.Values.Any(m => m is { Stays: true, HasData: true })
                 ? (next.Next(signature, DecisionKind.MembersChanging, from: Remove, to: Add?.Node), null)
-                : (state, "no data node would be left");
+                : (state, "no data node would remain");
         }
     }
 
@@ -110,7 +110,7 @@ public abstract partial record Change
                     (state with { Copies = Copies }).Next(
                         signature,
                         DecisionKind.CopiesChanged,
-                        $"the data nodes ask for {(Copies == 0 ? "a copy on each" : $"{Copies} copies")}"
+                        $"the data nodes are configured for {(Copies == 0 ? "a copy on each" : $"{Copies} copies")}"
                     ),
                     null
                 );

@@ -23,7 +23,7 @@ public abstract partial record Change
                 (state with { Views = views }).Next(
                     signature,
                     DecisionKind.EpochsRaised,
-                    "a backup is imported",
+                    "a backup is being imported",
                     epoch: Floor
                 )
             );

@@ -10,7 +10,7 @@ public abstract partial record Change
         internal ChangeResult Apply(FormationState state, Signature signature) =>
             state.Site is { } site
                 ? Apply(state, site, signature)
-                : new ChangeResult.Refused("this formation is not one of two sites");
+                : new ChangeResult.Refused("this formation is not part of a two-site deployment");
 
         private protected abstract ChangeResult Apply(FormationState state, SiteState site, Signature signature);
 
@@ -75,7 +75,9 @@ public abstract partial record Change
         private protected override ChangeResult Apply(FormationState state, SiteState site, Signature signature)
         {
             if (Pair != site.Pair)
-                return new ChangeResult.Refused($"site {To} was founded anew: what it has is not what {site.Name} has");
+                return new ChangeResult.Refused(
+                    $"site {To} was bootstrapped again: its data does not match that of {site.Name}"
+                );
             if (To == site.Name)
                 return new ChangeResult.Refused($"site {To} cannot grant itself time");
             if (Term < site.Term && !Mutant.ForgetTerm)
@@ -114,7 +116,7 @@ public abstract partial record Change
             if (Term <= site.Term)
                 return new ChangeResult.Refused($"term {Term} is over: site {site.Active} is active in {site.Term}");
             if (IfGrants is { } grants && grants != site.Grants && !Mutant.IgnoreSiteGrant)
-                return new ChangeResult.Refused($"site {site.Active} was granted more time meanwhile");
+                return new ChangeResult.Refused($"site {site.Active} was granted more time concurrently");
             return Turned(
                 state,
                 site with
@@ -142,7 +144,7 @@ public abstract partial record Change
                         Site = site with { Witness = To, Grants = site.Grants + 1 },
                     }
                 )
-                : new ChangeResult.Refused("the term or the witness has changed meanwhile");
+                : new ChangeResult.Refused("the term or the witness changed concurrently");
     }
 
     /// <summary>Drops an expired hold, which a restarted node would otherwise wait for again.</summary>
@@ -171,7 +173,7 @@ public abstract partial record Change
                         IsCeded = true,
                     },
                     signature,
-                    $"an operator hands over to site {To}"
+                    $"an operator requested a handover to site {To}"
                 )
                 : new ChangeResult.Refused($"site {site.Name} is not active");
     }

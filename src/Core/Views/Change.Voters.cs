@@ -12,7 +12,7 @@ public abstract partial record Change
             if (voters.Length == state.Voters.Length)
                 return new ChangeResult.Unchanged(state);
             if (!state.Former.IsEmpty)
-                return new ChangeResult.Refused("another change of the voters is not over yet");
+                return new ChangeResult.Refused("another voter change is still in progress");
             if (voters.Contains(Node) && state.StageOf(Node) == MemberStage.Removed)
                 return new ChangeResult.Refused($"{Node} was removed from the formation");
             if (voters.IsEmpty)

@@ -45,7 +45,7 @@ public abstract partial record Change
         {
             (Confirm, _) => new ChangeResult.Unchanged(current),
             (Create create, null) => create.Initial(signature),
-            (Create, _) => new ChangeResult.Refused("the formation exists already"),
+            (Create, _) => new ChangeResult.Refused("the formation already exists"),
             (_, null) => new ChangeResult.Refused("no formation exists yet"),
             (RaiseLevel change, { } state) => change.Apply(state, signature),
             (RequireSignatures, { } state) => RequireSignatures.Apply(state, signature),
@@ -178,7 +178,7 @@ public abstract partial record Change
             if (!inSync && Kind != DecisionKind.Forced)
                 return new ChangeResult.Refused($"{Target} is not in sync");
             if (!inSync && !state.Places(Target.Node, view))
-                return new ChangeResult.Refused($"{Target.Node} no longer keeps partition {Partition}");
+                return new ChangeResult.Refused($"{Target.Node} no longer holds partition {Partition}");
             if (
                 state.Maintenance.Contains(Target.Node)
                 && Kind is not (DecisionKind.Forced or DecisionKind.ForcedInSync)
@@ -190,7 +190,7 @@ public abstract partial record Change
                 && !view.InSync.All(known.Contains)
                 && !Mutant.PromoteUncompared
             )
-                return new ChangeResult.Refused("another replica has come in sync meanwhile");
+                return new ChangeResult.Refused("another replica has since joined the in-sync set");
             // A replica that was not in sync shares no history with the others: they must all resynchronize.
             var survivors = inSync ? view.InSync.Where(r => r == Target || !Lost.Contains(r)) : [Target];
             var next = state.After(view, Target, [.. survivors]) with { PrimaryRun = TargetRun };
@@ -227,7 +227,7 @@ public abstract partial record Change
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature) =>
             view.Contains(Replica) ? new ChangeResult.Unchanged(state)
             : (view.PlacedAt != PlacedAt || !state.Places(Replica.Node, view)) && !Mutant.AddUnplaced
-                ? new ChangeResult.Refused("the placement has changed meanwhile")
+                ? new ChangeResult.Refused("the placement changed concurrently")
             : Committed(
                 state,
                 view.With(Replica),

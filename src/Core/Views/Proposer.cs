@@ -200,7 +200,7 @@ public sealed partial class Proposer(ProposerOptions options)
             End(
                 !_tried.Contains(_current!.Id) && !_silent.IsEmpty
                     ? new ProposalOutcome.Refused(
-                        $"there would be no majority of the voters: [{string.Join(", ", _silent)}] do not answer"
+                        $"there would be no majority of the voters: [{string.Join(", ", _silent)}] are unreachable"
                     )
                     : new ProposalOutcome.Unknown(WhyNoMajority()),
                 effects
@@ -221,7 +221,7 @@ public sealed partial class Proposer(ProposerOptions options)
     private string WhyNoMajority() =>
         _leased.Count > 0 || (_phase == Phase.Preparing && HasBase)
             ? "the primary still holds its lease"
-            : $"no majority of the voters [{string.Join(", ", _electorate.All)}] answers";
+            : $"no majority of the voters [{string.Join(", ", _electorate.All)}] is reachable";
 
     private void Finish(Instant now, ICollection<ProposerEffect> effects)
     {

@@ -36,7 +36,7 @@ public sealed partial class Voter
             && !newer.History.Any(e => (e.Version, e.Kind, e.By, e.At) == (last.Version, last.Kind, last.By, last.At))
         )
             Warn(
-                $"{_options.Self} has seen two conflicting histories of the formation: a voter runs on an outdated copy of its data directory, and acknowledged writes may be lost"
+                $"{_options.Self} has seen two conflicting histories of the formation: a voter is running on an outdated copy of its data directory, and acknowledged writes may be lost"
             );
     }
 

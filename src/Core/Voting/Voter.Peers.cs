@@ -214,7 +214,7 @@ public sealed partial class Voter
         {
             Verdict.Dead => "is gone",
             Verdict.Suspected => "is silent",
-            _ => "is heard again",
+            _ => "is reachable again",
         };
         var why = assessment.Evidence.IsEmpty ? "" : $": {string.Join("; ", assessment.Evidence)}";
         _effects.Add(new VoterEffect.Noted("heartbeat", $"{peer.Health.Node} {what}{why}"));

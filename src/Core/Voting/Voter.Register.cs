@@ -96,7 +96,7 @@ public sealed partial class Voter
             _effects.Add(
                 new VoterEffect.Noted(
                     "membership",
-                    $"{_options.Self} votes again: the others have told what it may have promised and accepted"
+                    $"{_options.Self} is voting again: it recovered its possible promises and accepted values from the other voters"
                 )
             );
         PerformUntilSaving();
@@ -140,7 +140,7 @@ public sealed partial class Voter
         _votesLost = true;
         _owed.Clear();
         _held.Clear();
-        _effects.Add(new VoterEffect.Noted("membership", $"{_options.Self} votes no more: {reason}"));
+        _effects.Add(new VoterEffect.Noted("membership", $"{_options.Self} has stopped voting: {reason}"));
     }
 
     private void ReadFromMajority()
@@ -278,8 +278,9 @@ public sealed partial class Voter
         _effects.Add(
             new VoterEffect.Noted(
                 "membership",
-                $"the data of {_options.Self} belongs to formation {mine}, and others speak of formation {other}: it takes no part in that one. "
-                    + "To let it join as a new node, take it off the voters there and start it with an empty data directory"
+                $"the data of {_options.Self} belongs to formation {mine}, but other nodes report formation {other}, "
+                    + "so it does not participate. To add it as a new node, remove it from that formation's voters and "
+                    + "start it with an empty data directory"
             )
         );
     }

@@ -47,7 +47,7 @@ internal static class EventReader
                 if (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.EndArray)
                     continue;
                 var one = JsonSerializer.Deserialize(ref reader, LogDocuments.Default.LogEvent);
-                if ((one is null ? "null is no event" : one.Problem) is { } problem)
+                if ((one is null ? "an event must not be null" : one.Problem) is { } problem)
                     throw new JsonException(problem);
                 events.Add(one!.Completed(now));
                 start = reader.BytesConsumed;
@@ -59,11 +59,11 @@ internal static class EventReader
             var line = 1 + body[..((int)start + blank)].Count((byte)'\n');
             var why =
                 body is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [0, ..] or [_, 0, ..]
-                    ? "the body is not UTF-8 but probably UTF-16"
-                : !Utf8.IsValid(body) ? "the body is not UTF-8 but probably Windows-1252"
+                    ? "the body is not valid UTF-8, probably UTF-16"
+                : !Utf8.IsValid(body) ? "the body is not valid UTF-8, probably Windows-1252"
                 : broken.Message.Split(" | LineNumber")[0];
             throw new BadHttpRequestException(
-                $"event {events.Count + 1} (line {line}) cannot be accepted, and so none is: {why}"
+                $"event {events.Count + 1} (line {line}) is invalid, so no events were accepted: {why}"
             );
         }
 

@@ -33,7 +33,7 @@ internal static class LogEndpoints
         var length = Math.Min(request.ContentLength ?? settings.BodyBytes, settings.RequestBytes);
         using var place = bytes.AttemptAcquire((int)length);
         if (!place.IsAcquired)
-            return Problem(429, "overloaded", "too much is being accepted at the same time; send it again in a moment");
+            return Problem(429, "overloaded", "too much data is in flight; retry in a moment");
         var events = await EventReader.Read(request, TimeProvider.System.GetUtcNow());
         try
         {
@@ -57,7 +57,7 @@ internal static class LogEndpoints
         }
         catch (Exception away) when (away is not OperationCanceledException)
         {
-            return Problem(503, "source-unavailable", $"the events may not be stored; send them again: {away.Message}");
+            return Problem(503, "source-unavailable", $"the events may not have been stored; retry: {away.Message}");
         }
 
         metrics.Accepted(events.Count);
@@ -87,7 +87,7 @@ internal static class LogEndpoints
         }
         catch (Exception away) when (away is not OperationCanceledException)
         {
-            return Problem(503, "store-unavailable", $"the store does not answer: {away.Message}");
+            return Problem(503, "store-unavailable", $"the store is not responding: {away.Message}");
         }
     }
 

@@ -62,7 +62,7 @@ internal sealed class InboxWriter : IAsyncDisposable
             try
             {
                 if (Segment.In(_directory).Sum(segment => new FileInfo(segment.Path).Length) > _limit)
-                    throw new SourceFullException($"{_limit} bytes wait in {_directory} already");
+                    throw new SourceFullException($"{_limit} bytes are already queued in {_directory}");
                 open ??= new OpenSegment(new Segment(_directory, NextNumber()), _count);
                 open.Append(group, _count += members.Sum(lines => lines.Count));
                 foreach (var lines in members)

@@ -73,7 +73,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             while (!TryQueue(producer, message, Written))
             {
                 if (index == 0)
-                    throw new SourceFullException("the brokers do not take events as fast as they come");
+                    throw new SourceFullException("the brokers cannot keep up with incoming events");
                 await Task.Delay(LookAgainAfter, cancellation);
             }
         }
@@ -85,7 +85,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             if (report.Error.Code == ErrorCode.MsgSizeTooLarge)
                 written.TrySetException(
                     new EventTooLargeException(
-                        $"the brokers take less than {_largest} bytes at a time: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
+                        $"the brokers' message size limit is below {_largest} bytes: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
                     )
                 );
             else if (report.Error.IsError)
@@ -150,7 +150,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         return size <= _largest
             ? new() { Key = one.Source, Value = json }
             : throw new EventTooLargeException(
-                $"event {index + 1} takes {size} bytes, and the brokers get at most {_largest} (message.max.bytes in failover.logs.kafka.client); none is accepted"
+                $"event {index + 1} is {size} bytes, but the limit is {_largest} (message.max.bytes in failover.logs.kafka.client); no events were accepted"
             );
     }
 

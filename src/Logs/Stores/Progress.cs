@@ -21,7 +21,7 @@ internal sealed record Progress(
 
 /// <summary>A consumer of a newer epoch has begun: what this one was about to store is not stored.</summary>
 internal sealed class FencedException(long epoch)
-    : Exception($"the consumer of epoch {epoch} is not the newest any more; the store has refused what it wrote");
+    : Exception($"the consumer of epoch {epoch} has been superseded; the store rejected its write");
 
 /// <summary>The store refuses some events because of what is in them, and would do so each time. None of their batch is stored.</summary>
 internal sealed class UnstorableException(IReadOnlyList<Refused> refused) : Exception(refused[0].Reason)

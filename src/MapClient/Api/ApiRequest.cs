@@ -79,7 +79,7 @@ internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> 
                 "limit",
                 $"the {(Status == 414 ? "key" : "value")} is too large for {Endpoint.Authority} (HTTP {Status})"
             )
-        : new("no-node", $"{Endpoint} answered HTTP {Status}, and not as a node does");
+        : new("no-node", $"{Endpoint} returned HTTP {Status} and does not appear to be a node");
 }
 
 /// <summary>One client's writes, numbered, so that a repeated one is answered but not applied again. One request at a time.</summary>

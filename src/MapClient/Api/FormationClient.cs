@@ -144,7 +144,7 @@ internal sealed partial class FormationClient : IDisposable
                     stamp = stamp with { Since = stamp.Since ?? "0:0", IsRepeated = true };
                 if (attempt is { MayHaveHappened: true, Answer: null } && !request.IsRepeatable)
                     throw _options.Failure(
-                        $"{Name(endpoint)} gave no answer ({attempt.Failure}): the operation may or may not have happened; see `failover status`"
+                        $"{Name(endpoint)} did not respond ({attempt.Failure}): the operation may or may not have happened; see `failover status`"
                     );
             }
 
@@ -221,7 +221,7 @@ internal sealed partial class FormationClient : IDisposable
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             // If our patience was not what ended it, there was no connection in time, and nothing was sent.
-            return new(null, "no answer in time", patience.IsCancellationRequested);
+            return new(null, "timed out", patience.IsCancellationRequested);
         }
         catch (HttpRequestException e)
         {
@@ -236,7 +236,9 @@ internal sealed partial class FormationClient : IDisposable
             var isPlain = e.HttpRequestError == HttpRequestError.ResponseEnded && message.RequestUri!.Scheme == "http";
             return new(
                 null,
-                isPlain ? "no answer came; with TLS, its address begins with https" : (e.InnerException ?? e).Message,
+                isPlain
+                    ? "no response; if the node uses TLS, its address must start with https"
+                    : (e.InnerException ?? e).Message,
                 isSent
             );
         }
@@ -297,8 +299,8 @@ internal sealed partial class FormationClient : IDisposable
     private Exception NobodyAnswers(Dictionary<Uri, string> failures) =>
         _options.Failure(
             failures.Count == 0
-                ? $"no node answers within {_options.Timeout.TotalSeconds:0.#} s"
-                : $"no node answers: {string.Join(", ", failures.Select(each => $"{Name(each.Key)} ({each.Value})"))}"
+                ? $"no node responded within {_options.Timeout.TotalSeconds:0.#} s"
+                : $"no node responded: {string.Join(", ", failures.Select(each => $"{Name(each.Key)} ({each.Value})"))}"
         );
 
     /// <summary>With the path below which a program serves its node, if there is one.</summary>

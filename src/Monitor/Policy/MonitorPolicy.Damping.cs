@@ -128,7 +128,7 @@ public sealed partial class MonitorPolicy
         HeldUntil(partition, view) is not null
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{view.Primary.Node} failed within {options.BackOffMin.TotalSeconds:0.###} s of its promotion: this failover kept {TrailOf(partition).BackOff.TotalSeconds:0.###} s away from the last"
+                $"{view.Primary.Node} failed within {options.BackOffMin.TotalSeconds:0.###} s of its promotion: this failover was delayed until {TrailOf(partition).BackOff.TotalSeconds:0.###} s after the previous one"
             )
             : null;
 

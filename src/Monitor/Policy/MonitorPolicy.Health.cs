@@ -105,6 +105,6 @@ public sealed partial class MonitorPolicy
         if (!_moves.TryGetValue(ended.Partition, out var move) || move.Epoch != ended.Epoch)
             return;
         _moves[ended.Partition] = move with { Until = now + MoveAgainAfter };
-        RaiseAlarm(ended.Partition, $"its unhealthy primary stays: {reason}");
+        RaiseAlarm(ended.Partition, $"keeping its unhealthy primary: {reason}");
     }
 }

@@ -146,7 +146,7 @@ public sealed partial class MonitorPolicy
                 move.Epoch,
                 move.From,
                 move.To,
-                $"the replica on {move.From} moves to another node",
+                $"the replica on {move.From} is moving to another node",
                 []
             )
             {

@@ -28,7 +28,7 @@ public sealed partial class MonitorPolicy
             target = BestOf(forced.Partition, Everyone(forced.Partition));
         if (target is not { } chosen)
         {
-            var hint = forced.AcceptDataLoss ? "" : "; accepting data loss would allow one that is not in sync";
+            var hint = forced.AcceptDataLoss ? "" : "; accepting data loss would allow an out-of-sync replica";
             effects.Add(new PolicyEffect.Refuse(forced.Token, $"no in-sync replica is alive{hint}"));
             return;
         }

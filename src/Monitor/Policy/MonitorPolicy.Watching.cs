@@ -143,14 +143,14 @@ public sealed partial class MonitorPolicy
         if (replica.Replica != view.Primary)
             return new Down(
                 $"{node} lost its data",
-                [$"{node} reports {replica.Replica}, the view names {view.Primary}"],
+                [$"{node} reports {replica.Replica}, but the view expects {view.Primary}"],
                 assessment.Since,
                 true
             );
         if (replica.Epoch == view.Epoch && replica.Role == ReplicaRole.Candidate)
             return new Down(
                 observed.Report.WasStopped ? $"{node} was stopped and started again" : $"{node} was restarted",
-                [$"{node} runs as incarnation {observed.Report.Incarnation} and was not promoted since"],
+                [$"{node} is running as incarnation {observed.Report.Incarnation} and has not been promoted since"],
                 assessment.Since,
                 ProcessIsGone: false,
                 observed.Report.WasStopped
@@ -158,7 +158,7 @@ public sealed partial class MonitorPolicy
         if (replica.Role == ReplicaRole.Failed)
             return new Down(
                 $"{node} gave up its role",
-                [replica.Trouble ?? "it does not say why"],
+                [replica.Trouble ?? "no reason was reported"],
                 assessment.Since,
                 true
             );
@@ -166,7 +166,7 @@ public sealed partial class MonitorPolicy
             return new Down(
                 $"{node} hangs",
                 [
-                    $"its replica has done nothing for {replica.Idle.TotalSeconds:0.0} s, though its heartbeat goes on",
+                    $"its replica has made no progress for {replica.Idle.TotalSeconds:0.0} s, although its heartbeats continue",
                     .. replica.Trouble is { } trouble ? [trouble] : Array.Empty<string>(),
                 ],
                 assessment.Since,
@@ -191,7 +191,7 @@ public sealed partial class MonitorPolicy
         var sinceWhen = $"{options.AbsenceTimeout.TotalSeconds:0.#} s";
         return new Down(
             $"{node} is silent",
-            [$"nothing was heard of {node} since this watch began more than {sinceWhen} ago"],
+            [$"no heartbeat from {node} since monitoring began more than {sinceWhen} ago"],
             null,
             ProcessIsGone: false
         );
@@ -222,8 +222,8 @@ public sealed partial class MonitorPolicy
         if (options.Mandate == Mandate.StandIn)
             evidence = evidence.Add(
                 MonitorThatIsDown is { } node
-                    ? $"{node}, where the Monitor ran, is down as well"
-                    : $"no Monitor was heard of for {options.AbsenceTimeout.TotalSeconds:0.#} s"
+                    ? $"{node}, which ran the Monitor, is also down"
+                    : $"no Monitor has been seen for {options.AbsenceTimeout.TotalSeconds:0.#} s"
             );
         if (WhyLate(partition, view) is { } late)
             evidence = evidence.Add(late);

@@ -96,7 +96,7 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
             && IsUp(node)
             && !state.Members.Any(m => m.Value is { Stays: true, MayMonitor: true } && IsUp(m.Key))
         )
-            return $"{node} is the only live node with the role monitor; replace it instead";
+            return $"{node} is the only live node with the monitor role; replace it instead";
         return voters.Length < 3 && state.Voters.Length >= 3 && !allowFewVoters
             ? $"only {string.Join(" and ", voters)} would vote, so the loss of one node would stop all writes; add a node first, or confirm with --yes"
             : null;

@@ -23,13 +23,13 @@ internal sealed partial class NodeService
             return unroutable;
         // Nodes that announce no level take a key for text, and the replicas would differ.
         if (!command.NamesText && !(parts.Knowledge.State?.Level >= Level.Named))
-            return new Refusal(RefusalReason.Conflict, "a key that is no text must wait until all nodes are upgraded");
+            return new Refusal(RefusalReason.Conflict, "non-UTF-8 keys require all nodes to be upgraded");
         if (command is Command.Import && parts.Knowledge.State is { Executes: false })
-            return new Refusal(RefusalReason.Conflict, "a typed import must wait until all nodes are upgraded");
+            return new Refusal(RefusalReason.Conflict, "a typed import requires all nodes to be upgraded");
         if (PartitionOf(command) is not { } partition)
             return new Refusal(
                 RefusalReason.Conflict,
-                "the update's keys lie in several partitions; keys that share a {tag} share a partition"
+                "the update's keys span multiple partitions; keys that share a {tag} share a partition"
             );
         var stamp = session is null
             ? null
@@ -62,19 +62,19 @@ internal sealed partial class NodeService
             { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } when session is null =>
                 new Refusal(
                     RefusalReason.NoPrimary,
-                    "more clients wrote while this write was under way than are remembered: it may or may not have been carried out"
+                    "the client session was evicted by other writers while this write was in flight: it may or may not have been executed"
                 ),
             { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } => new Refusal(
                 RefusalReason.SessionExpired,
-                $"what became of request {session!.Request} of the client '{session.Client}' is no longer kept: it was not carried out now, and may have been before"
+                $"the result of request {session!.Request} of client '{session.Client}' is no longer stored: it was not executed now, but may have been executed earlier"
             ),
             { Value: RequestOutcome.Written { Result: CommandResult.RequestReused } } => new Refusal(
                 RefusalReason.RequestReused,
-                $"request {session?.Request} of the client '{session?.Client}' was another one: nothing was carried out now; give each request a number of its own"
+                $"request number {session?.Request} of client '{session?.Client}' was already used for a different request: nothing was executed; give each request a unique number"
             ),
             { Value: RequestOutcome.Written written } => new WriteDone(written.Result, written.Epoch),
             { Refusal: { } refusal } => refusal,
-            _ => throw new InvalidOperationException($"a write was answered with {answer.Value}"),
+            _ => throw new InvalidOperationException($"unexpected response to a write: {answer.Value}"),
         };
     }
 
@@ -130,7 +130,7 @@ internal sealed partial class NodeService
             { Value: RequestOutcome.ReadOne one } => one.Value,
             { Value: RequestOutcome.ReadMany large } => large.Entries.Find(key),
             { Refusal: { } refusal } => refusal,
-            _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+            _ => throw new InvalidOperationException($"unexpected response to a read: {answer.Value}"),
         };
     }
 
@@ -223,12 +223,12 @@ internal sealed partial class NodeService
                 {
                     { Value: RequestOutcome.ReadMany many } => many.Entries,
                     { Refusal: { } refusal } => refusal,
-                    _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+                    _ => throw new InvalidOperationException($"unexpected response to a read: {answer.Value}"),
                 };
             case "standby":
                 return StandbyOf(partition) is { } standby
                     ? await CopyMap(partition, standby, timeout, cancellation).ConfigureAwait(false)
-                    : new Refusal(RefusalReason.Unreachable, $"partition {partition} has no standby in sync");
+                    : new Refusal(RefusalReason.Unreachable, $"partition {partition} has no in-sync standby");
             default:
                 var node = new NodeId(replica);
                 return IsKnown(node)
@@ -267,7 +267,7 @@ internal sealed partial class NodeService
         {
             { Value: RequestOutcome.ReadMany many } => many.Entries,
             { Refusal: { } refusal } => new Refusal(RefusalReason.Unreachable, refusal.Detail),
-            _ => throw new InvalidOperationException($"a read was answered with {answer.Value}"),
+            _ => throw new InvalidOperationException($"unexpected response to a read: {answer.Value}"),
         };
     }
 }

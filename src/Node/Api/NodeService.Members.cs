@@ -20,7 +20,7 @@ internal sealed partial class NodeService
         if (read?.Outcome is not ProposalOutcome.Done { State: { } state })
             return new Refusal(
                 RefusalReason.NoPrimary,
-                "no majority of the voters answers; if it is lost for good, use `failover recover`"
+                "no majority of the voters is reachable; if the majority is permanently lost, use `failover recover`"
             );
         if (state.Level < Level.Executed)
             return new Refusal(
@@ -88,7 +88,7 @@ internal sealed partial class NodeService
             plan.State.Version,
             Epoch.None,
             Self,
-            $"{Self} restarts as the only member of a new formation"
+            $"{Self} is restarting as the only member of a new formation"
         );
     }
 }

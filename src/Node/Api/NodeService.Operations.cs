@@ -31,7 +31,7 @@ internal sealed partial class NodeService
             ),
             Operation.SetMaintenance m => Propose(
                 new Change.SetMaintenance(m.Node, m.Enabled) { By = m.By },
-                m.Enabled ? $"{m.Node} is in maintenance" : $"{m.Node} is back from maintenance",
+                m.Enabled ? $"{m.Node} is in maintenance" : $"{m.Node} is no longer in maintenance",
                 timeout
             ),
             Operation.Rebalance => Rebalance(operation.By, timeout, cancellation),
@@ -45,7 +45,7 @@ internal sealed partial class NodeService
             Operation.SetVoter m => ChangeVoters(m, timeout),
             Operation.SetPaused m => Propose(
                 new Change.SetPaused(m.Paused) { By = m.By },
-                m.Paused ? "automatic failover is paused" : "automatic failover is on again",
+                m.Paused ? "automatic failover is paused" : "automatic failover is resumed",
                 timeout
             ),
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled operation: {operation}"),
@@ -106,7 +106,7 @@ internal sealed partial class NodeService
                 $"{done.Primary} is primary of partition {partition} in epoch {done.Epoch}"
             ),
             { Refusal: { } refusal } => refusal,
-            _ => throw new InvalidOperationException($"a switchover was answered with {answer.Value}"),
+            _ => throw new InvalidOperationException($"unexpected response to a switchover: {answer.Value}"),
         };
     }
 
@@ -162,7 +162,7 @@ internal sealed partial class NodeService
         {
             return new Refusal(
                 RefusalReason.NoPrimary,
-                $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters alive?"
+                $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters running?"
             );
         }
 
@@ -199,17 +199,17 @@ internal sealed partial class NodeService
         if (state.Level >= Level.Newest)
             return DoneWith(state, new PartitionId(0)) with
             {
-                Message = $"the protocol level is {state.Level} already",
+                Message = $"the protocol level is already {state.Level}",
             };
         var all = NodePicture.AbilitiesOf(parts, state);
         if (all.Level <= state.Level)
             return new Refusal(
                 RefusalReason.Conflict,
-                $"these nodes run an older release, or do not answer: {string.Join(", ", all.Holding)}"
+                $"these nodes run an older release or are unreachable: {string.Join(", ", all.Holding)}"
             );
         return await Propose(
                 new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince, By = by },
-                $"the protocol level is {all.Level}: older releases cannot join any more",
+                $"the protocol level is {all.Level}: older releases can no longer join",
                 timeout
             )
             .ConfigureAwait(false);
@@ -222,7 +222,7 @@ internal sealed partial class NodeService
     private async Task<ServiceAnswer<OperationDone>> ChangeVoters(Operation.SetVoter operation, TimeSpan timeout)
     {
         Change change = operation.Votes ? new Change.AddVoter(operation.Node) : new Change.RemoveVoter(operation.Node);
-        var message = operation.Votes ? $"{operation.Node} votes" : $"{operation.Node} votes no more";
+        var message = operation.Votes ? $"{operation.Node} is a voter" : $"{operation.Node} is no longer a voter";
         while (true)
         {
             var ended = await ProposeChange(change with { By = operation.By }, timeout).ConfigureAwait(false);
@@ -253,7 +253,7 @@ internal sealed partial class NodeService
     private static ServiceAnswer<OperationDone> Answer(ChangeEnded? ended, string message) =>
         ended?.Outcome switch
         {
-            null => new Refusal(RefusalReason.NoPrimary, "the register did not answer"),
+            null => new Refusal(RefusalReason.NoPrimary, "the register did not respond"),
             ProposalOutcome.Done done => DoneWith(done.State, new PartitionId(0)) with { Message = message },
             ProposalOutcome.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
             ProposalOutcome.Unknown unknown => new Refusal(RefusalReason.NoPrimary, unknown.Reason),

@@ -31,7 +31,7 @@ internal sealed partial class NodeService
             var left = until - parts.Clock.Now;
             ServiceAnswer<OperationDone>[] answers =
                 left <= TimeSpan.Zero
-                    ? [new Refusal(RefusalReason.NoPrimary, $"{timeout.TotalSeconds:0.#} s are over")]
+                    ? [new Refusal(RefusalReason.NoPrimary, $"timed out after {timeout.TotalSeconds:0.#} s")]
                     : await Task.WhenAll(step.Select(move => Carry(move, by, left, cancellation)))
                         .ConfigureAwait(false);
             if (Collect(answers, done, plan.Moves.Length, "primaries were moved") is { } refusal)
@@ -87,6 +87,6 @@ internal sealed partial class NodeService
                 .ConfigureAwait(false)
             : new Refusal(
                 RefusalReason.Conflict,
-                $"partition {move.Partition} changed its primary meanwhile; ask again"
+                $"the primary of partition {move.Partition} changed concurrently; retry"
             );
 }

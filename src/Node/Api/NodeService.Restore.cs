@@ -50,13 +50,13 @@ internal sealed partial class NodeService
                     new Change.TakeSite(
                         site.OwnTermAfter(SiteState.TermOf(floor)),
                         site.Grants,
-                        "a backup is imported"
+                        "a backup is being imported"
                     ),
                     timeout
                 )
                 .ConfigureAwait(false);
         if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
-            return new Refusal(RefusalReason.NoPrimary, "not every partition has begun a new epoch");
+            return new Refusal(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
         // A site's term begins up to two seconds ahead of the clock. The next restore must find the clock beyond it.
         var ahead = TimeSpan.FromMicroseconds(
             parts.Knowledge.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value

@@ -43,7 +43,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         {
             return new Refusal(
                 RefusalReason.NoPrimary,
-                $"{Self} has not joined a formation yet: is a majority of the voters alive?"
+                $"{Self} has not joined a formation yet: is a majority of the voters running?"
             );
         }
     }

@@ -192,7 +192,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
                 break;
             case RoleKeeperEffect.WaitsNoLonger waits:
                 Say(
-                    $"the application becomes primary though {string.Join(", ", waits.For)} did not step down in time",
+                    $"promoting the application although {string.Join(", ", waits.For)} did not step down in time",
                     LogLevel.WarningLevel
                 );
                 break;
@@ -206,7 +206,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private void Start(RoleWish wish)
     {
         if (_keeper.Is is null)
-            Say($"the application is made {Describe(wish)}");
+            Say($"switching the application to {Describe(wish)}");
         var abort = new CancellationTokenSource();
         (_running, _runningSince, _abort) = (wish, _setup.Clock.Now, abort.Cancel);
         _setup.Run(wish, abort.Token).PipeTo(Self, success: f => new Ended(f), failure: e => new Ended(e.Message));
@@ -234,7 +234,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         else
             _health.Failed(failure);
         if (failure is not null)
-            Say($"the application could not be made {Describe(wish)}: {failure}", LogLevel.WarningLevel);
+            Say($"failed to switch the application to {Describe(wish)}: {failure}", LogLevel.WarningLevel);
         else if (before != wish)
             Say($"the application is {Describe(wish)}, after {took.TotalMilliseconds:0} ms");
         if (!IsOperators || _health.Trouble == _setup.Board.HandlerAilment)
@@ -247,7 +247,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private static string Describe(RoleWish wish) =>
         wish.Role == ApplicationRole.Primary ? $"primary in epoch {wish.Epoch}"
         : wish.Primary is { } primary ? $"standby of {primary}"
-        : "standby of nobody";
+        : "standby without a primary";
 
     private static string Name(ApplicationRole role) => role == ApplicationRole.Primary ? "primary" : "standby";
 

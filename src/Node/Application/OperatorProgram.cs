@@ -39,7 +39,7 @@ internal sealed class OperatorProgram
         (_node, _argv, _timeout) = (node, argv, timeout);
         var folders = argv[0].Contains('/') ? [""] : Environment.GetEnvironmentVariable("PATH")?.Split(':') ?? [];
         if (!folders.Any(folder => File.Exists(Path.Combine(folder, argv[0]))))
-            throw new SettingsException($"{setting}: there is no program \"{argv[0]}\"");
+            throw new SettingsException($"{setting}: program \"{argv[0]}\" not found");
     }
 
     /// <summary>Runs it once. Processes that it leaves behind go on, if it ends in time.</summary>
@@ -78,8 +78,8 @@ internal sealed class OperatorProgram
                 Task.Delay(Soon, CancellationToken.None)
             );
             var why = abort.IsCancellationRequested
-                ? "ended, because the role was lost meanwhile"
-                : string.Create(CultureInfo.InvariantCulture, $"no answer within {_timeout.TotalSeconds:0.###} s");
+                ? "terminated because the role was lost"
+                : string.Create(CultureInfo.InvariantCulture, $"timed out after {_timeout.TotalSeconds:0.###} s");
             return why + LastLine(output);
         }
         finally

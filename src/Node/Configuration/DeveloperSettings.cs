@@ -51,7 +51,7 @@ internal sealed partial class DeveloperNotice(NodeSettings settings, ILogger<Dev
     [LoggerMessage(
         1,
         LogLevel.Information,
-        "No settings were given, so this node is a formation of its own, for development. Its data is in {Folder}"
+        "No settings were given, so this node runs as a single-node formation for development. Its data is in {Folder}"
     )]
     private partial void LogAlone(string folder);
 }

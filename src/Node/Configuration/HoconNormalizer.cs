@@ -71,9 +71,7 @@ internal sealed partial class HoconNormalizer
         return found == close
             ? true
             : throw _tokens.Error(
-                close == ""
-                    ? $"unexpected '{found}'"
-                    : $"there is not a '{close}' for each '{(close == "]" ? '[' : '{')}'"
+                close == "" ? $"unexpected '{found}'" : $"missing '{close}' for '{(close == "]" ? '[' : '{')}'"
             );
     }
 

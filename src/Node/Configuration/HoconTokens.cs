@@ -17,7 +17,7 @@ internal sealed partial class HoconTokens(string text, string origin, bool isFil
         _at = token.Index;
         CheckEncoding(token.Value);
         if (token.Value is "\"")
-            throw Error("a quote is not closed");
+            throw Error("unterminated quoted string");
         if (Quoted.IsMatch(token.Value) && !ValidEscapes.IsMatch(token.Value))
             throw Error(@"unknown escape sequence; within quotes, write \ as \\");
         _at += token.Length;
@@ -41,9 +41,7 @@ internal sealed partial class HoconTokens(string text, string origin, bool isFil
     public void CheckEncoding(string value)
     {
         if (value.AsSpan().IndexOfAny('\uFFFD', '\0') is >= 0 and var at)
-            throw Error(
-                $"this is not UTF-8 but probably {(value[at] == 0 ? "UTF-16" : "Windows-1252")}; save it as UTF-8"
-            );
+            throw Error($"invalid UTF-8, probably {(value[at] == 0 ? "UTF-16" : "Windows-1252")}; save it as UTF-8");
     }
 
     public static bool IsLineEnd(string token) => token is ['\r' or '\n', ..];

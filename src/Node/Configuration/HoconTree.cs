@@ -31,7 +31,7 @@ internal static class HoconTree
         if (Of(config).FirstOrDefault(key => !known.Contains(key)) is not { } unknown)
             return;
         var nearest = known.MinBy(key => Distance(key, unknown));
-        throw new SettingsException($"unknown setting {unknown}; the nearest known one is {nearest}");
+        throw new SettingsException($"unknown setting {unknown}; did you mean {nearest}?");
     }
 
     private static IEnumerable<string> Of(Config config) =>

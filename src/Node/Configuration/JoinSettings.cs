@@ -71,7 +71,7 @@ internal static class JoinSettings
         catch (SocketException failed)
         {
             throw new SettingsException(
-                $"failover.join: there is no route to {host} ({failed.Message}); if that member is gone, name another one, or set {Remoting}.hostname to this machine's IP address"
+                $"failover.join: there is no route to {host} ({failed.Message}); if that member is gone, specify another one, or set {Remoting}.hostname to this machine's IP address"
             );
         }
     }

@@ -186,7 +186,7 @@ internal sealed record NodeSettings
         string[] known = [remoting.Text("public-hostname"), remoting.Text("hostname")];
         return Array.Find(known, name => name.Length > 0 && !IsAny(name) && isUsable(name))
             ?? throw new SettingsException(
-                $"failover.{key} is {host}, where no other node can connect: set akka.remote.dot-netty.tcp.public-hostname to this machine's IP address"
+                $"failover.{key} is {host}, which other nodes cannot connect to: set akka.remote.dot-netty.tcp.public-hostname to this machine's IP address"
             );
     }
 
@@ -245,7 +245,7 @@ internal sealed record NodeSettings
         );
         Require(
             settings.BecomePrimary.IsEmpty == settings.BecomeStandby.IsEmpty,
-            "failover.application.become-primary and become-standby must be set both, or neither"
+            "failover.application.become-primary and become-standby must be set together"
         );
         return settings.BecomePrimary.IsEmpty ? null : settings;
     }
@@ -253,13 +253,13 @@ internal sealed record NodeSettings
     private void CheckTogether()
     {
         var voters = $"failover.voters [{string.Join(", ", Voters)}]";
-        Require(HasData || MayMonitor, "akka.cluster.roles must name \"data\", \"monitor\" or both");
+        Require(HasData || MayMonitor, "akka.cluster.roles must contain \"data\", \"monitor\" or both");
         Require(
             Profile.Copies is null or 0 || Profile.Copies >= Profile.MinInSync,
             $"failover.replication.copies ({Profile.Copies}) must not be less than failover.replication.min-in-sync ({Profile.MinInSync})"
         );
         Require(Profile.AwaitsAdd || Voters.Contains(Node), $"{voters} must contain failover.node ({Node})");
-        Require(Voters.Distinct().Count() == Voters.Length, $"{voters} names a node twice");
+        Require(Voters.Distinct().Count() == Voters.Length, $"{voters} contains a duplicate node");
         foreach (var (key, value) in (ReadOnlySpan<(string, TimeSpan)>)[("min", BackOffMin), ("health", HealthBackOff)])
             Require(
                 BackOffMax >= value,
@@ -267,7 +267,7 @@ internal sealed record NodeSettings
             );
         Require(
             Lease.Duration > Detection.SilenceAllowed,
-            $"failover.heartbeat.lease ({Lease.Duration.TotalMilliseconds} ms) must be longer than the silence that misses ({Detection.Misses}) and interval ({Lease.Interval.TotalMilliseconds} ms) allow, {Detection.SilenceAllowed.TotalMilliseconds} ms"
+            $"failover.heartbeat.lease ({Lease.Duration.TotalMilliseconds} ms) must be longer than the detection timeout given by misses ({Detection.Misses}) and interval ({Lease.Interval.TotalMilliseconds} ms), which is {Detection.SilenceAllowed.TotalMilliseconds} ms"
         );
     }
 

@@ -36,7 +36,7 @@ internal sealed partial class SettingsReader(Config config, string root)
             key,
             min,
             max,
-            (from, path) => from.GetByteSize(path, null) ?? throw new FormatException("it is no size")
+            (from, path) => from.GetByteSize(path, null) ?? throw new FormatException("not a valid size")
         );
 
     public TimeSpan Duration(string key, string min = "1 ms", string max = "1 h") =>
@@ -53,7 +53,7 @@ internal sealed partial class SettingsReader(Config config, string root)
         NodeName.IsMatch(name)
             ? name
             : throw new SettingsException(
-                $"{root}.{key}: \"{name}\" is not a node name (letters, digits, '-', '_' and '.')"
+                $"{root}.{key}: \"{name}\" is not a valid node name (letters, digits, '-', '_' and '.')"
             );
 
     /// <param name="min">As one would write it in a file; so is <paramref name="max"/>.</param>

@@ -19,7 +19,7 @@ internal sealed record SiteSettings(SiteOptions Options, ImmutableArray<Uri> Fol
         var isAutomatic = failover.OneOf("site.takeover", "manual", "automatic") == "automatic";
         if (isAutomatic && witness.Length == 0)
             throw new SettingsException(
-                "failover.site.takeover = automatic needs failover.site.witness: two sites alone cannot tell a dead one from a cut cable"
+                "failover.site.takeover = automatic requires failover.site.witness: without it, a site failure cannot be distinguished from a network partition"
             );
         var options = new SiteOptions
         {
@@ -31,7 +31,7 @@ internal sealed record SiteSettings(SiteOptions Options, ImmutableArray<Uri> Fol
         };
         var follow = failover.Texts("site.follow").Select(Address).ToImmutableArray();
         return follow.IsEmpty
-            ? throw new SettingsException("failover.site.follow must name the HTTP addresses of the other site's nodes")
+            ? throw new SettingsException("failover.site.follow must list the HTTP addresses of the other site's nodes")
             : new SiteSettings(
                 options,
                 follow,

@@ -25,16 +25,16 @@ internal static class TokenFile
         }
 
         // An editor may empty the file before it writes it.
-        return tokens is [] ? throw new SettingsException($"{Setting} has no token") : tokens;
+        return tokens is [] ? throw new SettingsException($"{Setting} contains no tokens") : tokens;
     }
 
     private static string? WhyInvalid(string[] words, List<TokenLine> earlier) =>
         words is not [var name, var role, var token] ? "expected NAME ROLE TOKEN, separated by spaces"
         : !name.All(c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.' or '@')
-            ? "a name consists of letters, digits and - _ . @"
+            ? "a name may contain only letters, digits and - _ . @"
         : RoleOf(role) == AccessRole.None ? "the role must be read, write or admin"
         : token.Length < ShortestToken || token.AsSpan().ContainsAnyExceptInRange('!', '~')
-            ? $"a token consists of at least {ShortestToken} printable ASCII characters"
+            ? $"a token must consist of at least {ShortestToken} printable ASCII characters"
         : token[0] is '"' or '\'' ? "write the token without quotes"
         : earlier.Exists(other => other.Token == token) ? "an earlier line has the same token"
         : null;

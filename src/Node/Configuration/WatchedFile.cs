@@ -56,7 +56,7 @@ internal sealed class WatchedFile : IDisposable
             }
             catch (SettingsException wrong)
             {
-                var problem = $"{wrong.Message}; its former content stays in force";
+                var problem = $"{wrong.Message}; its previous content remains in effect";
                 if (problem != _problem)
                     _complain(problem);
                 _problem = problem;

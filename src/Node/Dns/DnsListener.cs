@@ -57,6 +57,6 @@ internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers
         }
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "a question over DNS was not answered: {Reason}")]
+    [LoggerMessage(1, LogLevel.Debug, "failed to answer a DNS query: {Reason}")]
     private partial void LogFailed(string reason);
 }

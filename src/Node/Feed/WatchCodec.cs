@@ -108,7 +108,7 @@ internal static class WatchCodec
                     ? gap
                     : null
             ),
-            var kind => throw new InvalidDataException($"an unknown kind of watch event ({kind})"),
+            var kind => throw new InvalidDataException($"unknown watch event kind ({kind})"),
         };
 
     private static void Write(PackedBuffer buffer, bool flag) => buffer.Write((byte)(flag ? 1 : 0));

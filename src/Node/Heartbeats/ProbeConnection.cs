@@ -148,13 +148,13 @@ internal sealed class ProbeConnection
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(told));
             if (length is < 0 or > ProbeCodec.MaxFrameBytes)
-                throw new InvalidDataException($"a probe frame of {length} bytes");
+                throw new InvalidDataException($"invalid probe frame length ({length} bytes)");
             var end = told + ProbeCodec.HeaderBytes + length;
             if (end > _filled)
                 break;
             var body = _buffer.AsSpan((told + ProbeCodec.HeaderBytes)..end);
             if (!ProbeCodec.IsTrusted(body, _passport))
-                throw new InvalidDataException("a heartbeat that is not signed with failover.secret");
+                throw new InvalidDataException("the heartbeat is not signed with failover.secret");
             var frame = ProbeCodec.Decode(body, _received);
             _received.Advance(frame);
             if (frame is not RegisterEnvelope || ProbeCodec.IsHeard(body, _passport))

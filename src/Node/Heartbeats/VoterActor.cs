@@ -52,7 +52,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         Receive<ProbeGarbage>(OnGarbage);
         Receive<ProbeBlocked>(m =>
             _log.Warning(
-                "the heartbeat port {0} of {1} cannot be reached: is a firewall in the way? Its number is failover.probe.port there",
+                "heartbeat port {0} of {1} is unreachable: is a firewall blocking it? The port is set by failover.probe.port on that node",
                 m.Port,
                 m.Node
             )

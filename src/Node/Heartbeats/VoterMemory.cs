@@ -28,7 +28,7 @@ internal sealed class VoterMemory
             { Length: var length } => throw new CorruptFileException(
                 _formation.Path,
                 0,
-                $"{length} bytes are no identity"
+                $"invalid identity length ({length} bytes)"
             ),
         };
     }
@@ -78,7 +78,7 @@ internal sealed class VoterMemory
         }
         catch (InvalidDataException damaged)
         {
-            throw new StorageException("read", _votes.Path, $"the votes in it cannot be understood: {damaged.Message}");
+            throw new StorageException("read", _votes.Path, $"the stored votes cannot be decoded: {damaged.Message}");
         }
     }
 }

@@ -5,8 +5,8 @@ internal sealed record CommandLine(string? ConfigFile, IReadOnlyList<string> Set
 {
     public const string Usage = """
         Usage: Failover.Node [--config FILE] [--set KEY=VALUE]…
-          --config FILE      HOCON settings of this node (see hocon/app.conf and hocon/monitor.conf)
-          --set KEY=VALUE    one setting, over the file's; may be repeated
+          --config FILE      HOCON configuration file (see hocon/app.conf and hocon/monitor.conf)
+          --set KEY=VALUE    override one setting; repeatable
         """;
 
     /// <exception cref="SettingsException">An argument is not known or lacks its value.</exception>

@@ -72,7 +72,7 @@ internal sealed partial class ConnectionLimit(int most, string name, string answ
     [LoggerMessage(
         1,
         LogLevel.Warning,
-        "{Name}: {Most} clients are connected, and no more are let in (failover.limits.connections)"
+        "{Name}: {Most} clients are connected; rejecting new connections (failover.limits.connections)"
     )]
     private partial void LogFull(string name, int most);
 }

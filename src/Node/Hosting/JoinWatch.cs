@@ -42,7 +42,7 @@ internal sealed class JoinWatch : ReceiveActor, IWithTimers
 
     private static void End()
     {
-        Context.GetLogger().Warning("no member of the cluster has heard that this node joined");
+        Context.GetLogger().Warning("no cluster member has acknowledged that this node joined");
         EndGuard.EndWithin(EndGuard.Orderly);
         CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }

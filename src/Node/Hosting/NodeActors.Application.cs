@@ -52,7 +52,7 @@ internal sealed partial class NodeActors
         );
         var proxy = StartVital(Props.Create(() => new PrimaryActorProxy(setup)), ActorNames.Proxy(actor.Name));
         if (!ActorRegistry.For(_system).TryRegister(actor.Key, proxy))
-            throw new ArgumentException($"two actors have the key {actor.Key}: {actor.Name} needs another one");
+            throw new ArgumentException($"two actors have the key {actor.Key}: {actor.Name} needs a different key");
     }
 
     private void StartHealthChecks(HealthSettings settings)
@@ -154,7 +154,7 @@ internal sealed partial class NodeActors
 
         void GiveUp() =>
             Environment.FailFast(
-                $"{services.Running(partition)} still runs {_settings.ServiceStopTimeout.TotalSeconds:0.###} s after its term was lost, and the next primary waits no longer: the process ends"
+                $"{services.Running(partition)} is still running {_settings.ServiceStopTimeout.TotalSeconds:0.###} s after its term was lost, and the next primary waits no longer: terminating the process"
             );
 
         async Task<string?> Run(RoleWish wish, CancellationToken abort)
@@ -172,7 +172,7 @@ internal sealed partial class NodeActors
     [LoggerMessage(
         EventId = 3,
         Level = LogLevel.Warning,
-        Message = "the application was not made a standby within {Seconds} s; the node stops all the same"
+        Message = "the application did not become a standby within {Seconds} s; stopping the node anyway"
     )]
     private partial void LogNotDown(double seconds);
 }

@@ -50,7 +50,7 @@ internal sealed partial class NodeActors
     [LoggerMessage(
         EventId = 32,
         Level = LogLevel.Warning,
-        Message = "formation {Former} was rebuilt from this node as formation {Formation}; its other members are shut out"
+        Message = "formation {Former} was rebuilt from this node as formation {Formation}; its other members are excluded"
     )]
     private partial void LogRecovered(FormationId former, FormationId formation);
 

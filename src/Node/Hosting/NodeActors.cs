@@ -367,7 +367,7 @@ internal sealed partial class NodeActors : IDisposable
     [LoggerMessage(
         EventId = 1,
         Level = LogLevel.Error,
-        Message = "partition {Partition}: its data is damaged and was moved aside ({Problem}); it starts empty and joins anew"
+        Message = "partition {Partition}: its data is corrupt and was moved aside ({Problem}); it starts empty and rejoins"
     )]
     private partial void LogDataLost(PartitionId partition, StorageProblem problem);
 
@@ -381,14 +381,14 @@ internal sealed partial class NodeActors : IDisposable
     [LoggerMessage(
         EventId = 4,
         Level = LogLevel.Warning,
-        Message = "the others know this node as incarnation {Known}, which is newer: it starts again above that"
+        Message = "other nodes know this node by the newer incarnation {Known}: restarting with a higher incarnation"
     )]
     private partial void LogOutgrown(Incarnation known);
 
     [LoggerMessage(
         EventId = 6,
         Level = LogLevel.Warning,
-        Message = "failover.secret is not set: every process that reaches {Host} can vote here and keep a dead primary's lease alive"
+        Message = "failover.secret is not set: any process that can reach {Host} can vote on this node and keep a dead primary's lease alive"
     )]
     private partial void LogNoSecret(string host);
 

@@ -198,16 +198,16 @@ internal sealed partial class NodeHost(
             _ => Cause<T>(failed.InnerException),
         };
 
-    [LoggerMessage(1, LogLevel.Information, "HTTP listens on {Url}")]
+    [LoggerMessage(1, LogLevel.Information, "HTTP listening on {Url}")]
     private partial void LogListens(Uri url);
 
-    [LoggerMessage(2, LogLevel.Information, "{Node} has left the cluster, as it was told")]
+    [LoggerMessage(2, LogLevel.Information, "{Node} has left the cluster as requested")]
     private partial void LogLeft(NodeId node);
 
     [LoggerMessage(
         3,
         LogLevel.Warning,
-        "{Node} was taken out of the cluster although it lives: a new run of it joins anew"
+        "{Node} was removed from the cluster while still running: restarting to rejoin"
     )]
     private partial void LogRemoved(NodeId node);
 

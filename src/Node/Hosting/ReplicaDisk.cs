@@ -116,7 +116,7 @@ internal sealed partial class ReplicaDisk : IDisposable
     [LoggerMessage(
         EventId = 60,
         Level = LogLevel.Error,
-        Message = "this node's log is damaged and was moved aside ({Problem}); its replicas start empty and resynchronize"
+        Message = "this node's log is corrupt and was moved aside ({Problem}); its replicas start empty and resynchronize"
     )]
     private static partial void LogDataLost(ILogger log, StorageProblem problem);
 

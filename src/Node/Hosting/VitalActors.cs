@@ -26,7 +26,7 @@ internal sealed class VitalActors : ReceiveActor
         if (_ends || CoordinatedShutdown.Get(Context.System).ShutdownReason is not null)
             return;
         _ends = true;
-        _log.Error("{0} has ended, and this node cannot do without it: the node ends", ended.Path.Name);
+        _log.Error("essential actor {0} has terminated: stopping the node", ended.Path.Name);
         EndGuard.EndWithin(EndGuard.Rest);
         Context.System.Terminate();
     }

@@ -50,7 +50,7 @@ internal sealed class EventStream(
         {
             if (Interlocked.Increment(ref filter is null ? ref _readers : ref _watchers) > limit)
                 throw new ProblemException(
-                    new Problem(503, "too-many-readers", $"{limit} readers follow the events already")
+                    new Problem(503, "too-many-readers", $"the limit of {limit} event stream readers is reached")
                 );
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(
                 context.RequestAborted,

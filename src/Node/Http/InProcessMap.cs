@@ -38,7 +38,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
             await Write(new Command.Add(Checked(key), amount), cancellation) is CommandResult.Added added
                 ? added.Sum
                 : throw new ProblemException(
-                    Problem.BadRequest("no-number", $"{key} is no whole number, or the sum has more than 64 bits")
+                    Problem.BadRequest("no-number", $"{key} is not an integer, or the sum overflows 64 bits")
                 )
         );
 

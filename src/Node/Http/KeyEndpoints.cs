@@ -98,14 +98,14 @@ internal static class KeyEndpoints
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         var body =
             await RequestBody.Read(context.Request, Documents.Default.NewAmount)
-            ?? throw RequestBody.Invalid("there is no body: send {\"add\": 1}");
+            ?? throw RequestBody.Invalid("the request body is missing: send {\"add\": 1}");
         var (result, epoch) = (
             await node.Write(new Command.Add(key, body.Add), stamp, timeout, context.RequestAborted)
         ).OrProblem();
         return result is CommandResult.Added added
             ? new KeySum(key, added.Sum, epoch.Value)
             : throw new ProblemException(
-                Problem.BadRequest("no-number", $"{key} is no whole number, or the sum has more than 64 bits")
+                Problem.BadRequest("no-number", $"{key} is not an integer, or the sum overflows 64 bits")
             );
     }
 
@@ -116,7 +116,10 @@ internal static class KeyEndpoints
         var expected = RequestHeaders.ExpectedVersion(context.Request);
         if (expected == 0)
             throw new ProblemException(
-                Problem.BadRequest("bad-precondition", "deleting only what is absent does nothing; send a version")
+                Problem.BadRequest(
+                    "bad-precondition",
+                    "a delete conditional on the key being absent has no effect; send a version"
+                )
             );
         var timeout = RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
 
@@ -146,7 +149,7 @@ internal static class KeyEndpoints
         {
             var isValue = value is null && reader.ValueTextEquals("value"u8);
             if (!isValue && (ttl is not null || !reader.ValueTextEquals("ttl"u8)))
-                throw RequestBody.Invalid("the body has another member than value and ttl: send {\"value\": …}");
+                throw RequestBody.Invalid("the body has a member other than value and ttl: send {\"value\": …}");
             reader.Read();
             if (isValue)
                 value = RequestBody.CompactValue(ref reader, json, limit, key);
@@ -157,7 +160,7 @@ internal static class KeyEndpoints
         // Nothing but whitespace may follow; the reader throws at anything else.
         reader.Read();
         return (
-            value ?? throw RequestBody.Invalid("the body is no object with a member value: send {\"value\": …}"),
+            value ?? throw RequestBody.Invalid("the body must be an object with a value member: send {\"value\": …}"),
             ttl ?? default
         );
     }
@@ -165,7 +168,7 @@ internal static class KeyEndpoints
     private static TimeSpan ParseTtl(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.Number && reader.GetDouble() is >= 0.001 and <= LongestTtl and var seconds
             ? TimeToLive.Anew(TimeSpan.FromSeconds(seconds))
-            : throw RequestBody.Invalid("ttl is no number of seconds from 0.001 to 3 billion");
+            : throw RequestBody.Invalid("ttl must be a number of seconds from 0.001 to 3 billion");
 
     /// <summary>With its length, unlike ASP.NET's own: clients and proxies do less for such an answer.</summary>
     private static async Task Write<T>(HttpResponse response, T document, JsonTypeInfo<T> type)
@@ -182,7 +185,7 @@ internal static class KeyEndpoints
             "" or "linearizable" => false,
             "stale" => true,
             var other => throw new ProblemException(
-                Problem.BadRequest("bad-query", $"consistency is '{other}'; it can be linearizable or stale")
+                Problem.BadRequest("bad-query", $"consistency is '{other}'; it must be linearizable or stale")
             ),
         };
 
@@ -198,5 +201,5 @@ internal static class KeyEndpoints
         return problem.ExecuteAsync(context);
     }
 
-    private static Problem Missing(string key) => new(404, "not-found", $"there is no key {key}");
+    private static Problem Missing(string key) => new(404, "not-found", $"key {key} not found");
 }

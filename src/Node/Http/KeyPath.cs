@@ -29,7 +29,7 @@ internal static class KeyPath
         // Somewhere else than at the start when a proxy sends the whole address; nowhere when parts of it were escaped without need.
         var start = path.IndexOf(Prefix, StringComparison.OrdinalIgnoreCase);
         if (start < 0)
-            throw Bad($"a key's address is {Prefix}KEY");
+            throw Bad($"the path of a key is {Prefix}KEY");
         var encoded = path[(start + Prefix.Length)..];
         var key = Decode(encoded.EndsWith('/') ? encoded[..^1] : encoded);
         Check(key, limit);
@@ -58,7 +58,7 @@ internal static class KeyPath
             else if (i + 2 < encoded.Length && TryParseHex(encoded.Slice(i + 1, 2), out bytes[length]))
                 (length, i) = (length + 1, i + 2);
             else
-                throw Bad("the key holds a broken percent escape");
+                throw Bad("the key contains an invalid percent-encoding");
         }
 
         var key = bytes.AsMemory(0, length);

@@ -51,7 +51,7 @@ internal static class MemberEndpoints
                 new Problem(
                     409,
                     "conflict",
-                    $"{node} is no member of the cluster now; if it has just started, ask again in a moment"
+                    $"{node} is not currently a cluster member; if it has just started, retry in a moment"
                 )
             );
         how(cluster, address);

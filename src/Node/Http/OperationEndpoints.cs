@@ -63,13 +63,13 @@ internal static class OperationEndpoints
     private static NodeId Node(string name) =>
         name.Length > 0
             ? new NodeId(name)
-            : throw new ProblemException(Problem.BadRequest("bad-node", "the node's name is empty"));
+            : throw new ProblemException(Problem.BadRequest("bad-node", "the node name is empty"));
 
     private static PartitionId? Partition(int? number) =>
         number switch
         {
             null => null,
             >= 0 => new PartitionId(number.Value),
-            _ => throw new ProblemException(Problem.BadRequest("bad-partition", "partitions count from 0")),
+            _ => throw new ProblemException(Problem.BadRequest("bad-partition", "partition numbers start at 0")),
         };
 }

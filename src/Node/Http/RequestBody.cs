@@ -85,7 +85,7 @@ internal static class RequestBody
                 );
             return Utf8.IsValid(compact)
                 ? new Bytes(compact.ToArray())
-                : throw Invalid($"the value of {key} is not in UTF-8");
+                : throw Invalid($"the value of {key} is not valid UTF-8");
         }
         finally
         {
@@ -101,10 +101,7 @@ internal static class RequestBody
         var what = broken.Message.Split([" LineNumber:", " Path:"], StringSplitOptions.None)[0];
         var line = (broken.LineNumber ?? 0) + 1;
         var column = (broken.BytePositionInLine ?? 0) + 1;
-        return Problem.BadRequest(
-            "invalid-json",
-            $"the body is not the JSON expected at line {line}, byte {column}: {what}"
-        ) with
+        return Problem.BadRequest("invalid-json", $"invalid JSON body at line {line}, byte {column}: {what}") with
         {
             Members = new() { ["line"] = line, ["byte"] = column },
         };
@@ -117,7 +114,7 @@ internal static class RequestBody
             return;
         var charset = request.GetTypedHeaders().ContentType?.Charset.Value ?? "utf-8";
         if (request.Headers.ContentEncoding.Count > 0 || !charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase))
-            throw new ProblemException(new Problem(415, "media-type", "send the body in UTF-8, and not compressed"));
+            throw new ProblemException(new Problem(415, "media-type", "the body must be uncompressed UTF-8"));
     }
 
     /// <summary>Removes whitespace outside strings in place; the text is known to be valid JSON.</summary>

@@ -27,15 +27,17 @@ internal static class RequestHeaders
         if (!hasClient && !hasRequest)
             return null;
         if (hasClient != hasRequest)
-            throw Bad("Failover-Client and Failover-Request go together: send both or neither");
+            throw Bad("Failover-Client and Failover-Request must be sent together");
         if (client.ToString() is not { Length: > 0 and <= LongestClient } name)
             throw Bad($"Failover-Client must have 1 to {LongestClient} characters");
         if (ParseNumber(number) is not { } count)
-            throw Bad($"Failover-Request is '{number}'; send a whole number that grows with each request, 1 or more");
+            throw Bad(
+                $"Failover-Request is '{number}'; send a whole number, 1 or more, that increases with each request"
+            );
         if (!request.Headers.TryGetValue("Failover-Since", out var since))
             return new ClientStamp(name, count);
         if (!LogPositions.TryParse(since.ToString(), out var positions))
-            throw Bad($"Failover-Since is '{since}'; send what an earlier answer had in Failover-Position");
+            throw Bad($"Failover-Since is '{since}'; send the Failover-Position value of an earlier response");
         return new ClientStamp(name, count, positions);
     }
 
@@ -47,13 +49,15 @@ internal static class RequestHeaders
         var match = request.Headers.IfMatch;
         var noneMatch = request.Headers.IfNoneMatch;
         if (match.Count > 0 && noneMatch.Count > 0)
-            throw Precondition("If-Match and If-None-Match exclude each other");
+            throw Precondition("If-Match and If-None-Match are mutually exclusive");
         if (noneMatch.Count > 0)
-            return noneMatch == "*" ? 0 : throw Precondition("on a write only If-None-Match: * is understood");
+            return noneMatch == "*" ? 0 : throw Precondition("writes support only If-None-Match: *");
         if (match.Count == 0)
             return null;
         return ParseVersion(match)
-            ?? throw Precondition($"If-Match is '{match}'; send one version as the ETag gave it, for example \"12\"");
+            ?? throw Precondition(
+                $"If-Match is '{match}'; send a single version as returned in the ETag, for example \"12\""
+            );
     }
 
     /// <summary>The version in a single strong entity tag, with or without its quotes; null when it is anything else.</summary>

@@ -31,18 +31,16 @@ internal static class SiteEndpoints
 
     private static SiteService Sites(INodeService node) =>
         node.Sites
-        ?? throw new ProblemException(
-            new Problem(404, "one-site", "there is no second site: see failover.site in the configuration")
-        );
+        ?? throw new ProblemException(new Problem(404, "one-site", "no second site is configured: see failover.site"));
 
     private static async Task<IResult> Grant(HttpRequest request, INodeService node)
     {
         var asked =
             await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
-            ?? throw new ProblemException(Problem.BadRequest("invalid-json", "there is no body"));
+            ?? throw new ProblemException(Problem.BadRequest("invalid-json", "the request body is missing"));
         if (asked is { TakeoverAfter: <= 0 or > LongestSeconds } or { StopsWithin: < 0 or > LongestSeconds })
             throw new ProblemException(
-                Problem.BadRequest("invalid-json", "takeoverAfter and stopsWithin are seconds, up to two hours")
+                Problem.BadRequest("invalid-json", "takeoverAfter and stopsWithin must be in seconds, up to two hours")
             );
         return TypedResults.Json(await Sites(node).Grant(asked), SiteDocuments.Default.SiteDocument);
     }
@@ -113,7 +111,7 @@ internal static class SiteEndpoints
                     return;
                 throw new ProblemException(
                     outcome is RequestOutcome.Parted
-                        ? new Problem(410, "parted", $"the log does not continue behind {last}: read the snapshot")
+                        ? new Problem(410, "parted", $"the log does not continue after {last}: read the snapshot")
                         : NotPrimary(id)
                 );
             }
@@ -183,10 +181,14 @@ internal static class SiteEndpoints
             throw new ProblemException(new Problem(409, "conflict", reason));
         if (pair is { } theirs && sites.Describe().Pair is { } ours && theirs != ours)
             throw new ProblemException(
-                new Problem(409, "other-pair", $"this site belongs to the pair {ours}, and the asking one to {theirs}")
+                new Problem(
+                    409,
+                    "other-pair",
+                    $"this site belongs to the pair {ours}, but the requesting site belongs to {theirs}"
+                )
             );
     }
 
     private static Problem NotPrimary(PartitionId partition) =>
-        new(503, "no-primary", $"this node does not lead partition {partition}: ask another one");
+        new(503, "no-primary", $"this node is not the primary of partition {partition}: try another node");
 }

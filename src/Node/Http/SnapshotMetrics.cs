@@ -42,7 +42,7 @@ internal sealed class SnapshotMetrics
         void Add(string name, string help, Func<PartitionView, double?> figure) =>
             Gauge(name, help, _now.Partitions, figure, ("partition", p => $"{p.Partition}"));
 
-        Add("leader_epoch", "The epoch of the partition's view that this node knows.", p => p.Epoch.Value);
+        Add("leader_epoch", "Epoch of the partition's view, as known to this node.", p => p.Epoch.Value);
         Add(
             "leader_heartbeat_age_seconds",
             "Age of the last heartbeat of the partition's primary; 0 on the primary itself.",
@@ -50,12 +50,12 @@ internal sealed class SnapshotMetrics
         );
         Add(
             "failover_in_sync_replicas",
-            "Replicas that hold every acknowledged write of the partition, its primary included.",
+            "Number of replicas that hold every acknowledged write of the partition, including the primary.",
             p => p.InSync.Length
         );
         Add(
             "failover_partition_serving",
-            "Whether the partition has a primary that serves, as this node sees it.",
+            "Whether the partition has a serving primary, as seen by this node.",
             p => p.Answers ? 1 : 0
         );
         Gauge(
@@ -79,17 +79,17 @@ internal sealed class SnapshotMetrics
         );
         Add(
             "failover_replica_position",
-            "Sequence of the last log entry of this node's replica.",
+            "Sequence number of the last log entry in this node's replica.",
             r => r.Position.Sequence
         );
         Add(
             "failover_replica_commit_position",
-            "Sequence of the last log entry that this node's replica knows to be committed.",
+            "Sequence number of the last log entry that this node's replica knows to be committed.",
             r => r.Commit
         );
         Add(
             "failover_lease_remaining_seconds",
-            "How long this node's lease as primary still lasts without a further heartbeat.",
+            "Time remaining on this node's primary lease if no further heartbeat renews it.",
             r => r.LeaseRemainingMs / 1_000
         );
         Gauge(
@@ -102,7 +102,7 @@ internal sealed class SnapshotMetrics
         );
         Gauge(
             "failover_replica_lag_entries",
-            "Log entries that a node's replica is behind the primary.",
+            "Replication lag of a node's replica behind the primary, in log entries.",
             _now.Nodes.SelectMany(n => n.Replicas, (n, r) => (n.Node, r.Partition, r.Lag)),
             r => r.Lag,
             ("partition", r => $"{r.Partition}"),
@@ -115,7 +115,7 @@ internal sealed class SnapshotMetrics
         void Add(string name, string help, Func<NodeView, double?> figure) =>
             Gauge(name, help, _peers, figure, ("peer", n => n.Node.Value));
 
-        Add("failover_suspicion_phi", "Suspicion of the phi-accrual detector against a peer.", n => n.Phi);
+        Add("failover_suspicion_phi", "Phi-accrual suspicion level of a peer.", n => n.Phi);
         Add(
             "failover_peer_heartbeat_age_seconds",
             "Age of a peer's last heartbeat.",
@@ -123,7 +123,7 @@ internal sealed class SnapshotMetrics
         );
         Add(
             "failover_peer_round_trip_seconds",
-            "Median round trip of recent heartbeats to a reachable peer.",
+            "Median round-trip time of recent heartbeats to a reachable peer.",
             n => n.RoundTrip?.TotalSeconds
         );
         Add(
@@ -133,7 +133,7 @@ internal sealed class SnapshotMetrics
         );
         Gauge(
             "failover_probe_state",
-            "1 for the state of the liveness probe to a peer.",
+            "1 for the current state of the liveness probe to a peer.",
             _peers,
             _ => 1,
             ("peer", n => n.Node.Value),
@@ -143,21 +143,21 @@ internal sealed class SnapshotMetrics
 
     private void AddNode(INodeService node)
     {
-        Gauge("failover_formation_version", "Version of the formation state that this node knows.", _now.Version);
-        Gauge("failover_paused", "Whether automatic failover is switched off (1) or on (0).", _now.Paused ? 1 : 0);
+        Gauge("failover_formation_version", "Version of the formation state known to this node.", _now.Version);
+        Gauge("failover_paused", "Whether automatic failover is paused (1) or not (0).", _now.Paused ? 1 : 0);
         Gauge(
             "failover_node_problems",
-            "Problems that this node reports of itself; GET /health names them.",
+            "Number of problems that this node reports about itself; GET /health lists them.",
             _now.Problems.Length
         );
         Gauge(
             "failover_alarms",
-            "Conditions in the formation that need an operator, such as tail files or repeated failovers; GET /cluster names them.",
+            "Conditions in the formation that need an operator, such as tail files or repeated failovers; GET /cluster lists them.",
             _now.Alarms.Length
         );
         Gauge(
             "failover_differing_settings",
-            "Settings that differ between live nodes; GET /cluster names them.",
+            "Settings that differ between live nodes; GET /cluster lists them.",
             _now.Notices.Count()
         );
         Gauge(
@@ -173,25 +173,25 @@ internal sealed class SnapshotMetrics
             Gauge(name, help, [site.Site], _ => value, ("site", name => name));
 
         Add("failover_site_active", "Whether this node's site is the active one.", site.Active == site.Site ? 1 : 0);
-        Add("failover_site_term", "The term of the active site that this node knows.", site.Term);
+        Add("failover_site_term", "Term of the active site, as known to this node.", site.Term);
         Add(
             "failover_site_lag",
-            "At the active site: the most entries that a takeover would lose now. At the other: those it knows to be missing.",
+            "On the active site, the maximum number of entries that a takeover would lose. On the following site, the entries known to be missing.",
             site.Lag
         );
         Add(
             "failover_site_lag_seconds",
-            "How old the newest moment is of which this site has everything.",
+            "Age of the latest point in time up to which this site has all writes.",
             site.LagSeconds
         );
-        Add("failover_site_tails", "Files with writes that the other site never got.", site.Tails.Count);
+        Add("failover_site_tails", "Files containing writes that never reached the other site.", site.Tails.Count);
     }
 
     private void AddProcess(INodeService node)
     {
         Gauge(
             "failover_build_info",
-            "1, with what this program is in its labels.",
+            "Always 1; the labels carry build information.",
             [node.Self.Value],
             _ => 1,
             ("version", _ => NodeVersion.Text),
@@ -201,14 +201,17 @@ internal sealed class SnapshotMetrics
         Gauge("process_resident_memory_bytes", "Resident memory size in bytes.", Environment.WorkingSet);
         Gauge(
             "failover_managed_heap_bytes",
-            "Bytes that managed objects take, those included that nobody uses any more.",
+            "Managed heap size in bytes, including objects not yet collected.",
             GC.GetTotalMemory(forceFullCollection: false)
         );
         _registry
             .Create.CreateCounter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.")
             .IncTo(Environment.CpuUsage.TotalTime.TotalSeconds);
         _registry
-            .Create.CreateCounter("failover_allocated_bytes_total", "Bytes of managed objects created since the start.")
+            .Create.CreateCounter(
+                "failover_allocated_bytes_total",
+                "Total bytes allocated on the managed heap since the process started."
+            )
             .IncTo(GC.GetTotalAllocatedBytes());
     }
 

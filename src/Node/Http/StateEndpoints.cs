@@ -78,7 +78,7 @@ internal static class StateEndpoints
             var key = reader.GetString()!;
             KeyPath.Check(key, limits.KeyBytes);
             if (!seen.Add(key))
-                throw Bad("duplicate-key", $"the key {key} occurs twice; nothing was changed");
+                throw Bad("duplicate-key", $"duplicate key {key}; nothing was changed");
             if (entries.Count == limits.UpdateEntries)
                 throw new ProblemException(
                     Problem.TooLarge(

@@ -17,7 +17,7 @@ internal sealed class SecretSource : IDisposable
     {
         var (path, text) = (failover.Text("secret-file"), failover.Text("secret"));
         if (path.Length > 0 && text.Length > 0)
-            throw new SettingsException("failover.secret and failover.secret-file are both set: one of them is enough");
+            throw new SettingsException("failover.secret and failover.secret-file are both set: set only one");
         _current = Check(text);
         if (path.Length == 0)
             return;
@@ -39,7 +39,7 @@ internal sealed class SecretSource : IDisposable
     {
         var name = _path is null ? "failover.secret" : $"failover.secret-file {_path}";
         if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
-            throw new SettingsException($"{name} is not UTF-8; save it as UTF-8, and random bytes in base64");
+            throw new SettingsException($"{name} is not UTF-8; save it as UTF-8, and encode random bytes as base64");
         foreach (var secret in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         {
             if (secret.Length < ShortestSecret)

@@ -20,18 +20,18 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     private readonly Counter _failovers = Exposed(
         registry.Create.CreateCounter(
             "failover_events_total",
-            "Changes of primary that this node carried out or decided, by kind (failover, switchover, forced).",
+            "Primary changes that this node executed or decided, by kind (failover, switchover, forced).",
             "kind"
         )
     );
     private readonly Histogram _recovery = registry.Create.CreateHistogram(
         "failover_recovery_time_seconds",
-        "From the last sign of life of the old primary to the first commit of the new one.",
+        "Time from the old primary's last sign of life to the new primary's first commit.",
         new HistogramConfiguration { Buckets = LongSeconds }
     );
     private readonly Histogram _switchovers = registry.Create.CreateHistogram(
         "failover_switchover_time_seconds",
-        "From the last request that the old primary admitted to the first commit of the new one, of planned switchovers.",
+        "Time from the last request admitted by the old primary to the new primary's first commit, for planned switchovers.",
         new HistogramConfiguration { Buckets = LongSeconds }
     );
     private readonly Counter _processed = registry.Create.CreateCounter(
@@ -40,7 +40,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     );
     private readonly Counter _lost = registry.Create.CreateCounter(
         "messages_lost_total",
-        "Acknowledged writes given up by a forced failover that accepted data loss."
+        "Acknowledged writes discarded by a forced failover that accepted data loss."
     );
     private readonly Gauge _tailFiles = registry.Create.CreateGauge(
         "failover_tail_files",
@@ -48,7 +48,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     );
     private readonly Histogram _writes = registry.Create.CreateHistogram(
         "failover_write_duration_seconds",
-        "Time of a write at the primary, from its arrival to its answer, by outcome.",
+        "Write latency at the primary, from arrival to response, by outcome.",
         ["outcome"],
         new HistogramConfiguration { Buckets = Seconds }
     );
@@ -58,27 +58,27 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     private Histogram.Child? _linearizableReads;
     private readonly Histogram _reads = registry.Create.CreateHistogram(
         "failover_read_duration_seconds",
-        "Time of a read at the replica that answered it, by consistency.",
+        "Read latency at the responding replica, by consistency.",
         ["consistency"],
         new HistogramConfiguration { Buckets = Seconds }
     );
     private readonly Histogram _fsyncs = registry.Create.CreateHistogram(
         "failover_log_fsync_duration_seconds",
-        "Time of one fdatasync of a replica's log.",
+        "Duration of an fdatasync of a replica's log.",
         new HistogramConfiguration { Buckets = Seconds }
     );
     private readonly Histogram _batches = registry.Create.CreateHistogram(
         "failover_replication_batch_entries",
-        "Log entries replicated together.",
+        "Log entries per replication batch.",
         new HistogramConfiguration { Buckets = Histogram.ExponentialBuckets(1, 2, 11) }
     );
     private readonly Counter _messages = registry.Create.CreateCounter(
         "failover_replication_messages_total",
-        "Messages sent to other replicas, answers included."
+        "Messages sent to other replicas, including replies."
     );
     private readonly Histogram _rounds = registry.Create.CreateHistogram(
         "failover_register_round_duration_seconds",
-        "Time of one round of the view register, by outcome.",
+        "Duration of a view register round, by outcome.",
         ["outcome"],
         new HistogramConfiguration { Buckets = Seconds }
     );
@@ -89,33 +89,33 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     );
     private readonly Gauge _storeBytes = registry.Create.CreateGauge(
         "failover_store_bytes",
-        "Memory that keys and values take in this node's replica of a partition, roughly.",
+        "Approximate memory used by keys and values in this node's replica of a partition.",
         "partition"
     );
     private readonly Gauge _storeLimit = registry.Create.CreateGauge(
         "failover_store_limit_bytes",
-        "At how much of that this node, as primary, refuses what would add to it.",
+        "Memory limit of the store, at which this node, as primary, rejects writes that add data.",
         "partition"
     );
     private readonly ConcurrentDictionary<PartitionId, (StoreMetrics Size, long Limit)> _stores = [];
     private readonly Counter _healthChecks = registry.Create.CreateCounter(
         "failover_health_checks_total",
-        "Checks of this node's application, by result (passed, failed); none without failover.health.command.",
+        "Application health checks on this node, by result (passed, failed); none without failover.health.command.",
         "result"
     );
     private readonly Gauge _application = registry.Create.CreateGauge(
         "failover_application_healthy",
-        "Whether this node's application counts as healthy (1) or not (0); absent without failover.health.command.",
+        "Whether this node's application is healthy (1) or not (0); absent without failover.health.command.",
         new GaugeConfiguration { SuppressInitialValue = true }
     );
     private readonly Gauge _applicationRole = registry.Create.CreateGauge(
         "failover_application_role",
-        "What this node's application is: 1 primary, 0 standby, -1 changing or failed; absent without failover.application.",
+        "Role of this node's application: 1 primary, 0 standby, -1 changing or failed; absent without failover.application.",
         new GaugeConfiguration { SuppressInitialValue = true }
     );
     private readonly Histogram _applicationRuns = registry.Create.CreateHistogram(
         "failover_application_run_duration_seconds",
-        "Time of one run of the application's handler, by role (primary, standby) and result (passed, failed).",
+        "Duration of an application handler run, by role (primary, standby) and result (passed, failed).",
         ["role", "result"],
         new HistogramConfiguration { Buckets = LongSeconds }
     );

@@ -12,19 +12,19 @@ internal sealed class RequestMetrics(MetricsRegistry registry)
 
     private readonly Counter _requests = registry.Create.CreateCounter(
         "failover_requests_total",
-        "HTTP requests answered, by operation and outcome.",
+        "HTTP requests completed, by operation and outcome.",
         "operation",
         "outcome"
     );
     private readonly Histogram _durations = registry.Create.CreateHistogram(
         "failover_request_duration_seconds",
-        "Time from an HTTP request's arrival to its answer, by operation and outcome.",
+        "HTTP request latency from arrival to response, by operation and outcome.",
         ["operation", "outcome"],
         new HistogramConfiguration { Buckets = Seconds }
     );
     private readonly Counter _droppedEvents = registry.Create.CreateCounter(
         "failover_event_stream_dropped_total",
-        "Events that a slow reader of GET /events did not get."
+        "Events dropped for slow readers of GET /events."
     );
 
     /// <param name="operation">The kind of request; one of a fixed set of words.</param>

@@ -181,7 +181,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     /// </summary>
     private void GiveUp(Exception broken)
     {
-        _log.Error(broken, "the replica of partition {0} gives up: {1}", _setup.Options.Partition, broken.Message);
+        _log.Error(broken, "the replica of partition {0} has failed: {1}", _setup.Options.Partition, broken.Message);
         _station.Tell(new ReplicaInput.StorageFailed(broken.Message));
     }
 
@@ -253,10 +253,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         role switch
         {
             ReplicaRole.Starting => "starts",
-            ReplicaRole.Candidate => "waits to be promoted anew in",
+            ReplicaRole.Candidate => "is waiting to be promoted again in",
             ReplicaRole.Joining => "joins",
             ReplicaRole.Standby => "is standby of",
-            ReplicaRole.Promoting => "is promoted to primary of",
+            ReplicaRole.Promoting => "is being promoted to primary of",
             ReplicaRole.Primary => "is primary of",
             ReplicaRole.Draining => "hands over",
             ReplicaRole.Failed => "gives up",
@@ -350,7 +350,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             return;
         // The log goes on without it, only longer: try again when it has grown by as much once more.
         _checkpointFailedAt = _store!.LogBytesSinceSnapshot;
-        _log.Warning("no snapshot of partition {0} could be written: {1}", _setup.Options.Partition, failure.Message);
+        _log.Warning("failed to write a snapshot of partition {0}: {1}", _setup.Options.Partition, failure.Message);
     }
 }
 

@@ -152,7 +152,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         }
         catch (Exception failed)
         {
-            _log.Error(failed, "a {0} for {1} cannot be read and is lost", message.Manifest, _setup.Name);
+            _log.Error(failed, "dropped a {0} for {1}: it cannot be deserialized", message.Manifest, _setup.Name);
         }
     }
 
@@ -164,7 +164,11 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         {
             _held.Dequeue();
             if (!_hasDropped)
-                _log.Warning("{0} messages for {1} wait for a primary: the oldest are dropped", Capacity, _setup.Name);
+                _log.Warning(
+                    "{0} messages for {1} are waiting for a primary: dropping the oldest",
+                    Capacity,
+                    _setup.Name
+                );
             _hasDropped = true;
         }
 
@@ -224,7 +228,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         }
         catch (Exception failed)
         {
-            _log.Error(failed, "a {0} for {1} cannot be written and is lost", message.GetType(), _setup.Name);
+            _log.Error(failed, "dropped a {0} for {1}: it cannot be serialized", message.GetType(), _setup.Name);
             return null;
         }
     }

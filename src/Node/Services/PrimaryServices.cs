@@ -106,9 +106,9 @@ internal sealed partial class PrimaryServices(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "{Service} has ended in epoch {Epoch}")]
+    [LoggerMessage(1, LogLevel.Information, "{Service} stopped in epoch {Epoch}")]
     private partial void LogEnded(string service, long epoch);
 
-    [LoggerMessage(2, LogLevel.Error, "{Service} has failed in epoch {Epoch}")]
+    [LoggerMessage(2, LogLevel.Error, "{Service} failed in epoch {Epoch}")]
     private partial void LogFailed(string service, long epoch, Exception failure);
 }

@@ -60,17 +60,17 @@ internal static class LogStream
         await stream.ReadExactlyAsync(header, cancellation);
         var length = BinaryPrimitives.ReadInt32LittleEndian(header);
         if (length is <= 0 or > LongestFrame)
-            throw new InvalidDataException($"a frame of {length} bytes");
+            throw new InvalidDataException($"invalid frame length ({length} bytes)");
         var body = new byte[length];
         await stream.ReadExactlyAsync(body, cancellation);
         if (Checksum.Of(body) != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
-            throw new InvalidDataException("a frame's checksum is wrong");
+            throw new InvalidDataException("frame checksum mismatch");
         using var reader = new BinaryReader(new MemoryStream(body));
         var commit = reader.Read7BitEncodedInt64();
         var count = reader.Read7BitEncodedInt();
         var entries = EntryCodec.TakeAll(body.AsMemory((int)reader.BaseStream.Position));
         return entries.Length == count
             ? new Frame(commit, entries)
-            : throw new InvalidDataException($"{entries.Length} entries where {count} were sent");
+            : throw new InvalidDataException($"received {entries.Length} entries, expected {count}");
     }
 }

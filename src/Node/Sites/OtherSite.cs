@@ -118,7 +118,7 @@ internal sealed class OtherSite : IDisposable
                     return answer;
                 }
 
-                failures.Add($"{node.Authority} answers {(int)response.StatusCode}");
+                failures.Add($"{node.Authority} returned HTTP {(int)response.StatusCode}");
                 response.Dispose();
             }
             // .NET says the second when the connection was lost as soon as it was made.
@@ -128,7 +128,7 @@ internal sealed class OtherSite : IDisposable
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                failures.Add($"{node.Authority} does not answer");
+                failures.Add($"{node.Authority} is not responding");
             }
         }
 

@@ -157,7 +157,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     private void OnUnanswered(Unanswered unanswered)
     {
         if (_troubles.TryAdd(unanswered.By, unanswered.Why))
-            _log.Warning("{0} does not answer: {1}", unanswered.By, unanswered.Why);
+            _log.Warning("{0} is not responding: {1}", unanswered.By, unanswered.Why);
         _troubles[unanswered.By] = unanswered.Why;
     }
 

@@ -38,7 +38,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             }
             catch (OperationCanceledException) when (!stop.IsCancellationRequested)
             {
-                Note("the other site fell silent");
+                Note("the other site stopped responding");
             }
 
             await Task.Delay(LookEvery, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -110,7 +110,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             )
             await using (var copy = File.Create(file))
             {
-                await (stream ?? throw new InvalidDataException("no snapshot came")).CopyToAsync(copy, stop);
+                await (stream ?? throw new InvalidDataException("no snapshot was received")).CopyToAsync(copy, stop);
             }
 
             var snapshot = SnapshotFile.Read(LocalDisk.Instance, file).Snapshot;
@@ -144,13 +144,17 @@ internal sealed record SiteCopierSetup(
 
 internal static partial class SiteLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "partition {Partition} cannot be copied from the other site now: {Trouble}")]
+    [LoggerMessage(
+        1,
+        LogLevel.Warning,
+        "partition {Partition} cannot currently be copied from the other site: {Trouble}"
+    )]
     public static partial void LogNotCopied(this ILogger log, PartitionId partition, string trouble);
 
     [LoggerMessage(
         2,
         LogLevel.Information,
-        "partition {Partition} was copied whole, up to {Position}, in {Seconds:0.0} s"
+        "partition {Partition} was copied in full, up to {Position}, in {Seconds:0.0} s"
     )]
     public static partial void LogAdopted(this ILogger log, PartitionId partition, Position position, double seconds);
 }

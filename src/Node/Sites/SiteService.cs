@@ -77,9 +77,9 @@ internal sealed class SiteService(
             foreach (var complaint in news.Complaints)
                 yield return $"{parts.Self}: {complaint}";
             if (news.IsStranger)
-                yield return $"site {news.Other!.Name} was founded anew, and is no part of this pair: neither copies the other";
+                yield return $"site {news.Other!.Name} was bootstrapped again and is not part of this pair: neither site replicates the other";
             if (parts.Knowledge.State?.Site is { IsActive: true } && !(news.HeldUntil > parts.Clock.Now))
-                yield return $"site {Name} acknowledges nothing: it needs the other site or the witness ({news.Trouble ?? "both were asked"})";
+                yield return $"site {Name} cannot acknowledge writes: it needs the other site or the witness ({news.Trouble ?? "both were contacted"})";
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class SiteService(
             ? Done($"site {Name} is active in term {parts.Knowledge.State!.Site!.Term}")
             : new Refusal(
                 RefusalReason.NoPrimary,
-                $"not yet: the other site must have been silent for {sight.Newest!.Silence.TotalSeconds:0.#} s, here and at the witness; site {Name} goes on trying for as long again"
+                $"not yet: the other site must be unreachable for {sight.Newest!.Silence.TotalSeconds:0.#} s, from both this site and the witness; site {Name} keeps trying for the same period"
             );
     }
 
@@ -178,7 +178,7 @@ internal sealed class SiteService(
                 cancellation
             )
         )
-            return new Refusal(RefusalReason.Conflict, "the other site does not follow now, or has not caught up");
+            return new Refusal(RefusalReason.Conflict, "the other site is not following, or has not caught up");
         var other = sight.Newest!.Other!;
         if (to is not null && to != other.Name)
             return new Refusal(RefusalReason.Conflict, $"the other site is {other.Name}, not {to}");
@@ -193,7 +193,7 @@ internal sealed class SiteService(
             ? Done($"site {other.Name} is active in term {parts.Knowledge.State!.Site!.Term}")
             : new Refusal(
                 RefusalReason.NoPrimary,
-                $"site {other.Name} has not begun yet; if it cannot, let site {Name} take over again"
+                $"site {other.Name} has not become active yet; if it cannot, let site {Name} take over again"
             );
     }
 
@@ -236,11 +236,11 @@ internal sealed class SiteService(
     public string? WhyNotCopy(int? partitions, int? level) =>
         parts.Knowledge.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
-            ? $"this site has {state.Views.Count} partitions, and the asking one {partitions}"
-        : state.Executes && !(level >= Level.Executed.Value) ? "this site writes format 6: upgrade the asking site"
+            ? $"this site has {state.Views.Count} partitions, but the requesting site has {partitions}"
+        : state.Executes && !(level >= Level.Executed.Value) ? "this site writes format 6: upgrade the requesting site"
         : !(level >= Level.Measured.Value)
         && state.Views.Values.Any(v => v.Floor != default || v.Epoch >= RestoredEpochs.First)
-            ? "this site holds a restored backup: upgrade the asking site"
+            ? "this site holds a restored backup: upgrade the requesting site"
         : null;
 
     /// <summary>Asks this node's replica for its log. Another node's is asked there.</summary>

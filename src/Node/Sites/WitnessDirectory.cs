@@ -75,7 +75,7 @@ internal sealed class WitnessDirectory(string path)
             TryLink(name, $"{Guid.NewGuid()}");
         return Guid.TryParse(new FileInfo(name).LinkTarget, out var id)
             ? id
-            : throw new IOException($"{name} is not the identity of a witness");
+            : throw new IOException($"{name} is not a valid witness identity");
     }
 
     private SiteHolds ReadHolds(long record)
@@ -96,7 +96,7 @@ internal sealed class WitnessDirectory(string path)
         new FileInfo(NameOf(number)).LinkTarget?.Split(':', 2) is [var term, var holder]
         && long.TryParse(term, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
             ? new WitnessRecord(number, parsed, holder) { Holds = ReadHolds(number) }
-            : throw new IOException($"{NameOf(number)} is no record of a witness");
+            : throw new IOException($"{NameOf(number)} is not a valid witness record");
 
     private IEnumerable<long> Numbers() =>
         Directory

@@ -50,11 +50,11 @@ internal sealed partial class DirectoryWatch(
             _isGone =
                 !Directory.Exists(settings.DataDirectory)
                 || Directory.GetFileSystemEntries(settings.DataDirectory) is [];
-            _problem = _isGone ? $"the data directory {settings.DataDirectory} is gone: the node ends" : null;
+            _problem = _isGone ? $"the data directory {settings.DataDirectory} is gone: stopping the node" : null;
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            _problem = $"no file can be opened in the data directory: {refused.Message}";
+            _problem = $"cannot open files in the data directory: {refused.Message}";
         }
     }
 
@@ -63,6 +63,6 @@ internal sealed partial class DirectoryWatch(
         public override int ExitCode => 1;
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The data directory {Path} is gone, and this node cannot do without it: it ends")]
+    [LoggerMessage(1, LogLevel.Error, "The data directory {Path} is gone: stopping the node")]
     private partial void LogGone(string path);
 }

@@ -40,10 +40,14 @@ internal sealed record Evidence(
     /// <summary>For a read that gets no reply although <see cref="Diagnose"/> finds nothing in its way.</summary>
     public Diagnosis NoReply(NodeId primary) =>
         primary == Self
-            ? new(OutageCause.NoReply, $"the primary {primary} does not answer reads", "check its CPU load and its log")
+            ? new(
+                OutageCause.NoReply,
+                $"the primary {primary} is not responding to reads",
+                "check its CPU load and its log"
+            )
             : new(
                 OutageCause.NoReply,
-                $"the primary {primary} sends heartbeats but does not answer reads from {Self}",
+                $"the primary {primary} sends heartbeats but is not responding to reads from {Self}",
                 $"check the connection between their data ports, and the CPU load of {primary}"
             );
 
@@ -72,7 +76,7 @@ internal sealed record Evidence(
             return new(
                 OutageCause.VotersLost,
                 $"no majority, because {emptied}",
-                "bring back the original data directories, or follow \"Too many voters lost their disks\" in docs/operations.md"
+                "restore the original data directories, or follow \"Too many voters lost their disks\" in docs/recovery.md"
             );
 
         string[] reasons =
@@ -110,7 +114,7 @@ internal sealed record Evidence(
     private string? WhyDown(View view, ReplicaReport? primary) =>
         primary switch
         {
-            null => Live(view.Primary.Node) is null ? "is unreachable" : "runs no replica",
+            null => Live(view.Primary.Node) is null ? "is unreachable" : "is not running a replica",
             _ when primary.Replica != view.Primary => "has lost its data",
             { Role: ReplicaRole.Starting } => "has restarted",
             { Role: ReplicaRole.Candidate } when primary.Epoch == view.Epoch => "has restarted",
@@ -129,8 +133,8 @@ internal sealed record Evidence(
         if (!State!.Paused && RecoveryWait.Awaited(view, node => ReportOf(node, partition)) is [_, ..] awaited)
             return new(
                 OutageCause.RecoveryWait,
-                $"recovery waits up to {RecoveryTimeout.TotalSeconds:0} s for {List(awaited)}, because {List(holders.Except(awaited))} restarted and may have lost writes",
-                $"start {List(awaited)}, or end the wait at that risk with `failover failover`"
+                $"recovery is waiting up to {RecoveryTimeout.TotalSeconds:0} s for {List(awaited)}, because {List(holders.Except(awaited))} restarted and may have lost writes",
+                $"start {List(awaited)}, or accept that risk and skip the wait with `failover failover`"
             );
         return new(
             OutageCause.NoPrimary,
@@ -145,7 +149,7 @@ internal sealed record Evidence(
     private string HowToReplace(PartitionId partition, View view, NodeId[] holders)
     {
         if (holders is [])
-            return $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is gone for good, run `{FailoverCommand(" --accept-data-loss")}`";
+            return $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is permanently lost, run `{FailoverCommand(" --accept-data-loss")}`";
         var fit = Array.FindAll(
             holders,
             node =>
@@ -165,7 +169,7 @@ internal sealed record Evidence(
         : State!.Site is null
             ? new(
                 OutageCause.SiteUnpaired,
-                "this site does not know yet which site is active",
+                "this site does not yet know which site is active",
                 "start the other site, and check failover.site.follow"
             )
         : new(
@@ -192,17 +196,17 @@ internal sealed record Evidence(
             ),
             Obstacle.Stalled => new(
                 OutageCause.Stalled,
-                $"writes do not commit on the primary {node}{Trouble(primary)}",
+                $"writes are not committing on the primary {node}{Trouble(primary)}",
                 CheckReplication(view)
             ),
             Obstacle.TooFewInSync => new(
                 OutageCause.MinInSync,
-                $"writes are refused, because only {Are([.. view.InSync.Select(r => r.Node)])} in sync and min-in-sync requires more",
+                $"writes are rejected because only {Are([.. view.InSync.Select(r => r.Node)])} in sync and min-in-sync requires more",
                 HowToAddReplica(view)
             ),
             Obstacle.Full => new(
                 OutageCause.Full,
-                $"the store is full on {node}, so writes that add data are refused",
+                $"the store is full on {node}, so writes that add data are rejected",
                 "delete keys, or give every data node more memory"
             ),
             _ => null,

@@ -21,17 +21,17 @@ internal static class LostData
         if (lost.Length == 0)
             return null;
         var away = reports.Where(r => r.Report is null).Select(r => r.Replica.Node).Order().ToArray();
-        var came = $"{string.Join(" and ", lost)} came back without the data";
+        var came = $"{string.Join(" and ", lost)} restarted without the data";
         return away.Length == 0
             ? new(
                 OutageCause.DataLost,
                 $"no copy of its data is left, {came}",
-                "to begin anew, accept the loss with failover --accept-data-loss"
+                "to start empty, accept the loss with `failover failover --accept-data-loss`"
             )
             : new(
                 OutageCause.DataLost,
                 $"{came}, and {string.Join(" and ", away)} cannot be reached",
-                "start the latter, or accept the loss with failover --accept-data-loss"
+                "start the unreachable nodes, or accept the loss with `failover failover --accept-data-loss`"
             );
     }
 

@@ -323,13 +323,13 @@ internal sealed class NodePicture
         {
             var answering = state.Voters.Count(v => Lives(v));
             var verb = answering == 1 ? "answers" : "answer";
-            problems.Add($"{answering} of {state.Voters.Length} voters {verb}: no write is accepted");
+            problems.Add($"{answering} of {state.Voters.Length} voters {verb}: no writes are accepted");
         }
 
         foreach (var node in _parts.Directory.Nodes.Keys.Order())
         {
             if (_parts.Sights.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
-                problems.Add($"no heartbeat of {node} was heard yet: can its heartbeat port be reached?");
+                problems.Add($"no heartbeat of {node} has been received yet: is its heartbeat port reachable?");
         }
 
         if (_parts.Board.Ailment is { } ailment)

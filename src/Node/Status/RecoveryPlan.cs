@@ -20,21 +20,21 @@ internal sealed record RecoveryPlan(
     public static Refusal NotNeeded { get; } =
         new(
             RefusalReason.Conflict,
-            "a majority of the voters answers, so no recovery is needed; use `failover node remove` for dead nodes"
+            "a majority of the voters is reachable, so no recovery is needed; use `failover node remove` for dead nodes"
         );
 
     public static ServiceAnswer<RecoveryPlan> Of(NodeParts parts)
     {
         var state = new[] { parts.Knowledge.State, parts.Remembered }.MaxBy(known => known?.Version);
         var obstacle =
-            state is null ? $"{parts.Self} does not remember a formation; use another node, or import a backup"
+            state is null ? $"{parts.Self} has no stored formation state; use another node, or import a backup"
             : parts.Directory.Find(parts.Self) is not { HasData: true } ? $"{parts.Self} holds no data; use a data node"
             : !parts.IsDurable
                 ? $"{parts.Self} keeps its data only in memory, and a recovery restarts it; export its replica, and import that into a new formation"
             : state.Site is not null
                 ? "this formation is one of two sites; let the other site take over, and set this one up again"
             : parts.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
-                ? $"the clock of {parts.Self} is not set, and the new fencing tokens come from it"
+                ? $"the clock of {parts.Self} is not set, and new fencing tokens are derived from it"
             : null;
         if (obstacle is not null)
             return new Refusal(RefusalReason.Conflict, obstacle);

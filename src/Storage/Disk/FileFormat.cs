@@ -50,11 +50,11 @@ internal static class FileFormat
         var isNamed = number > Legacy && !release.IsEmpty && !release.ContainsAnyExceptInRange((byte)'+', (byte)'z');
         throw new UnknownFormatException(
             path,
-            $"in format {number}: start {(isNamed ? $"release {Encoding.ASCII.GetString(release)} or a later one" : "that one")}"
+            $"in format {number}: start {(isNamed ? $"release {Encoding.ASCII.GetString(release)} or later" : "that version")}"
         );
     }
 }
 
 /// <summary>The file is intact, but this release cannot read it. It must not be moved or changed.</summary>
 internal sealed class UnknownFormatException(string path, string what)
-    : StorageException("read", path, $"another version of the program wrote it, {what}");
+    : StorageException("read", path, $"it was written by another version of the program, {what}");

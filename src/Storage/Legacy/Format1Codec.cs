@@ -53,7 +53,7 @@ internal static class Format1Codec
             3 => new Command.Update([
                 .. reader.ReadMany(r => KeyValuePair.Create<Bytes, Bytes>(r.ReadFirstString(), r.ReadFirstString())),
             ]),
-            _ => throw new InvalidDataException($"an unknown kind of record ({lead})"),
+            _ => throw new InvalidDataException($"unknown record kind ({lead})"),
         };
         return new LogEntry(position, command, session);
     }
@@ -100,6 +100,6 @@ internal static class Format1Codec
             4 => CommandResult.NotFound.Instance,
             5 => new CommandResult.VersionMismatch(reader.Read7BitEncodedInt64()),
             6 => CommandResult.SessionExpired.Instance,
-            var kind => throw new InvalidDataException($"an unknown kind of result ({kind})"),
+            var kind => throw new InvalidDataException($"unknown result kind ({kind})"),
         };
 }

@@ -65,7 +65,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
         var sessions = ImmutableArray.CreateBuilder<SessionRecord>();
         var at = Position.Zero;
         if (file.Length < FileFormat.MagicBytes || reader.ReadUInt64() != SnapshotMagic)
-            throw new CorruptFileException(path, 0, "does not begin as a snapshot does");
+            throw new CorruptFileException(path, 0, "has no snapshot header");
         for (var number = 0u; ; number++)
         {
             using var block = new BinaryReader(new MemoryStream(ReadBlock(reader, path, number)));
@@ -76,7 +76,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
                 {
                     case 1:
                         if (new DataId(new Guid(block.ReadExactly(16))) != _data)
-                            throw new CorruptFileException(path, 0, $"is no snapshot of {_data}");
+                            throw new CorruptFileException(path, 0, $"is not a snapshot of {_data}");
                         block.Read7BitEncodedInt64(); // Its own number.
                         _nextFrame = block.Read7BitEncodedInt64();
                         at = block.ReadPosition();
@@ -98,7 +98,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
                             block.Read7BitEncodedInt64()
                         );
                         if (counts != (epochs.Count, entries.Count, sessions.Count) || file.Position != file.Length)
-                            throw new CorruptFileException(path, file.Position, "blocks are missing, or too many");
+                            throw new CorruptFileException(path, file.Position, "wrong number of blocks");
                         return new Snapshot(
                             at,
                             epochs.ToImmutable(),
@@ -106,7 +106,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
                             sessions.ToImmutable()
                         );
                     default:
-                        throw new CorruptFileException(path, file.Position, $"an unknown kind of block ({kind})");
+                        throw new CorruptFileException(path, file.Position, $"unknown block kind ({kind})");
                 }
             }
         }
@@ -116,10 +116,14 @@ internal sealed class Format1Reader(IDisk disk, string directory)
     {
         var (at, length) = (reader.BaseStream.Position, reader.BaseStream.Length);
         if (length - at < 8)
-            throw new CorruptFileException(path, at, "the file ends too early");
+            throw new CorruptFileException(path, at, "unexpected end of file");
         var (size, checksum) = (reader.ReadUInt32(), reader.ReadUInt32());
         if (size == 0 || size > length - at - 8)
-            throw new CorruptFileException(path, at, $"a block of {size} bytes where {length - at - 8} are left");
+            throw new CorruptFileException(
+                path,
+                at,
+                $"block length is {size} bytes, but only {length - at - 8} remain"
+            );
         var content = reader.ReadExactly(size);
         return Checksum.Of(content, number) == checksum
             ? content
@@ -159,7 +163,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
         for (var next = at; next < bytes.Length; next += FrameAlignment)
         {
             if (!isLast || ReadFrameHeader(bytes, next, salt) is { Number: var later } && later > _nextFrame)
-                throw new CorruptFileException(path, at, $"frame {_nextFrame} is damaged, yet more of the log follows");
+                throw new CorruptFileException(path, at, $"frame {_nextFrame} is corrupt, but more of the log follows");
         }
     }
 
@@ -178,7 +182,7 @@ internal sealed class Format1Reader(IDisk disk, string directory)
             return;
         var expected = snapshot.Sequence + _entries.Count + 1;
         if (entry.Sequence != expected)
-            throw new CorruptFileException(path, at, $"entry {entry.Position} where {expected} must follow");
+            throw new CorruptFileException(path, at, $"found entry {entry.Position}, expected {expected}");
         _entries.Add(entry);
     }
 

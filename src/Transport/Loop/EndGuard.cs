@@ -56,8 +56,8 @@ internal static partial class EndGuard
 
         End(
             _unanswered < MaxMissedChecks
-                ? "error: the node did not come to its end in time: the process is ended\n"u8
-                : "error: no work is done here any more: the process is ended\n"u8
+                ? "error: the node did not shut down in time: terminating the process\n"u8
+                : "error: the node has stopped making progress: terminating the process\n"u8
         );
     }
 

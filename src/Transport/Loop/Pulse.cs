@@ -11,13 +11,13 @@ internal static class Pulse
     public static async Task<string?> Missing(ActorSystem system)
     {
         if (system.WhenTerminated.IsCompleted)
-            return "its actors have ended";
+            return "its actors have terminated";
         foreach (var thread in (string[])[LoopDispatcher.Heartbeats, LoopDispatcher.Data])
         {
             var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             LoopDispatcher.LoopOf(system, thread).Post(turn.SetResult);
             if (await Task.WhenAny(turn.Task, Task.Delay(MaxWait)) != turn.Task)
-                return $"its thread for {thread} has done nothing for {MaxWait.TotalSeconds} s";
+                return $"its {thread} thread has made no progress for {MaxWait.TotalSeconds} s";
         }
 
         return null;

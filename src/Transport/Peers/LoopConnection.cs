@@ -213,7 +213,7 @@ internal sealed class LoopConnection : AssociationHandle
 
         // With TLS 1.3 this is the only sign that the peer rejected our certificate.
         if (!HasReceived && !_isClosed)
-            reason ??= "it has not said why. It may not accept this node's certificate: its log tells";
+            reason ??= "no reason was given. It may have rejected this node's certificate: check its log";
         await secured.DisposeAsync().ConfigureAwait(false);
         _loop.Post(() => Close(reason));
     }
@@ -227,7 +227,7 @@ internal sealed class LoopConnection : AssociationHandle
         catch (OutOfMemoryException)
         {
             // Otherwise the node would look healthy while every large message drops the connection.
-            EndGuard.End("error: no memory is left for what another node sends: the process is ended\n"u8);
+            EndGuard.End("error: no memory is left for messages from another node: terminating the process\n"u8);
             throw;
         }
     }

@@ -126,7 +126,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         }
         catch (IOException refused)
         {
-            LogOnce($"{from.Address}", $"a connection from there is refused: {refused.Message}");
+            LogOnce($"{from.Address}", $"an incoming connection was rejected: {refused.Message}");
         }
         catch (SocketException)
         {
@@ -204,7 +204,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                 if (closed.HasReceived)
                     _loggedProblems.TryRemove(peer, out _);
                 if (reason is not null)
-                    LogOnce(peer, $"it has closed the connection: {reason}");
+                    LogOnce(peer, $"it closed the connection: {reason}");
             }
         )
         {

@@ -91,17 +91,17 @@ internal sealed partial class CertificateFile
     private static bool IsUnusable(Exception error) =>
         error is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException;
 
-    [LoggerMessage(1, LogLevel.Information, "{Key}: the renewed certificate is used, valid until {Until:yyyy-MM-dd}")]
+    [LoggerMessage(1, LogLevel.Information, "{Key}: loaded the renewed certificate, valid until {Until:yyyy-MM-dd}")]
     private partial void LogRenewed(string key, DateTime until);
 
     [LoggerMessage(
         2,
         LogLevel.Error,
-        "{Key}: {Path} has changed and cannot be used: {Reason} The former certificate stays"
+        "{Key}: {Path} has changed and cannot be used: {Reason} The previous certificate remains in use"
     )]
     private partial void LogKept(string key, string path, string reason);
 
-    [LoggerMessage(3, LogLevel.Error, "{Key}: the certificate has expired on {Until:yyyy-MM-dd HH:mm}")]
+    [LoggerMessage(3, LogLevel.Error, "{Key}: the certificate expired on {Until:yyyy-MM-dd HH:mm}")]
     private partial void LogExpired(string key, DateTime until);
 }
 

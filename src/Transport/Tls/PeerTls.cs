@@ -98,7 +98,7 @@ internal sealed class PeerTls
         catch (Exception failed)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            var reason = failed is OperationCanceledException ? "it does not answer in TLS" : failed.Message;
+            var reason = failed is OperationCanceledException ? "the TLS handshake timed out" : failed.Message;
             throw new IOException(refusal ?? reason, failed);
         }
 

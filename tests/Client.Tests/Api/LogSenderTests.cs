@@ -36,7 +36,7 @@ public sealed class LogSenderTests
 
         Assert.Equal(2, sender.Accepted);
         Assert.Equal(
-            "failover: too much waits; it is tried again until the events are accepted\n",
+            "failover: too much waits; retrying until the events are accepted\n",
             error.ToString().ReplaceLineEndings("\n")
         );
     }

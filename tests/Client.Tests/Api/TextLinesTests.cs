@@ -33,11 +33,7 @@ public sealed class TextLinesTests
         var lines = await Read([.. "a\n"u8, .. Encoding.Latin1.GetBytes("Núñez\n"), .. "ñ"u8]);
 
         Assert.Equal(
-            [
-                new(1, "a"),
-                new(2, "", "this is not UTF-8 but probably Windows-1252: 'Núñez'; save it as UTF-8"),
-                new(3, "ñ"),
-            ],
+            [new(1, "a"), new(2, "", "invalid UTF-8, probably Windows-1252: 'Núñez'; save it as UTF-8"), new(3, "ñ")],
             lines
         );
     }
@@ -45,7 +41,7 @@ public sealed class TextLinesTests
     [Fact]
     public async Task Utf_16_without_its_mark_is_not_taken_for_text() =>
         Assert.StartsWith(
-            "there is a character U+0000",
+            "found a NUL character (U+0000)",
             (await Read(Encoding.Unicode.GetBytes("a=1\n")))[0].Problem,
             StringComparison.Ordinal
         );

@@ -162,7 +162,7 @@ public sealed class BackupCommandsTests : IDisposable
     [InlineData("""{"key":"a","value":1,"expiresAt":"x"}""", "\"expiresAt\" must be a Unix time in milliseconds")]
     [InlineData("""{"key":"a","value":1,"type":"x"}""", "\"type\" must be string, hash, list, set, zset or stream")]
     [InlineData("""{"key":"a","value":1,"type":"set"}""", "the \"value\" of a set must be an array")]
-    [InlineData("""{"key":"a","value":1,"value":2}""", "a field is given twice")]
+    [InlineData("""{"key":"a","value":1,"value":2}""", "duplicate field")]
     [InlineData(
         """{"key":"a","value":1,"tll":9}""",
         """unknown field "tll" (--ignore-unknown-fields imports the line without it)"""
@@ -228,7 +228,7 @@ public sealed class BackupCommandsTests : IDisposable
         );
 
         (await CommandRun.AgainstAsync(node, "import", file)).Fails(
-            "key 'ä': the data takes all its memory; not all of the map is written: import it again"
+            "key 'ä': the data takes all its memory; the import is incomplete: run it again"
         );
     }
 }

@@ -43,7 +43,7 @@ public sealed class GateCommandTests
             script,
         ]);
 
-        Assert.Equal((7, "failover: app1 has lost the role: ending sh\n"), (run.ExitCode, run.Error));
+        Assert.Equal((7, "failover: app1 has lost the role: stopping sh\n"), (run.ExitCode, run.Error));
         Assert.Equal("app1 2\n", await File.ReadAllTextAsync(began));
     }
 
@@ -120,7 +120,10 @@ public sealed class GateCommandTests
         var run = await CommandRun.OfAsync(["gate", "--endpoint", $"{other.Endpoint}"]);
 
         Assert.Equal(
-            (0, $"failover: waiting for {other.Endpoint.Authority}, which answers 404, as no node does\n"),
+            (
+                0,
+                $"failover: waiting for {other.Endpoint.Authority}, which returned HTTP 404 and does not appear to be a node\n"
+            ),
             (run.ExitCode, run.Error)
         );
     }
@@ -142,7 +145,7 @@ public sealed class GateCommandTests
 
         Assert.Equal(0, run.ExitCode);
         Assert.Matches(
-            $@"\A(failover: waiting for {node.Endpoint.Authority}, which does not answer: .+\n)+\z",
+            $@"\A(failover: waiting for {node.Endpoint.Authority}, which is not responding: .+\n)+\z",
             run.Error
         );
         Assert.Distinct(run.Error.Split('\n'));
@@ -154,7 +157,7 @@ public sealed class GateCommandTests
         await using var node = await FakeNode.StartAsync(request => Answer(request, Primary(2), ended: 1));
 
         (await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}", "--", "wroker"])).Fails(
-            "there is no program \"wroker\""
+            "program \"wroker\" not found"
         );
     }
 
@@ -163,7 +166,10 @@ public sealed class GateCommandTests
     {
         var run = await CommandRun.OfAsync(["gate", "-e", "127.0.0.1:1", "-e", "127.0.0.1:2"]);
 
-        Assert.Equal((2, "failover: name this node alone: --endpoint URL\n"), (run.ExitCode, run.Error));
+        Assert.Equal(
+            (2, "failover: specify exactly one endpoint, this node's: --endpoint URL\n"),
+            (run.ExitCode, run.Error)
+        );
     }
 
     /// <summary>Neither gone nor a zombie.</summary>

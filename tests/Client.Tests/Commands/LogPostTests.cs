@@ -44,8 +44,8 @@ public sealed class LogPostTests
 
         var (exitCode, output, error) = await EndAsync(post);
         Assert.Equal((1, "3 accepted\n"), (exitCode, output));
-        Assert.Contains("failover: line 2 is not accepted: it is bad\n", error, StringComparison.Ordinal);
-        Assert.Contains("failover: line 4 is not accepted: this is not UTF-8", error, StringComparison.Ordinal);
+        Assert.Contains("failover: line 2 was rejected: it is bad\n", error, StringComparison.Ordinal);
+        Assert.Contains("failover: line 4 was rejected: invalid UTF-8", error, StringComparison.Ordinal);
         Assert.EndsWith("failover: 2 not accepted\n", error, StringComparison.Ordinal);
     }
 

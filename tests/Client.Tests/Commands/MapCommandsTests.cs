@@ -79,8 +79,8 @@ public sealed class MapCommandsTests
         var answers = new Queue<FakeAnswer>([FakeAnswer.Problem(404, "no such key", "not-found"), new(404, "<html>")]);
         await using var node = await FakeNode.StartAsync(_ => answers.Dequeue());
 
-        (await CommandRun.AgainstAsync(node, command, "k")).Fails("there is no key 'k'");
-        (await CommandRun.AgainstAsync(node, command, "k")).Fails($"{node.Endpoint}kv-store/v1/kv/k answered HTTP 404");
+        (await CommandRun.AgainstAsync(node, command, "k")).Fails("key 'k' not found");
+        (await CommandRun.AgainstAsync(node, command, "k")).Fails($"{node.Endpoint}kv-store/v1/kv/k returned HTTP 404");
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class MapCommandsTests
     [Theory]
     [InlineData("id=1\nname\n", ":2: expected key=value but found 'name'; nothing was applied")]
     [InlineData("\n# x\n=5", ":3: expected key=value but found '=5'; nothing was applied")]
-    [InlineData("a=1\nb=2\na=3", ":3: key 'a' is given twice; nothing was applied")]
+    [InlineData("a=1\nb=2\na=3", ":3: duplicate key 'a'; nothing was applied")]
     public async Task A_malformed_file_changes_nothing_and_the_line_is_named(string text, string problem)
     {
         using var directory = new TemporaryDirectory();

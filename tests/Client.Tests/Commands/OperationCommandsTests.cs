@@ -53,7 +53,7 @@ public sealed class OperationCommandsTests
         (await CommandRun.AgainstAsync(node, "voters", "list")).Succeeds(
             """
             app1
-            the list is changing: until then a majority of the former one (app1, app2) is needed, too
+            a voter change is in progress: a majority of the previous voters (app1, app2) is also required
             """
         );
     }
@@ -65,6 +65,6 @@ public sealed class OperationCommandsTests
         await using var node = await FakeNode.StartAsync(_ => answers.Dequeue());
 
         (await CommandRun.AgainstAsync(node, "failover")).Fails("app2 lacks 3 writes");
-        (await CommandRun.AgainstAsync(node, "failover")).Fails($"{node.Endpoint}failover answered HTTP 500");
+        (await CommandRun.AgainstAsync(node, "failover")).Fails($"{node.Endpoint}failover returned HTTP 500");
     }
 }

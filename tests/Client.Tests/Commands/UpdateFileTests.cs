@@ -73,7 +73,7 @@ public sealed class UpdateFileTests
         await using var node = await FakeNode.StartAsync(Written);
 
         (await CommandRun.AgainstAsync(node, "update", "--file", file)).Fails(
-            $"{file}:2: this is not UTF-8 but probably Windows-1252: 'name=Paola Núñez'; save it as UTF-8; nothing was applied"
+            $"{file}:2: invalid UTF-8, probably Windows-1252: 'name=Paola Núñez'; save it as UTF-8; nothing was applied"
         );
 
         Assert.Empty(node.Requests);

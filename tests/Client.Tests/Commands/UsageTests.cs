@@ -11,12 +11,12 @@ public sealed class UsageTests
     [InlineData("unknown command 'shw'; did you mean show?", "failover cluster --help", "cluster", "shw")]
     [InlineData("unknown option '--jsn'; did you mean --json?", "failover status --help", "status", "--jsn")]
     [InlineData(
-        "--json belongs behind the command: failover COMMAND --json",
+        "--json must come after the command: failover COMMAND --json",
         "failover status --help",
         "--json",
         "status"
     )]
-    [InlineData("there is nothing to do with 'x'", "failover put --help", "put", "k", "v", "x")]
+    [InlineData("unexpected argument 'x'", "failover put --help", "put", "k", "v", "x")]
     [InlineData("Required command was not provided.", "failover maintenance --help", "maintenance")]
     [InlineData("Required command was not provided.", "failover --help")]
     [InlineData("Required argument 'VALUE' missing for command: 'put'.", "failover put --help", "put", "k")]

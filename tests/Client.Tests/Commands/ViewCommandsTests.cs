@@ -27,7 +27,7 @@ public sealed class ViewCommandsTests
         (await CommandRun.AgainstAsync(node, "status")).Succeeds(
             """
             formation 3f2a77c0 · version 12 · monitor monitor1 · primary app1 (epoch 3)
-            no answer from app2
+            no response from app2
             Node      Roles    Reported  Assigned            Epoch  Position  Lag  Heartbeat  Reachability  HTTP
             monitor1  monitor  -         -                   -      -         -    3 ms       reachable     http://127.0.0.1:8080
             app1      data     primary   primary             3      3:120     0    13 ms      reachable     http://127.0.0.1:8081
@@ -47,7 +47,7 @@ public sealed class ViewCommandsTests
         );
 
         Assert.Equal(
-            "partition 0 has no primary: no writes are accepted there",
+            "partition 0 has no primary and accepts no writes",
             (await CommandRun.AgainstAsync(node, "status")).Out.Split('\n')[1].TrimEnd()
         );
     }
@@ -70,7 +70,7 @@ public sealed class ViewCommandsTests
         (await CommandRun.AgainstAsync(node, "status")).Succeeds(
             """
             no formation yet · version 1 · monitor none · partition 0: primary app1 (epoch 1) · partition 1: primary none (epoch 2) · automatic failover PAUSED
-            partition 1 has no primary: no writes are accepted there
+            partition 1 has no primary and accepts no writes
             partition 1 is starting
             alarm: partition 0 failed over 4 times by itself within an hour
             Node  Roles  Partition  Reported  Assigned  Epoch  Position  Lag  Heartbeat  Reachability  HTTP
@@ -156,7 +156,11 @@ public sealed class ViewCommandsTests
         var run = await CommandRun.AgainstAsync(node, "status");
 
         Assert.Equal(1, run.ExitCode);
-        Assert.StartsWith($"failover: {node.Endpoint}cluster sent what ", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"failover: {node.Endpoint}cluster sent an unexpected response",
+            run.Error,
+            StringComparison.Ordinal
+        );
         Assert.Single(run.Error.TrimEnd().Split('\n'));
     }
 }

@@ -121,7 +121,7 @@ public sealed class FormationPlanTests
 
         var failure = Assert.Throws<CommandException>(() => FormationPlan.Make(new(Nodes: 3), former));
 
-        Assert.StartsWith("--nodes 3 does not fit", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("--nodes 3 does not match", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => UpAsync(Obedient));
 
-        Assert.StartsWith("a formation already runs in ", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("a formation is already running in ", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         );
         (await CommandRun.OfAsync(["down"], _directory.Path)).Succeeds("nothing was running");
         (await CommandRun.OfAsync(["status"], _directory.Path)).Fails(
-            "no node of this formation runs; start it with: failover up"
+            "no node of this formation is running; start it with: failover up"
         );
     }
 
@@ -139,7 +139,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
                 $$"""{"nodes":[{"name":"app1","roles":["data"],"http":"http://h:1","pid":{{stranger.Id}}}],"settings":[]}"""
             );
 
-            (await CommandRun.OfAsync(["kill", "app1"], _directory.Path)).Fails("app1 does not run");
+            (await CommandRun.OfAsync(["kill", "app1"], _directory.Path)).Fails("app1 is not running");
             (await CommandRun.OfAsync(["kill", "app3"], _directory.Path)).Fails(
                 "no node 'app3' in this formation; it has app1"
             );
@@ -165,7 +165,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
             _local.WaitAsync(client, formation.Nodes, _ => true, default)
         );
 
-        Assert.StartsWith("monitor1 ended while starting; ", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("monitor1 exited during startup; ", failure.Message, StringComparison.Ordinal);
         Assert.EndsWith("monitor1.log:\ndisk full", failure.Message, StringComparison.Ordinal);
     }
 

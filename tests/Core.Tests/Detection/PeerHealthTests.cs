@@ -138,7 +138,7 @@ public sealed class PeerHealthTests
         Spelled.Equal(
             [
                 "last heartbeat of b is 300 ms old (6 missed, φ 99.0)",
-                "the cluster's failure detector calls b unreachable",
+                "the cluster's failure detector reports b as unreachable",
                 "the watched actor of b terminated",
             ],
             After(200).Evidence

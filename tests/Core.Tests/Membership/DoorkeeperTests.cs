@@ -111,7 +111,7 @@ public sealed class DoorkeeperTests : DoorkeeperStories
 
         var said = Said(Greets(Process(C) with { Formation = Other }));
 
-        Assert.Contains("does not know where it belongs", said.Single(), StringComparison.Ordinal);
+        Assert.Contains("cannot determine which formation to join", said.Single(), StringComparison.Ordinal);
         After(10_000);
         Assert.False(Door.TakesPart);
     }
@@ -126,7 +126,7 @@ public sealed class DoorkeeperTests : DoorkeeperStories
         var effects = Greets(older);
 
         Assert.Equal(
-            ["a refuses b at at-b: its release speaks protocol level 0 at most, and the formation is at level 1"],
+            ["a refuses b at at-b: its release supports protocol level 0 at most, but the formation is at level 1"],
             Said(effects)
         );
         Assert.Empty(effects.OfType<DoorEffect.Met>());

@@ -89,11 +89,11 @@ public sealed class NamesakeTests : DoorkeeperStories
 
         var said = Said(Greets(Process(B), InUse));
 
-        Assert.Contains(said, s => s.StartsWith("a stays out", StringComparison.Ordinal));
+        Assert.Contains(said, s => s.StartsWith("a will not join", StringComparison.Ordinal));
         After(60_000);
         Assert.True(Door.StaysOut);
         Assert.False(Door.TakesPart);
-        Assert.StartsWith("a stays out", Door.Refusals[0], StringComparison.Ordinal);
+        Assert.StartsWith("a will not join", Door.Refusals[0], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -84,7 +84,7 @@ public sealed class ReplicaStationTests : IReplicaHost
 
         _station.Tell(ReplicaInput.DeadlineReached.Instance);
 
-        Assert.Equal("its disk does not answer", _board.Of(P0)!.Trouble);
+        Assert.Equal("its disk is not responding", _board.Of(P0)!.Trouble);
         Assert.Equal(Now - DiskSilentFor, _board.Of(P0)!.ActiveAt);
     }
 

@@ -72,7 +72,7 @@ public sealed class FencingTests : ReplicaStories
         Acks(ReplicaB, 2, epoch: 2);
 
         Spelled.Equal(
-            [Refused(7, RefusalKind.Conflict, "the service's term in epoch 1 is over: epoch 2 has begun")],
+            [Refused(7, RefusalKind.Conflict, "the service's term in epoch 1 is over: the current epoch is 2")],
             Step(new ReplicaInput.Write(new(7), new Command.Delete("k"), null, new(1)))
         );
         Spelled.Equal(

@@ -5,7 +5,7 @@ namespace Failover.Core.Tests.Replication;
 /// <summary>The set that acknowledges always contains the register's in-sync set.</summary>
 public sealed class InSyncTests : ReplicaStories
 {
-    private const string Silent = "b did not answer for 500 ms";
+    private const string Silent = "b did not respond for 500 ms";
 
     [Fact]
     public void A_replica_that_caught_up_is_proposed_and_waited_for_from_that_moment_on()

@@ -61,7 +61,7 @@ public sealed class RefusalTests : ReplicaStories
         Flushes();
         Writes(8);
 
-        Spelled.Equal([Refused(9, RefusalKind.Overloaded, "2 requests wait already")], Writes(9));
+        Spelled.Equal([Refused(9, RefusalKind.Overloaded, "2 requests are already queued")], Writes(9));
 
         Persisted(1, 2);
         Spelled.Equal([], Writes(10));
@@ -74,7 +74,7 @@ public sealed class RefusalTests : ReplicaStories
         GivenPromoting();
         Writes(7);
 
-        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests wait already")], Writes(8));
+        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests are already queued")], Writes(8));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class RefusalTests : ReplicaStories
         Holds(lease: null);
         ReadsKey(7);
 
-        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests wait already")], ReadsKey(8));
+        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests are already queued")], ReadsKey(8));
 
         Spelled.Equal([NotFound(7)], Holds(lease: 300));
         Spelled.Equal([NotFound(9)], ReadsKey(9));
@@ -98,7 +98,7 @@ public sealed class RefusalTests : ReplicaStories
         GivenPromoting();
         ReadsKey(7);
 
-        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests wait already")], ReadsKey(8));
+        Spelled.Equal([Refused(8, RefusalKind.Overloaded, "1 requests are already queued")], ReadsKey(8));
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class RefusalTests : ReplicaStories
         Flushes();
         Persisted(1, 2);
 
-        Spelled.Equal([Refused(8, RefusalKind.Full, "the data takes 0 MiB of memory, and may take 0 MiB")], Writes(8));
+        Spelled.Equal([Refused(8, RefusalKind.Full, "the data uses 0 MiB of memory; the limit is 0 MiB")], Writes(8));
         Spelled.Equal([Found(9, 2)], ReadsKey(9));
 
         Spelled.Equal([ScheduleFlush], Step(new ReplicaInput.Write(new(10), new Command.Delete("k"), null)));

@@ -163,7 +163,7 @@ public sealed class SwitchoverTests : ReplicaStories
     {
         GivenPrimary(ReplicaB);
 
-        Spelled.Equal([Conflicts("a is the primary already")], SwitchesOver(9, A));
+        Spelled.Equal([Conflicts("a is already the primary")], SwitchesOver(9, A));
         Spelled.Equal([Conflicts("c is not in sync")], SwitchesOver(9, C));
         Assert.Equal(ReplicaRole.Primary, Replica.Role);
     }
@@ -240,7 +240,7 @@ public sealed class SwitchoverTests : ReplicaStories
 
         Spelled.Equal(
             [
-                Conflicts("the switchover was called off: b did not catch up within 5 s"),
+                Conflicts("the switchover was aborted: b did not catch up within 5 s"),
                 Became(ReplicaRole.Primary, 1),
                 ScheduleFlush,
                 NotFound(10),
@@ -260,7 +260,7 @@ public sealed class SwitchoverTests : ReplicaStories
         Spelled.Equal(
             [
                 Created(7, 2),
-                Conflicts("the switchover was called off: b fell out of sync"),
+                Conflicts("the switchover was aborted: b fell out of sync"),
                 Became(ReplicaRole.Primary, 1),
             ],
             Sees(ViewOf(1, ReplicaA))
@@ -276,7 +276,7 @@ public sealed class SwitchoverTests : ReplicaStories
 
         Spelled.Equal(
             [
-                Conflicts("the switchover was called off: b is in maintenance"),
+                Conflicts("the switchover was aborted: b is in maintenance"),
                 Became(ReplicaRole.Primary, 1),
                 ScheduleFlush,
             ],
@@ -293,7 +293,7 @@ public sealed class SwitchoverTests : ReplicaStories
         SwitchesOver(9);
 
         Spelled.Equal(
-            [Conflicts("the switchover was called off: no majority"), Became(ReplicaRole.Primary, 1)],
+            [Conflicts("the switchover was aborted: no majority"), Became(ReplicaRole.Primary, 1)],
             Ended(ToB, new ProposalOutcome.Unknown("no majority"))
         );
         Spelled.Equal(
@@ -310,7 +310,7 @@ public sealed class SwitchoverTests : ReplicaStories
 
         Spelled.Equal(
             [
-                Conflicts("another change of primary came first"),
+                Conflicts("another primary change happened first"),
                 Became(ReplicaRole.Joining, 2),
                 AttachTo(C, 2, Pos(1, 1), Starts(1, 1)),
             ],
@@ -340,7 +340,7 @@ public sealed class SwitchoverTests : ReplicaStories
 
         Spelled.Equal([], Ended(ToB, new ProposalOutcome.Refused("partition 0 is in epoch 2, not 1")));
 
-        Assert.Contains(Conflicts("another change of primary came first"), Sees(ViewOf(2, ReplicaC)));
+        Assert.Contains(Conflicts("another primary change happened first"), Sees(ViewOf(2, ReplicaC)));
     }
 
     [Fact]
@@ -353,7 +353,7 @@ public sealed class SwitchoverTests : ReplicaStories
         Spelled.Equal(
             [
                 Noted("fenced by epoch 2: no longer primary"),
-                Conflicts("the switchover was called off: fenced by epoch 2"),
+                Conflicts("the switchover was aborted: fenced by epoch 2"),
                 NotPrimary(7),
                 Became(ReplicaRole.Joining, 1),
             ],
@@ -368,7 +368,7 @@ public sealed class SwitchoverTests : ReplicaStories
         SwitchesOver(9);
 
         Assert.Contains(
-            Conflicts("the switchover was called off: I/O error"),
+            Conflicts("the switchover was aborted: I/O error"),
             Step(new ReplicaInput.StorageFailed("I/O error"))
         );
     }

@@ -30,7 +30,7 @@ public sealed class TimeoutTests : ReplicaStories
         for (var i = 0; i < 4; i++)
             After(100);
 
-        Spelled.Equal([Propose(Remove(ReplicaB, "b did not answer for 500 ms"))], After(100));
+        Spelled.Equal([Propose(Remove(ReplicaB, "b did not respond for 500 ms"))], After(100));
     }
 
     [Fact]
@@ -44,8 +44,8 @@ public sealed class TimeoutTests : ReplicaStories
         Acks(ReplicaB, 2);
 
         Spelled.Equal([Send(B, Replicate(1, Pos(1, 2), [], 1, confirm: true))], After(99));
-        Assert.DoesNotContain(Propose(Remove(ReplicaB, "b did not answer for 500 ms")), After(400));
-        Assert.Contains(Propose(Remove(ReplicaB, "b did not answer for 500 ms")), After(1));
+        Assert.DoesNotContain(Propose(Remove(ReplicaB, "b did not respond for 500 ms")), After(400));
+        Assert.Contains(Propose(Remove(ReplicaB, "b did not respond for 500 ms")), After(1));
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class TimeoutTests : ReplicaStories
         GivenPrimary(ReplicaB);
         After(1_000);
 
-        Spelled.Equal([Propose(Remove(ReplicaB, "b did not answer for 500 ms"))], After(500));
+        Spelled.Equal([Propose(Remove(ReplicaB, "b did not respond for 500 ms"))], After(500));
         Assert.Null(Replica.NextDeadline);
     }
 
@@ -124,7 +124,7 @@ public sealed class TimeoutTests : ReplicaStories
             Acks(ReplicaB, 1);
         }
 
-        Assert.Contains(Propose(Remove(ReplicaB, "b does not take the entries behind 1")), After(100));
+        Assert.Contains(Propose(Remove(ReplicaB, "b is not accepting entries after 1")), After(100));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class TimeoutTests : ReplicaStories
             Attaches(ReplicaB, Pos(1, 1), Starts(1, 1));
         }
 
-        Assert.Contains(Propose(Remove(ReplicaB, "b does not take the entries behind 1")), After(100));
+        Assert.Contains(Propose(Remove(ReplicaB, "b is not accepting entries after 1")), After(100));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class TimeoutTests : ReplicaStories
 
         for (var asked = 0; asked < 24; asked++)
             Spelled.Equal([Send(B, Replicate(1, Pos(1, 1), [], 1, confirm: true))], After(100));
-        Assert.Contains(Propose(Remove(ReplicaB, "b did not answer for 2500 ms")), After(100));
+        Assert.Contains(Propose(Remove(ReplicaB, "b did not respond for 2500 ms")), After(100));
     }
 
     [Fact]

@@ -143,7 +143,7 @@ public sealed class SiteKeeperTests
         Given("b", Following);
         Other(askedAt: 0, Active);
 
-        Assert.Equal("site a is active and answers: let it hand over instead", _keeper.WhyNotTakeOver(_now));
+        Assert.Equal("site a is active and reachable: use a handover instead", _keeper.WhyNotTakeOver(_now));
     }
 
     [Fact]

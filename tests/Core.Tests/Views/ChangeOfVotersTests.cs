@@ -54,7 +54,7 @@ public sealed class ChangeOfVotersTests : AcceptorStories
     [Fact]
     public void One_change_at_a_time() =>
         Assert.Equal(
-            new ChangeResult.Refused("another change of the voters is not over yet"),
+            new ChangeResult.Refused("another voter change is still in progress"),
             new Change.RemoveVoter(A).ApplyTo(Joint, SignedByM)
         );
 

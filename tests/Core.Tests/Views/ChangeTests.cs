@@ -32,7 +32,7 @@ public sealed class ChangeTests
 
     [Fact]
     public void A_formation_is_founded_only_once() =>
-        Refuses("the formation exists already", Founding.ApplyTo(State(1, FirstView), SignedByM));
+        Refuses("the formation already exists", Founding.ApplyTo(State(1, FirstView), SignedByM));
 
     [Fact]
     public void Nothing_but_founding_happens_before_a_formation_exists()
@@ -169,7 +169,7 @@ public sealed class ChangeTests
         var joined = Assert.IsType<ChangeResult.Next>(new Change.FinishJoin(C).ApplyTo(joining, SignedByM)).State;
 
         var add = new Change.AddInSync(P0, new(1), ReplicaC);
-        Refuses("the placement has changed meanwhile", add.ApplyTo(joined, SignedByM));
+        Refuses("the placement changed concurrently", add.ApplyTo(joined, SignedByM));
         Assert.IsType<ChangeResult.Next>((add with { PlacedAt = joined.Version }).ApplyTo(joined, SignedByM));
     }
 

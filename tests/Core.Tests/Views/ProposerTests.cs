@@ -219,7 +219,10 @@ public sealed class ProposerTests : ProposerStories
         for (var i = 1; i < 10; i++)
             Spelled.Equal(AskForPromises(i + 1), After(100));
 
-        Spelled.Equal([Ends(new ProposalOutcome.Unknown("no majority of the voters [a, b, c] answers"))], After(100));
+        Spelled.Equal(
+            [Ends(new ProposalOutcome.Unknown("no majority of the voters [a, b, c] is reachable"))],
+            After(100)
+        );
         Assert.Null(NextDeadline);
     }
 
@@ -330,7 +333,7 @@ public sealed class ProposerTests : ProposerStories
         Promises(A, 2, Current, 3);
         Spelled.Equal([], Promises(B, 2, Current, 3));
         Spelled.Equal(
-            [Ends(new ProposalOutcome.Refused("there would be no majority of the voters: [c, m] do not answer"))],
+            [Ends(new ProposalOutcome.Refused("there would be no majority of the voters: [c, m] are unreachable"))],
             After(1_000)
         );
 

@@ -102,7 +102,7 @@ public sealed class VoterTests : VoterStories
         Step(Ask(Round));
 
         Spelled.Equal(
-            [new VoterEffect.Noted("membership", "a votes no more: disk full")],
+            [new VoterEffect.Noted("membership", "a has stopped voting: disk full")],
             Step(new VoterInput.VotesLost("disk full"))
         );
 
@@ -124,7 +124,10 @@ public sealed class VoterTests : VoterStories
         Assert.Empty(Commits(state));
 
         var other = State(9, ViewOf(5, ReplicaB)) with { Formation = new(Guid.Empty) };
-        Assert.Contains("takes no part", Assert.IsType<VoterEffect.Noted>(Assert.Single(Commits(other))).Message);
+        Assert.Contains(
+            "does not participate",
+            Assert.IsType<VoterEffect.Noted>(Assert.Single(Commits(other))).Message
+        );
         Assert.Empty(Commits(other));
         Assert.Equal(3, Voter.State!.Version);
     }

@@ -96,7 +96,7 @@ public sealed class MembershipTests
         await using var formation = await LocalFormation.Start();
         (await formation.Run("put", "color", "green")).Succeeded();
         Assert.Contains(
-            "only live node with the role monitor",
+            "only live node with the monitor role",
             await Refusal("remove", "monitor1"),
             StringComparison.Ordinal
         );

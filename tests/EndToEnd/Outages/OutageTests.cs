@@ -57,7 +57,7 @@ public sealed class OutageTests(ITestOutputHelper output)
         {
             write = formation.Put("k", "v");
             await InTime(formation, "stalled", Entry, standby, primary);
-            await formation.Explains("stalled", $"writes do not commit on the primary {primary}", Entry);
+            await formation.Explains("stalled", $"writes are not committing on the primary {primary}", Entry);
         }
 
         Assert.Equal(HttpStatusCode.Created, await write);
@@ -93,7 +93,7 @@ public sealed class OutageTests(ITestOutputHelper output)
         await InTime(formation, "no-reply", Entry);
         await formation.Explains(
             "no-reply",
-            $"{primary} sends heartbeats but does not answer reads from {Entry}",
+            $"{primary} sends heartbeats but is not responding to reads from {Entry}",
             Entry
         );
         Assert.Equal(503, (await formation.Get(Entry, "/readiness")).Status);

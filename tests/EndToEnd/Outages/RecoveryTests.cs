@@ -53,7 +53,12 @@ public sealed class RecoveryTests
         await formation.UntilOutage("recovery-wait", Entry);
         if (isCutShort)
         {
-            await formation.Explains("recovery-wait", $"recovery waits up to {seconds} s for {intact}", Entry, damaged);
+            await formation.Explains(
+                "recovery-wait",
+                $"recovery is waiting up to {seconds} s for {intact}",
+                Entry,
+                damaged
+            );
             (await formation.Run("failover")).Succeeded();
         }
 

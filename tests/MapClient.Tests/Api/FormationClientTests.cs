@@ -150,7 +150,7 @@ public sealed class FormationClientTests
         var failure = await Assert.ThrowsAsync<MapException>(() => client.SendAsync(Write, default));
 
         Assert.Equal(
-            $"no node answers: http://127.0.0.1:{one.Port} (Connection refused), http://127.0.0.1:{other.Port} (Connection refused)",
+            $"no node responded: http://127.0.0.1:{one.Port} (Connection refused), http://127.0.0.1:{other.Port} (Connection refused)",
             failure.Message
         );
     }

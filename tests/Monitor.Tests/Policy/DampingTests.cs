@@ -35,7 +35,7 @@ public sealed class DampingTests : PolicyStories
 
         var late = Assert.IsType<Change.Promote>(Assert.IsType<PolicyEffect.Propose>(Assert.Single(After(1))).Change);
         Assert.Equal(
-            "b failed within 1 s of its promotion: this failover kept 1 s away from the last",
+            "b failed within 1 s of its promotion: this failover was delayed until 1 s after the previous one",
             late.Evidence[^1]
         );
     }

@@ -28,7 +28,16 @@ public sealed class FailoverTests : PolicyStories
         GivenFormation();
 
         Spelled.Equal(
-            [Propose(Promote(ReplicaB, "a was restarted", [], "a runs as incarnation 1 and was not promoted since"))],
+            [
+                Propose(
+                    Promote(
+                        ReplicaB,
+                        "a was restarted",
+                        [],
+                        "a is running as incarnation 1 and has not been promoted since"
+                    )
+                ),
+            ],
             Hears(Report(ReplicaA, ReplicaRole.Candidate))
         );
     }
@@ -37,7 +46,7 @@ public sealed class FailoverTests : PolicyStories
     public void A_primary_that_was_stopped_and_started_again_is_no_failure()
     {
         GivenFormation();
-        const string evidence = "a runs as incarnation 1 and was not promoted since";
+        const string evidence = "a is running as incarnation 1 and has not been promoted since";
         var change = Promote(ReplicaB, "a was stopped and started again", [], evidence);
 
         Spelled.Equal(
@@ -62,7 +71,16 @@ public sealed class FailoverTests : PolicyStories
         Learns(State(1, ViewOf(1, ReplicaA)));
 
         Spelled.Equal(
-            [Propose(Promote(ReplicaA, "a was restarted", [], "a runs as incarnation 1 and was not promoted since"))],
+            [
+                Propose(
+                    Promote(
+                        ReplicaA,
+                        "a was restarted",
+                        [],
+                        "a is running as incarnation 1 and has not been promoted since"
+                    )
+                ),
+            ],
             Hears(Report(ReplicaA, ReplicaRole.Candidate))
         );
     }
@@ -80,7 +98,7 @@ public sealed class FailoverTests : PolicyStories
                         ReplicaA,
                         "b lost its data",
                         [ReplicaB],
-                        $"b reports {NewReplicaB}, the view names {ReplicaB}"
+                        $"b reports {NewReplicaB}, but the view expects {ReplicaB}"
                     )
                 ),
             ],
@@ -112,7 +130,7 @@ public sealed class FailoverTests : PolicyStories
                         ReplicaB,
                         "a hangs",
                         [ReplicaA],
-                        "its replica has done nothing for 3.0 s, though its heartbeat goes on"
+                        "its replica has made no progress for 3.0 s, although its heartbeats continue"
                     )
                 ),
             ],
@@ -132,15 +150,15 @@ public sealed class FailoverTests : PolicyStories
                         ReplicaB,
                         "a hangs",
                         [ReplicaA],
-                        "its replica has done nothing for 3.0 s, though its heartbeat goes on",
-                        "its disk does not answer"
+                        "its replica has made no progress for 3.0 s, although its heartbeats continue",
+                        "its disk is not responding"
                     )
                 ),
             ],
             Hears(
                 With(
                     Report(ReplicaA, ReplicaRole.Primary),
-                    r => r with { Idle = Ms(3_000), Trouble = "its disk does not answer" }
+                    r => r with { Idle = Ms(3_000), Trouble = "its disk is not responding" }
                 )
             )
         );
@@ -357,7 +375,7 @@ public sealed class FailoverTests : PolicyStories
                         ReplicaB,
                         "a is silent",
                         [ReplicaA],
-                        "nothing was heard of a since this watch began more than 2 s ago"
+                        "no heartbeat from a since monitoring began more than 2 s ago"
                     )
                 ),
             ],

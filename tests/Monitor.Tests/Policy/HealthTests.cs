@@ -109,7 +109,7 @@ public sealed class HealthTests : PolicyStories
         FallsIll(ReplicaA, ReplicaRole.Primary);
 
         Spelled.Equal(
-            [Alarm("partition 0: its unhealthy primary stays: b is not in sync")],
+            [Alarm("partition 0: keeping its unhealthy primary: b is not in sync")],
             Step(new PolicyInput.MoveEnded(P0, new(1), "b is not in sync"))
         );
         Assert.Equal(Now + Ms(1_000), NextDeadline);

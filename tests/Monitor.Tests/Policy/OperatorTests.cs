@@ -46,7 +46,7 @@ public sealed class OperatorTests : PolicyStories
             [
                 new PolicyEffect.Refuse(
                     new(5),
-                    "no in-sync replica is alive; accepting data loss would allow one that is not in sync"
+                    "no in-sync replica is alive; accepting data loss would allow an out-of-sync replica"
                 ),
             ],
             Forced(acceptDataLoss: false)
@@ -86,7 +86,7 @@ public sealed class OperatorTests : PolicyStories
             ReplicaA,
             DecisionKind.ForcedInSync,
             Forced(acceptDataLoss: true),
-            "a runs as incarnation 1 and was not promoted since",
+            "a is running as incarnation 1 and has not been promoted since",
             Accepted
         );
     }

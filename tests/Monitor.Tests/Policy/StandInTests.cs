@@ -8,7 +8,7 @@ namespace Failover.Monitor.Tests.Policy;
 public sealed class StandInTests : PolicyStories
 {
     private static readonly PolicyEffect PromotesB = Propose(
-        Promote(ReplicaB, "the process of a is gone", [ReplicaA], "refused", "no Monitor was heard of for 2 s")
+        Promote(ReplicaB, "the process of a is gone", [ReplicaA], "refused", "no Monitor has been seen for 2 s")
     );
 
     public StandInTests() => Given(OptionsOf(B, Mandate.StandIn));
@@ -53,7 +53,7 @@ public sealed class StandInTests : PolicyStories
                         "the process of a is gone",
                         [ReplicaA],
                         "refused",
-                        "a, where the Monitor ran, is down as well"
+                        "a, which ran the Monitor, is also down"
                     )
                 ),
             ],

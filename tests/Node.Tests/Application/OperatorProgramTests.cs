@@ -38,7 +38,7 @@ public sealed class OperatorProgramTests
 
     [Fact]
     public async Task A_run_that_takes_too_long_is_told() =>
-        Assert.Equal("no answer within 0.1 s", await Run(TimeSpan.FromSeconds(0.1), "sleep", "1000"));
+        Assert.Equal("timed out after 0.1 s", await Run(TimeSpan.FromSeconds(0.1), "sleep", "1000"));
 
     [Fact]
     public async Task A_run_is_killed_with_all_that_it_started()
@@ -54,7 +54,7 @@ public sealed class OperatorProgramTests
         SpinWait.SpinUntil(() => File.Exists(pids), Patience);
         await abort.CancelAsync();
 
-        Assert.Equal("ended, because the role was lost meanwhile", await run);
+        Assert.Equal("terminated because the role was lost", await run);
         Assert.All(
             (await File.ReadAllTextAsync(pids)).Trim().Split(),
             pid => Assert.True(SpinWait.SpinUntil(() => !Runs(pid), Patience), pid)
@@ -81,7 +81,7 @@ public sealed class OperatorProgramTests
     [Fact]
     public void A_program_that_is_not_there_is_a_mistake_in_the_settings() =>
         Assert.Equal(
-            "failover.health.command: there is no program \"chek-disk\"",
+            "failover.health.command: program \"chek-disk\" not found",
             Assert.Throws<SettingsException>(() => Program(Patience, "chek-disk")).Message
         );
 

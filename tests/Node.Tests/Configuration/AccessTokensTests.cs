@@ -16,12 +16,12 @@ public sealed class AccessTokensTests : IDisposable
     [Theory]
     [InlineData("shop write", "line 1: expected NAME ROLE TOKEN")]
     [InlineData($"# shops\n\nshop owner {Token}", "line 3: the role must be read, write or admin")]
-    [InlineData("shop write short", "line 1: a token consists of at least 16")]
-    [InlineData($"shop write {Token}ä", "line 1: a token consists of at least 16")]
+    [InlineData("shop write short", "line 1: a token must consist of at least 16")]
+    [InlineData($"shop write {Token}ä", "line 1: a token must consist of at least 16")]
     [InlineData($"shop write \"{Token}\"", "line 1: write the token without quotes")]
-    [InlineData($"shop, write, {Token}", "line 1: a name consists of")]
+    [InlineData($"shop, write, {Token}", "line 1: a name may contain only")]
     [InlineData($"shop write {Token}\r\nbob admin {Token}", "line 2: an earlier line has the same token")]
-    [InlineData("# none yet\n", "has no token")]
+    [InlineData("# none yet\n", "contains no tokens")]
     public void A_malformed_file_stops_the_start_and_no_token_is_quoted(string text, string expected)
     {
         _file.Save(text);

@@ -99,7 +99,7 @@ public sealed class HoconSyntaxTests : IDisposable
     [InlineData("b = [h:1]", "unexpected ':' in the value of b; put the value in double quotes")]
     [InlineData("b = p@ss", "unexpected '@' in the value of b")]
     [InlineData("b = 1 c = 2", "unexpected '=' in the value of b")]
-    [InlineData("b = \"x", "a quote is not closed")]
+    [InlineData("b = \"x", "unterminated quoted string")]
     [InlineData("b = \"C:\\data\"", "unknown escape sequence")]
     [InlineData("b 1\nc = 2", "expected '=' or '{' after b 1")]
     [InlineData("b += x", "+= is not supported")]

@@ -34,7 +34,7 @@ public sealed class SavedFileTests : IDisposable
 
         var refused = Assert.Throws<SettingsException>(() => ConfigurationLoader.Load(_file, []));
 
-        Assert.StartsWith($"{_file}:{line}: this is not UTF-8", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{_file}:{line}: invalid UTF-8", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

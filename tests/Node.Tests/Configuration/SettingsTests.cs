@@ -48,23 +48,20 @@ public sealed class SettingsTests
     }
 
     [Theory]
-    [InlineData("failover.nod=app1", "unknown setting failover.nod; the nearest known one is failover.node")]
-    [InlineData("failover.hearbeat.interval=50ms", "nearest known one is failover.heartbeat.interval")]
-    [InlineData(
-        "failover.http.prot=1",
-        "unknown setting failover.http.prot; the nearest known one is failover.http.port"
-    )]
-    [InlineData("failover.replication={durabilty=disk}", "nearest known one is failover.replication.durability")]
+    [InlineData("failover.nod=app1", "unknown setting failover.nod; did you mean failover.node?")]
+    [InlineData("failover.hearbeat.interval=50ms", "did you mean failover.heartbeat.interval")]
+    [InlineData("failover.http.prot=1", "unknown setting failover.http.prot; did you mean failover.http.port?")]
+    [InlineData("failover.replication={durabilty=disk}", "did you mean failover.replication.durability")]
     [InlineData("failover.replication.sessions=10", "unknown setting failover.replication.sessions")] // Must be equal everywhere.
     public void An_unknown_key_is_refused_with_the_nearest_known_one(string setting, string expected) =>
         Assert.Contains(expected, Refused(setting), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("failover.node=", "failover.node must be set")]
-    [InlineData("failover.node=\"a b\"", "failover.node: \"a b\" is not a node name")]
+    [InlineData("failover.node=\"a b\"", "failover.node: \"a b\" is not a valid node name")]
     [InlineData("failover.voters=[]", "failover.voters must be set")]
     [InlineData("failover.voters=[app2]", "failover.voters [app2] must contain failover.node (app1)")]
-    [InlineData("failover.voters=[app1, app1]", "failover.voters [app1, app1] names a node twice")]
+    [InlineData("failover.voters=[app1, app1]", "failover.voters [app1, app1] contains a duplicate node")]
     [InlineData("failover.data-dir=", "failover.data-dir must be set")]
     [InlineData("failover.partitions=0", "failover.partitions is 0; it must be between 1 and 1024")]
     [InlineData("failover.partitions=many", "failover.partitions cannot be read: ")]
@@ -81,7 +78,10 @@ public sealed class SettingsTests
         "failover.monitor.back-off.max (60000 ms) must not be shorter than failover.monitor.back-off.health (61000 ms)"
     )]
     [InlineData("failover.heartbeat.lease=60ms", "60 ms")]
-    [InlineData("failover.heartbeat.lease=200ms", "failover.heartbeat.lease (200 ms) must be longer than the silence")]
+    [InlineData(
+        "failover.heartbeat.lease=200ms",
+        "failover.heartbeat.lease (200 ms) must be longer than the detection timeout"
+    )]
     [InlineData(
         "failover.replication.durability=tape",
         "failover.replication.durability is \"tape\"; it must be one of disk, memory"
@@ -111,7 +111,7 @@ public sealed class SettingsTests
         "failover.monitor.back-off.max=200ms",
         "failover.monitor.back-off.max (200 ms) must not be shorter than failover.monitor.back-off.min (300 ms)"
     )]
-    [InlineData("akka.cluster.roles=[]", "akka.cluster.roles must name \"data\", \"monitor\" or both")]
+    [InlineData("akka.cluster.roles=[]", "akka.cluster.roles must contain \"data\", \"monitor\" or both")]
     public void A_setting_that_cannot_be_used_is_named_in_one_line_with_its_value_and_its_bounds(
         string setting,
         string expected
@@ -124,9 +124,9 @@ public sealed class SettingsTests
     }
 
     [Theory]
-    [InlineData("failover.voters=[app1", "--set failover.voters=[app1: there is not a ']' for each '['")]
-    [InlineData("failover={node=app1", "--set failover={node=app1: there is not a '}' for each '{'")]
-    [InlineData("failover={node=app1]", "--set failover={node=app1]: there is not a '}' for each '{'")]
+    [InlineData("failover.voters=[app1", "--set failover.voters=[app1: missing ']' for '['")]
+    [InlineData("failover={node=app1", "--set failover={node=app1: missing '}' for '{'")]
+    [InlineData("failover={node=app1]", "--set failover={node=app1]: missing '}' for '{'")]
     public void A_bracket_that_is_not_closed_is_refused(string setting, string expected) =>
         Assert.Equal(expected, Refused(setting));
 
@@ -169,7 +169,7 @@ public sealed class SettingsTests
         ];
 
         Assert.Equal(
-            $"{key} is {host}, where no other node can connect: set akka.remote.dot-netty.tcp.public-hostname to this machine's IP address",
+            $"{key} is {host}, which other nodes cannot connect to: set akka.remote.dot-netty.tcp.public-hostname to this machine's IP address",
             Assert.Throws<SettingsException>(() => Read(settings)).Message
         );
     }

@@ -27,7 +27,7 @@ public sealed class CertificateFileTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.Equal("CN=second.example", Shown(file));
-        Assert.Contains("the renewed certificate is used", Assert.Single(Said()), StringComparison.Ordinal);
+        Assert.Contains("loaded the renewed certificate", Assert.Single(Said()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class CertificateFileTests : IDisposable
             Assert.Equal("CN=first.example", Shown(file));
         }
 
-        Assert.Contains("The former certificate stays", Assert.Single(Said()), StringComparison.Ordinal);
+        Assert.Contains("The previous certificate remains in use", Assert.Single(Said()), StringComparison.Ordinal);
         _authority.Pem(_path, "second.example");
         _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal("CN=second.example", Shown(file));

@@ -193,7 +193,7 @@ public sealed class RouterActorTests : RouterStories
         await Settled();
         Time.Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Equal(new RoutedAnswer.TimedOut("no formation state could be read in time"), await answer);
+        Assert.Equal(new RoutedAnswer.TimedOut("the formation state could not be read in time"), await answer);
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class RouterActorTests : RouterStories
         Time.Advance(TimeSpan.FromMilliseconds(500));
 
         Assert.Equal(
-            new RoutedAnswer.TimedOut("the primary of partition 0, app1 in epoch 4, could not answer in time"),
+            new RoutedAnswer.TimedOut("the primary of partition 0, app1 in epoch 4, did not respond in time"),
             await answer
         );
     }
@@ -224,7 +224,7 @@ public sealed class RouterActorTests : RouterStories
         Replica.ExpectNoMsg(TimeSpan.Zero);
         Time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(new RoutedAnswer.TimedOut("app2 did not answer in time"), await answer);
+        Assert.Equal(new RoutedAnswer.TimedOut("app2 did not respond in time"), await answer);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit2.TestKit
     public void Of_too_many_messages_the_oldest_are_dropped_and_the_log_says_so_once()
     {
         EventFilter
-            .Warning(contains: "the oldest are dropped")
+            .Warning(contains: "dropping the oldest")
             .ExpectOne(() =>
             {
                 Bills([.. Enumerable.Range(1, PrimaryActorProxy.Capacity + 2)]);
@@ -136,7 +136,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit2.TestKit
     {
         Learned(App2, 1);
 
-        EventFilter.Error(contains: "cannot be written").ExpectOne(() => _proxy.Tell(new Unwritable(null)));
+        EventFilter.Error(contains: "cannot be serialized").ExpectOne(() => _proxy.Tell(new Unwritable(null)));
         Bills(1);
 
         _there.ExpectMsg<ActorMessage>();

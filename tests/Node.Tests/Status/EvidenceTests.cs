@@ -20,7 +20,7 @@ public sealed class EvidenceTests : HealthStories
     [InlineData("a b m", "start a, the only node with every acknowledged write; a majority needs 2 of a, b and m")]
     [InlineData(
         "a",
-        "start a, the only node with every acknowledged write; if that data is gone for good, run `failover failover --accept-data-loss`"
+        "start a, the only node with every acknowledged write; if that data is permanently lost, run `failover failover --accept-data-loss`"
     )]
     public void Advice_follows_the_in_sync_set(string down, string advice)
     {
@@ -55,8 +55,8 @@ public sealed class EvidenceTests : HealthStories
         Assert.Equal(
             new(
                 OutageCause.RecoveryWait,
-                "recovery waits up to 30 s for a, because b restarted and may have lost writes",
-                "start a, or end the wait at that risk with `failover failover`"
+                "recovery is waiting up to 30 s for a, because b restarted and may have lost writes",
+                "start a, or accept that risk and skip the wait with `failover failover`"
             ),
             Diagnosis
         );
@@ -100,8 +100,8 @@ public sealed class EvidenceTests : HealthStories
         Reports("a", r => r with { Role = ReplicaRole.Promoting });
         Assert.Equal("a has not completed its promotion", Diagnosis.Reason);
 
-        Reports("a", r => r with { Idle = TimeSpan.FromSeconds(3), Trouble = "its disk does not answer" });
-        Assert.Equal("the primary a hangs (its disk does not answer)", Diagnosis.Reason);
+        Reports("a", r => r with { Idle = TimeSpan.FromSeconds(3), Trouble = "its disk is not responding" });
+        Assert.Equal("the primary a hangs (its disk is not responding)", Diagnosis.Reason);
     }
 
     [Fact]

@@ -18,14 +18,14 @@ public sealed class LostDataTests
     [Fact]
     public void When_all_come_back_without_data_only_a_person_can_go_on() =>
         Assert.Equal(
-            "partition 0: no copy of its data is left, app1 and app2 came back without the data; to begin anew, accept the loss with failover --accept-data-loss",
+            "partition 0: no copy of its data is left, app1 and app2 restarted without the data; to start empty, accept the loss with `failover failover --accept-data-loss`",
             Described(Replica("app1", 9), Replica("app2", 9))
         );
 
     [Fact]
     public void A_node_that_may_still_have_a_copy_is_named() =>
         Assert.Equal(
-            "partition 0: app1 came back without the data, and app2 cannot be reached; start the latter, or accept the loss with failover --accept-data-loss",
+            "partition 0: app1 restarted without the data, and app2 cannot be reached; start the unreachable nodes, or accept the loss with `failover failover --accept-data-loss`",
             Described(Replica("app1", 9))
         );
 

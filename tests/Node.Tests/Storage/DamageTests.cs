@@ -74,7 +74,7 @@ public sealed class DamageTests
 
         var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Directory, Options));
 
-        Assert.Contains("another version of the program wrote it", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("it was written by another version of the program", refused.Message, StringComparison.Ordinal);
         Assert.Equal(files, _disk.List(Directory));
     }
 

@@ -51,8 +51,8 @@ public sealed class EntryCodecTests
     }
 
     [Theory]
-    [InlineData(new byte[] { 9, 1 }, "an unknown kind of record (9)")]
-    [InlineData(new byte[] { 1, 200, 1, 65 }, "a record that ends too early")]
+    [InlineData(new byte[] { 9, 1 }, "unknown record kind (9)")]
+    [InlineData(new byte[] { 1, 200, 1, 65 }, "truncated record")]
     public void Bytes_that_are_no_record_are_refused_with_the_reason(byte[] record, string why) =>
         Assert.Equal(why, Assert.Throws<InvalidDataException>(() => EntryCodec.TakeAll(record)).Message);
 }

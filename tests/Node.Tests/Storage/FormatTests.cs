@@ -38,7 +38,7 @@ public sealed class FormatTests : IDisposable
         var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Partition, new()));
 
         Assert.Equal(
-            $"read of {path} failed: another version of the program wrote it, in format 9: start release 0.9.1 or a later one",
+            $"read of {path} failed: it was written by another version of the program, in format 9: start release 0.9.1 or later",
             refused.Message
         );
         Assert.Equal(files, _disk.List(Partition));
@@ -60,7 +60,7 @@ public sealed class FormatTests : IDisposable
 
         var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Partition, new()));
 
-        Assert.Contains("with an unknown kind of record (99)", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("with unknown record kind (99)", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class FormatTests : IDisposable
 
         var refused = Assert.Throws<UnknownFormatException>(new DurableFile("/votes", _disk).Load);
 
-        Assert.Contains("in format 9: start release 0.9.1 or a later one", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("in format 9: start release 0.9.1 or later", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -73,11 +73,11 @@ public sealed class TlsTransportTests : IDisposable
         await FailToReach(_node, expired);
         await FailToReach(expired, _node);
         // The caller may see the refusal before the node has logged it.
-        while (!Said("a connection from there is refused: its certificate has expired").Any())
+        while (!Said("an incoming connection was rejected: its certificate expired").Any())
             await _logged.Reader.ReadAsync().AsTask().WaitAsync(Soon);
 
-        Assert.Single(Said($"127.0.0.1:{PortOf(expired)}: it cannot be reached: its certificate has expired on"));
-        Assert.Single(Said("127.0.0.1: a connection from there is refused: its certificate has expired on"));
+        Assert.Single(Said($"127.0.0.1:{PortOf(expired)}: it cannot be reached: its certificate expired on"));
+        Assert.Single(Said("127.0.0.1: an incoming connection was rejected: its certificate expired on"));
         Assert.False(_node.WhenTerminated.IsCompleted);
     }
 
@@ -89,7 +89,7 @@ public sealed class TlsTransportTests : IDisposable
 
         await FailToReach(_node, stranger);
 
-        Assert.Single(Said("its certificate was issued by 'a stranger', who is not trusted here"));
+        Assert.Single(Said("its certificate was issued by 'a stranger', which is not trusted"));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class TlsTransportTests : IDisposable
         await EchoOn(second, first);
         await FailToReach(first, _node);
 
-        Assert.NotEmpty(Said("its certificate was issued by 'the authority', who is not trusted here"));
+        Assert.NotEmpty(Said("its certificate was issued by 'the authority', which is not trusted"));
     }
 
     /// <summary>A program that answers at the port of a node that is gone.</summary>

@@ -54,7 +54,7 @@ public sealed class TrustTests : IDisposable
     {
         var anchor = _intermediate.AuthorityFile;
 
-        Assert.StartsWith("its certificate has expired", Refusal(anchor, Leaf(_intermediate.Secret(days: -1))));
+        Assert.StartsWith("its certificate expired", Refusal(anchor, Leaf(_intermediate.Secret(days: -1))));
         Assert.StartsWith(
             "its certificate cannot be used",
             Refusal(anchor, Leaf(_intermediate.Secret(usages: ClientAuth)))

@@ -57,7 +57,7 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
 
     public override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments)
     {
-        var hash = Read(before) ?? throw new InvalidDataException("a hash edit of another type of value");
+        var hash = Read(before) ?? throw new InvalidDataException("hash edit applied to a value of another type");
         hash = hash with { Collection = (hash.Collection as FieldTrie)?.Fork() };
         switch (operation)
         {

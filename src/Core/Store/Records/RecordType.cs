@@ -16,7 +16,7 @@ internal abstract class RecordType(byte tag, string name, KeyEvents events) : Da
     public sealed override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments)
     {
         if (before.Exists && before.Type != this)
-            throw new InvalidDataException($"a {Name} edit of another type of value");
+            throw new InvalidDataException($"{Name} edit applied to a value of another type");
         if (operation == Splice && arguments is [var splices])
             return Splicer.Apply(this, before, splices);
         if (operation != Import)

@@ -82,7 +82,7 @@ internal ref struct Splicer
 
         var (start, removed) = (_splices.ReadNumber(), _splices.ReadNumber());
         if (start < _end || start > _count || removed < 0 || removed > _count - start)
-            throw new InvalidDataException("a splice outside its sequence");
+            throw new InvalidDataException("splice is out of range");
         (_start, _end, _inserted) = (start, start + removed, _splices.ReadText());
     }
 

@@ -55,7 +55,7 @@ internal static class StreamRecords
             StreamSection.Groups => ConsumerGroup.Read(record),
             StreamSection.Consumers => Consumer.Read(record),
             StreamSection.Pending => PendingEntry.Read(record),
-            _ => throw new InvalidDataException("an unknown record of a stream"),
+            _ => throw new InvalidDataException("unknown stream record"),
         };
 }
 
