@@ -8,20 +8,20 @@ namespace Failover.Node.Http;
 // so that a document can be taken in at a glance.
 // csharpier-ignore-start
 
-/// <param name="Ttl">After how many seconds it is deleted.</param>
+/// <param name="Ttl">Time to live in seconds.</param>
 internal sealed record NewValue(JsonElement Value, double? Ttl = null);
 
-/// <param name="Value">JSON text, written as it is.</param>
-/// <param name="Ttl">In how many seconds it will be deleted.</param>
+/// <param name="Value">The stored JSON, verbatim.</param>
+/// <param name="Ttl">Remaining time to live in seconds.</param>
 internal sealed record KeyValue(
     string Key, [property: JsonConverter(typeof(RawJson))] ReadOnlyMemory<byte> Value, long Version,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? Ttl = null);
 
-/// <param name="Next">To be sent as <c>after</c> for the next page; without it there is none.</param>
+/// <param name="Next">Send as <c>after</c> to get the next page; absent on the last page.</param>
 internal sealed record KeysDocument(
     IReadOnlyList<string> Keys, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Next);
 
-/// <param name="Primaries">The live nodes that lead partitions.</param>
+/// <param name="Primaries">The live nodes that are primary of at least one partition.</param>
 internal sealed record RoutesDocument(string Formation, int Partitions, IReadOnlyList<RouteDocument> Primaries);
 
 internal sealed record RouteDocument(string Node, string Http, IReadOnlyList<int> Partitions);
@@ -66,7 +66,7 @@ internal sealed record NodeDocument(
 
 internal sealed record PartitionDocument(int Partition, long Epoch, string? Primary, IReadOnlyList<string> InSync, bool Serving);
 
-/// <param name="Former">While the list changes: the one before, of which a majority is needed, too.</param>
+/// <param name="Former">During a voter change, the previous voters, whose majority is also required.</param>
 internal sealed record VotersDocument(long Version, IReadOnlyList<string> Voters, IReadOnlyList<string> Former, int Majority);
 
 internal sealed record HistoryDocument(IReadOnlyList<HistoryEvent> Events);
@@ -75,16 +75,16 @@ internal sealed record HistoryEvent(
     long Version, string At, string Kind, int? Partition, long Epoch, string? From, string? To, string Reason,
     IReadOnlyList<string> Evidence, IReadOnlyDictionary<string, double>? PhasesMs);
 
-/// <param name="Gaps">Times in which some partition had no primary that served, as this node saw it.</param>
+/// <param name="Gaps">Periods in which a partition had no serving primary, as seen by this node.</param>
 internal sealed record SamplesDocument(IReadOnlyList<SampleDocument> Samples, IReadOnlyList<GapDocument> Gaps);
 
-/// <param name="Writes">Acknowledged a second.</param>
-/// <param name="LatencyMs">How long one of them took on average.</param>
+/// <param name="Writes">Acknowledged writes per second.</param>
+/// <param name="LatencyMs">Mean write latency in milliseconds.</param>
 /// <param name="Memory">The share of the memory for data that is in use, on the fullest node.</param>
-/// <param name="Lag">Entries that the slowest replica was behind.</param>
+/// <param name="Lag">Replication lag of the slowest replica, in log entries.</param>
 internal sealed record SampleDocument(string At, double Writes, double? LatencyMs, double? Memory, long? Lag);
 
-/// <param name="To">Null: it goes on.</param>
+/// <param name="To">Null while the gap is ongoing.</param>
 internal sealed record GapDocument(string From, string? To);
 
 internal sealed record NodeHealth(
@@ -105,7 +105,7 @@ internal sealed record FailoverStatus(
     string Node, string InstanceId, bool IsLeader, string Role, long Epoch, int Partition, double? HeartbeatAgeMs,
     PositionDocument? Position, string? Application);
 
-/// <summary>Seed 001's document, with its own spelling.</summary>
+/// <summary>Health of the key-value store and its nodes.</summary>
 internal sealed record StoreHealth(string Status, StoreCluster Cluster);
 
 internal sealed record StoreCluster(

@@ -3,7 +3,7 @@ using Failover.Node.Status;
 
 namespace Failover.Node.Http;
 
-/// <param name="Former">The members that are shut out.</param>
+/// <param name="Former">The members that are permanently excluded.</param>
 /// <inheritdoc cref="RecoveryPlan"/>
 internal sealed record RecoveryDocument(
     string Node,

@@ -6,14 +6,14 @@ namespace Failover.Node.Sites;
 // What the sites tell each other and their operators: members may be added, never renamed.
 // csharpier-ignore-start
 
-/// <param name="Active">The active site, as this one knows it; null before it has heard of any.</param>
-/// <param name="Following">The site that this one copies; null if it is active itself.</param>
-/// <param name="Lag">Of the active site: entries that the other one has not confirmed, so a takeover now would lose no more. Of the other: those that it knows to be missing. Null if nobody knows.</param>
-/// <param name="LagSeconds">All that the active site had acknowledged until then is here; null if it is active.</param>
-/// <param name="LastHeard">Seconds since the other site last answered this node.</param>
-/// <param name="Other">The other site's name; null before it was heard.</param>
-/// <param name="OtherNodes">Addresses of its nodes.</param>
-/// <param name="Granted">The term for which the asking site is granted time, from when it asked.</param>
+/// <param name="Active">The active site, as known to this site; null if unknown.</param>
+/// <param name="Following">The site that this site replicates; null if this site is active.</param>
+/// <param name="Lag">On the active site, the unconfirmed entries: the most that a takeover would lose. On the following site, the entries known to be missing. Null if unknown.</param>
+/// <param name="LagSeconds">This site has every write acknowledged up to this many seconds ago; null on the active site.</param>
+/// <param name="LastHeard">Seconds since the other site last responded to this node.</param>
+/// <param name="Other">The other site's name; null before the first contact.</param>
+/// <param name="OtherNodes">Addresses of the other site's nodes.</param>
+/// <param name="Granted">The term for which the requesting site is granted time, counted from its request.</param>
 /// <param name="Witness">The identity of the witness that this node sees; all zeros if it has none.</param>
 /// <param name="Level">The formation's protocol level.</param>
 /// <param name="AwaitsUpgrade">This site writes the previous log format until the other site is upgraded.</param>
@@ -23,11 +23,11 @@ internal sealed record SiteDocument(
     Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null,
     bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0, bool AwaitsUpgrade = false);
 
-/// <param name="Epoch">Of the last entry, as <paramref name="Sequence"/>; null if no primary answers.</param>
+/// <param name="Epoch">Epoch of the last entry; null if no primary responds.</param>
 internal sealed record SitePartitionDocument(int Partition, long? Epoch, long? Sequence, bool Settled);
 
 /// <param name="TakeoverAfter">Seconds for which the grant forbids a takeover; null from an older release.</param>
-/// <param name="StopsWithin">Seconds for which the asking site's services may run on after that.</param>
+/// <param name="StopsWithin">Seconds for which the requesting site's services may keep running after that.</param>
 internal sealed record GrantRequest(
     string Site, Guid Pair, long Term, double? TakeoverAfter = null, double? StopsWithin = null, AgreedWitness? Witness = null);
 

@@ -5,8 +5,8 @@ using Failover.Node.Routing;
 namespace Failover.Node.Status;
 
 /// <summary>The members, their share of the partitions, and the progress of changes.</summary>
-/// <param name="Copies">Null: one on every data node.</param>
-/// <param name="Moving">The partitions that still have a replica to gain, to catch up or to drop.</param>
+/// <param name="Copies">Copies per partition; null means one on every data node.</param>
+/// <param name="Moving">Number of partitions that still have a replica to add, catch up or drop.</param>
 /// <param name="Obstacles">Conditions that may block a membership change.</param>
 internal sealed record MembersDocument(
     long Version,
@@ -18,7 +18,7 @@ internal sealed record MembersDocument(
 );
 
 /// <param name="Stage"><c>not-added</c>, <c>joining</c>, <c>active</c>, <c>leaving</c> or <c>removed</c>.</param>
-/// <param name="Replicas">The partitions in which it is in sync.</param>
+/// <param name="Replicas">Number of partitions in which the member is in sync.</param>
 internal sealed record MemberDocument(
     string Node,
     string Stage,
