@@ -1,10 +1,10 @@
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>A test of what <c>build/release</c> has made. Skipped, with the reason, where there is nothing or no machine can be made.</summary>
+/// <summary>A test of the output of <c>build/release</c>. Skipped, with the reason, without a release or network namespaces.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class GuideFactAttribute : FactAttribute
 {
-    /// <summary>The folder that it was made in.</summary>
+    /// <summary>The directory with the release.</summary>
     public static string? Release { get; } = Environment.GetEnvironmentVariable("FAILOVER_RELEASE");
 
     public GuideFactAttribute()

@@ -1,26 +1,44 @@
-using System.Globalization;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Xunit.Abstractions;
 
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>Does what "Three machines" in docs/operations.md and docs/tls.md says, on three machines, with the guide's own commands.</summary>
+/// <summary>Runs the commands of the manual's task pages against a release, with a network namespace for each machine.</summary>
+/// <remarks>The operator's workstation is <c>/mnt</c> on node-0. A copy from there stands for <c>scp</c>.</remarks>
 [Trait("Tier", "Slow")]
-public sealed partial class GuideTests : IAsyncLifetime
+public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private const int Count = 3;
+    /// <summary>Three for the installation, one to add, and one as a replacement.</summary>
+    private const int Hosts = 5;
 
-    private readonly HostNetwork _network = new("failover-g", "10.79.54", Count);
+    private readonly HostNetwork _network = new("failover-g", "10.79.54", Hosts);
     private readonly DirectoryInfo _common = Directory.CreateTempSubdirectory("failover-");
+    private readonly Stopwatch _elapsed = Stopwatch.StartNew();
     private Machine[] _machines = [];
 
-    /// <summary>Where the worker has run so far, in this order.</summary>
+    /// <summary>The machines that are expected to be in the formation.</summary>
+    private List<Machine> _members = [];
+
+    private static GuidePage Installation => GuidePage.Section("install.md", "Three machines");
+
+    private static GuidePage Balancer => GuidePage.Section("install.md", "Add a load balancer");
+
+    private Machine First => _machines[0];
+
+    /// <summary>The nodes on which the worker has run, in order.</summary>
     private string[] Runs =>
         Path.Combine(_common.FullName, "runs") is var file && File.Exists(file) ? File.ReadAllLines(file) : [];
 
     public Task InitializeAsync()
     {
         _network.Make();
-        _machines = [.. Enumerable.Range(0, Count).Select(i => new Machine(_network.On(i), _common.FullName))];
+        _machines =
+        [
+            .. Enumerable.Range(0, Hosts).Select(i => new Machine($"node-{i}", _network.On(i), _common.FullName)),
+        ];
+        _members = [.. _machines[..3]];
         return Task.CompletedTask;
     }
 
@@ -35,110 +53,133 @@ public sealed partial class GuideTests : IAsyncLifetime
     [GuideFact]
     public async Task Three_machines_are_set_up_and_survive_a_loss_as_the_guide_says()
     {
-        var commands = GuidePage.Commands("operations.md");
-        Assert.Equal(5, commands.Length);
-        var (install, look, balance, write, work) = (commands[0], commands[1], commands[2], commands[3], commands[4]);
+        await Stage("install", Install);
+        await OnMembers(Balancer.Step("Configure HAProxy"));
 
-        await Install(install, look);
-        await OnAll(machine => machine.Run(balance));
-
-        await SurviveLoss(look, write, work);
+        await Stage("kill", () => SurviveKill(Balancer.Step("Write a key")));
     }
 
     [GuideFact]
-    public async Task Three_machines_switch_to_TLS_with_a_secret_and_a_token_and_survive_a_loss()
+    public async Task A_formation_with_TLS_and_roles_is_installed_changed_and_restored_as_the_manual_says()
     {
-        var (plain, secure) = (GuidePage.Commands("operations.md"), GuidePage.Commands("tls.md"));
-        Assert.Equal(5, secure.Length);
-        var (install, look, balance, work) = (plain[0], plain[1], plain[2], plain[4]);
-        var (issue, configure, start, secureBalancer, write) = (secure[0], secure[1], secure[2], secure[3], secure[4]);
-        await Install(install, look);
-        await _machines[0].Run("failover put written before");
+        await Stage("install", Install);
+        await First.Run("failover put written before");
 
-        await _machines[0].Run($"cd /mnt\n{For(0, issue)}");
-        await OnAll(machine => machine.Run($"cp -r /mnt/node-? .\n{configure}"));
-        await OnAll(machine => machine.Run(start));
-        await SeeAll(look);
-        await _machines[0].Run(balance + secureBalancer);
-
-        await SurviveLoss(look, write, work);
-        Assert.Equal("before", await _machines[0].Run("failover get written"));
-        var anonymous = await _machines[0].Try("curl -fsS --cacert /mnt/ca.crt https://node-1:8080/state");
-        Assert.Contains("401", anonymous.Output, StringComparison.Ordinal);
-        var plaintext = await _machines[0].Try("failover status --endpoint http://node-1:8080 --timeout 1");
-        Assert.NotEqual(0, plaintext.ExitCode);
+        await Stage("enable TLS", EnableTls);
+        await Stage("set up tokens", SetUpTokens);
+        await Stage("kill", () => SurviveKill(Tokens.Step("Give each client its token")));
+        await Stage("add a node", AddNode);
+        await Stage("replace a node", ReplaceNode);
+        await Stage("remove a node", RemoveNode);
+        await Stage("rotate a token", RotateToken);
+        await Stage("renew a certificate", RenewCertificate);
+        await Stage("back up and restore", BackUpAndRestore);
     }
 
-    private async Task Install(string install, string look)
+    /// <summary>Records how long the test has taken, and the nodes' logs if this part of it fails.</summary>
+    private async Task Stage(string name, Func<Task> run)
     {
-        // The guide takes for granted: the archive, systemd and a program that must run once.
-        var folder = Path.Combine(AppContext.BaseDirectory, "Guide");
-        await OnAll(m =>
-            m.Run(
-                $"cp {Release}/failover-*-linux-x64.tar.gz .; install {folder}/systemctl {folder}/worker /usr/local/bin"
-            )
+        try
+        {
+            await run();
+            output.WriteLine($"{_elapsed.Elapsed.TotalSeconds:F0} s: {name}");
+        }
+        catch
+        {
+            output.WriteLine($"{_elapsed.Elapsed.TotalSeconds:F0} s: {name} failed");
+            foreach (var machine in _members)
+                output.WriteLine($"{machine.Name}:\n{(await machine.Try("tail -n 30 /var/log/failover.log")).Output}");
+            throw;
+        }
+    }
+
+    private async Task Install()
+    {
+        await Task.WhenAll(_members.Select(Prepare));
+        await OnMembers(Installation.Step("Start the node"));
+        await AwaitInSync(_members);
+    }
+
+    /// <summary>Installs and configures a node without starting it.</summary>
+    private async Task Prepare(Machine machine)
+    {
+        // The manual assumes the archive, systemd and a worker.
+        var (release, tools) = (Path.GetFullPath(GuideFactAttribute.Release!), $"{AppContext.BaseDirectory}/Guide");
+        await machine.Run(
+            $"cp {release}/failover-*-linux-x64.tar.gz .; install {tools}/systemctl {tools}/worker /usr/local/bin"
         );
-        await Task.WhenAll(_machines.Select((machine, i) => machine.Run(For(i, install))));
-        await SeeAll(look);
+        await machine.Run(Installation.Step("Install the archive"));
+        await machine.Run(WithAddresses(Installation.Step("Make the names resolvable")));
+        await machine.Run(For(machine, Installation.Step("Configure the node"), example: 0));
     }
 
     /// <summary>Kills the node on which the worker runs, and expects writes and the worker to continue.</summary>
-    private async Task SurviveLoss(string look, string write, string work)
+    private async Task SurviveKill(string write)
     {
-        await OnAll(machine => machine.Run(work));
+        await OnMembers(GuidePage.Section("install.md", "Run a singleton worker").Commands);
         await Until(() => Task.FromResult(Runs.Length > 0), "a worker runs");
-        await _machines[0].Run(write);
+        await First.Run(write);
+        Assert.Equal("green", await First.Run("failover get color"));
 
         var (before, lost) = (Runs.Length, Runs[^1]);
-        await _machines[int.Parse(lost["node-".Length..], CultureInfo.InvariantCulture)]
-            .Run("kill -KILL $(cat /run/failover.main)");
+        await _members.Single(machine => machine.Name == lost).Run("kill -KILL $(cat /run/failover.main)");
         // The later commands of the block may address the killed node.
         var put = write[..write.IndexOf('\n', write.IndexOf("failover put", StringComparison.Ordinal))];
-        await _machines[0].Run(put.Replace("green", "red", StringComparison.Ordinal));
+        await First.Run(put.Replace("green", "red", StringComparison.Ordinal));
 
         await Until(() => Task.FromResult(Runs.Length > before && Runs[^1] != lost), "a worker runs elsewhere");
-        await SeeAll(look);
-        await OnAll(async machine => Assert.Equal("red", await machine.Run("failover get color")));
-        // The worker would have said so, had there been two at once.
+        await AwaitInSync(_members);
+        foreach (var machine in _members)
+            Assert.Equal("red", await machine.Run("failover get color"));
+        // A second worker would have added another kind of line.
         Assert.All(Runs, run => Assert.Matches("^node-[0-2]$", run));
     }
 
-    private static string Release => Path.GetFullPath(GuideFactAttribute.Release!);
+    private Task<string[]> OnMembers(string commands) =>
+        Task.WhenAll(_members.Select(machine => machine.Run(commands)));
 
-    private Task OnAll(Func<Machine, Task> act) => Task.WhenAll(_machines.Select(act));
+    private Task<string> OnWorkstation(string commands) => First.Run($"cd /mnt\n{commands}");
 
-    /// <summary>One machine after the other: a command that is repeated takes the processor from nodes that start.</summary>
-    private async Task SeeAll(string look)
+    private static async Task<JsonNode> Json(Machine machine, string command) =>
+        JsonNode.Parse(await machine.Run(command))!;
+
+    /// <summary>Asks one machine at a time, because a polled command takes CPU time from starting nodes.</summary>
+    private async Task AwaitInSync(IEnumerable<Machine> observers)
     {
-        foreach (var machine in _machines)
+        var check = Installation.Step("Check the formation");
+        foreach (var machine in observers)
         {
             var status = "";
             var failure = await Record.ExceptionAsync(() =>
                 Until(
                     async () =>
                     {
-                        (var exitCode, status, _) = await machine.Try(look);
-                        return exitCode == 0 && Primary.Count(status) == 1 && Standby.Count(status) == Count - 1;
+                        (var exitCode, status, _) = await machine.Try(check);
+                        return exitCode == 0
+                            && Primary.Count(status) == 1
+                            && Standby.Count(status) == _members.Count - 1;
                     },
-                    "a primary and two standbys in sync"
+                    $"{machine.Name} reports a primary, and all other members in sync"
                 )
             );
             if (failure is not null)
-                Assert.Fail($"{failure.Message}\n{status}\n{await machine.Run("tail -n 30 /var/log/failover.log")}");
+                Assert.Fail($"{failure.Message}\n{status}");
         }
     }
 
-    /// <summary>The guide has the lines of the first machine, and other addresses.</summary>
-    private string For(int machine, string commands)
-    {
-        commands = Own.Replace(commands, line => line.Value[..^1] + machine);
-        for (var i = 0; i < Count; i++)
-            commands = commands.Replace($"10.0.0.1{i}", _network.Address(i), StringComparison.Ordinal);
-        return commands;
-    }
+    /// <summary>Adapts commands that the manual shows for the node with the number <paramref name="example"/>.</summary>
+    private string For(Machine machine, string commands, int example) =>
+        WithAddresses(
+            commands
+                .Replace($"node-{example}", machine.Name, StringComparison.Ordinal)
+                .Replace($"10.0.0.1{example}", $"10.0.0.1{Array.IndexOf(_machines, machine)}", StringComparison.Ordinal)
+        );
 
-    [GeneratedRegex("^FAILOVER_(NODE|ADDRESS)=.*0$", RegexOptions.Multiline)]
-    private static partial Regex Own { get; }
+    private string WithAddresses(string commands) =>
+        ExampleAddress.Replace(commands, address => _network.Address(address.Value[^1] - '0'));
+
+    [GeneratedRegex(@"\b10\.0\.0\.1\d\b")]
+    private static partial Regex ExampleAddress { get; }
 
     [GeneratedRegex(@"^node-\d .* primary +primary ", RegexOptions.Multiline)]
     private static partial Regex Primary { get; }

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace Failover.EndToEnd.Guide;
 
 /// <summary>
-/// A machine for a user's commands: a copy of this one's files, with processes and a network of its own. A change there is gone
-/// with it. <c>/mnt</c> is a folder that several have in common.
+/// A disposable machine for a user's commands: an overlay of this one's files, with its own processes and network.
+/// <c>/mnt</c> is shared between machines. It runs one command at a time.
 /// </summary>
 internal sealed class Machine : IAsyncDisposable
 {
@@ -25,9 +25,10 @@ internal sealed class Machine : IAsyncDisposable
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("failover-");
     private readonly Process _shell;
 
-    /// <param name="within">The beginning of a command that runs in the machine's network.</param>
-    public Machine(string[] within, string common)
+    /// <param name="within">The command prefix that enters the machine's network namespace.</param>
+    public Machine(string name, string[] within, string common)
     {
+        Name = name;
         string[] command =
         [
             .. within,
@@ -43,7 +44,9 @@ internal sealed class Machine : IAsyncDisposable
         )!;
     }
 
-    /// <summary>Types commands into the machine's shell, as root in the folder /root.</summary>
+    public string Name { get; }
+
+    /// <summary>Runs commands in the machine's shell, as root in /root.</summary>
     public async Task<CommandResult> Try(string commands)
     {
         await _shell.StandardInput.WriteLineAsync(
@@ -54,20 +57,31 @@ internal sealed class Machine : IAsyncDisposable
         using var patience = new CancellationTokenSource(Patience);
         while (await _shell.StandardOutput.ReadLineAsync(patience.Token) is { } line)
         {
-            if (line.StartsWith(End, StringComparison.Ordinal))
-                return new(int.Parse(line[End.Length..], CultureInfo.InvariantCulture), string.Join('\n', said), "");
+            // The output may lack a final newline.
+            if (line.Split(End) is [var last, var code])
+                return new(
+                    int.Parse(code, CultureInfo.InvariantCulture),
+                    string.Join('\n', [.. said, last]).TrimEnd(),
+                    ""
+                );
             said.Add(line);
         }
 
-        throw new InvalidOperationException($"the machine has ended: {string.Join('\n', said)}");
+        throw new InvalidOperationException($"{Name} has exited: {string.Join('\n', said)}");
     }
 
     public async Task<string> Run(string commands) => (await Try(commands)).Succeeded().Output;
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Kills all of its processes.</summary>
+    public Task PowerOff()
     {
         _shell.Kill();
-        await _shell.WaitForExitAsync();
+        return _shell.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await PowerOff();
         _shell.Dispose();
         _files.Delete(recursive: true);
     }

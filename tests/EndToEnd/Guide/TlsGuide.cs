@@ -12,7 +12,8 @@ internal static class TlsGuide
         Shell(
             folder,
             GuidePage
-                .Commands("tls.md")[0]
+                .Section("tls.md", "Three machines")
+                .Step("Issue the certificates")
                 .Replace("10.0.0.10", "127.0.0.1", StringComparison.Ordinal)
                 .Replace(BothUsages, usages, StringComparison.Ordinal)
         );
