@@ -64,6 +64,7 @@ public sealed partial class GuideTests
         _members.Add(machine);
         await OnMembers(For(machine, resolve, example: 3));
         await machine.Run(Addition.Step("Start the node"));
+        await Until(async () => (await Stages()).Contains((machine.Name, "not-added")), $"{machine.Name} is listed");
     }
 
     /// <summary>Expects exactly the members, three voters among them, and all data in the newest member's own replica.</summary>
