@@ -53,7 +53,7 @@ internal static class JoinSettings
             && uri is { Host.Length: > 0, Port: not 0 }
             ? (uri.Host, uri.Port < 0 ? RemotingPort : uri.Port)
             : throw new SettingsException(
-                $"failover.join is \"{text}\"; it must be a member's remoting address, such as 10.0.0.10:{RemotingPort}"
+                $"failover.join is \"{text}\"; it must be a member's remoting address, such as node-0:{RemotingPort}"
             );
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using Failover.EndToEnd.Outages;
 using StackExchange.Redis;
 
 namespace Failover.EndToEnd.Traces;
