@@ -73,11 +73,13 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         var diagnosis = evidence.Diagnose(partition);
         if (diagnosis is not { BlocksReads: true } && _now - unanswered >= grace)
             diagnosis = evidence.NoReply(primary!.Value);
-        // A reply is newer evidence than the last heartbeat.
-        if (diagnosis is null || (diagnosis.BlocksReads && probes.HasAnswered(partition)))
+        if (diagnosis is null)
             return null;
 
         var before = _faults.GetValueOrDefault(partition);
+        // A reply is newer evidence than the last heartbeat, but says nothing about writes.
+        if (diagnosis.BlocksReads && probes.HasAnswered(partition))
+            return before is { Diagnosis.BlocksReads: false } ? before : null;
         // A full store fails over like any other: a worse fault gets its own grace period.
         if (before is { Diagnosis.BlocksReads: false } && diagnosis.BlocksReads)
         {

@@ -49,18 +49,30 @@ public sealed class OutageTests(ITestOutputHelper output)
     [InlineData("fdatasync")]
     public async Task A_hung_disk_is_reported_before_the_failover(string call)
     {
-        await using var formation = await LocalFormation.Start("--set", "failover.heartbeat.hung-after=30s");
+        await using var formation = await LocalFormation.Start(
+            "--set",
+            "failover.heartbeat.hung-after=15s",
+            "--set",
+            "failover.http.request-timeout=14s"
+        );
         var (primary, standby) = await formation.Roles();
+        // Otherwise the monitor starts a switchover after two seconds, and the outage gets another cause.
+        (await formation.Run("pause")).Succeeded();
         Task<HttpStatusCode> write;
 
         await using (await FailingCall.Begin(formation.Node(primary).Pid!.Value, call, "delay_enter=60s"))
         {
             write = formation.Put("k", "v");
             await InTime(formation, "stalled", Entry, standby, primary);
-            await formation.Explains("stalled", $"writes are not committing on the primary {primary}", Entry);
+            await formation.Explains(
+                "stalled",
+                $"writes are not committing on the primary {primary} (its disk is not responding)",
+                Entry
+            );
         }
 
         Assert.Equal(HttpStatusCode.Created, await write);
+        (await formation.Run("resume")).Succeeded();
         await formation.Roles();
     }
 

@@ -61,6 +61,22 @@ public sealed class OutageDetectorTests : HealthStories
     }
 
     [Fact]
+    public void A_stall_stays_reported_while_a_switchover_from_the_stalled_primary_begins()
+    {
+        Reports("a", r => r with { Obstacle = Obstacle.Stalled });
+        Assert.Equal([OutageCause.Stalled], Pass(1));
+
+        // The reply to the last read before the switchover arrives with the report of it.
+        Reports("a", r => r with { Role = Core.Replication.ReplicaRole.Draining });
+        Assert.Equal([OutageCause.Stalled], Pass(0.2));
+
+        _answers = _ => false;
+        for (var step = 0; step < 8; step++)
+            Assert.NotEmpty(Pass(0.2));
+        Assert.Equal([OutageCause.Promoting], Pass(0.2));
+    }
+
+    [Fact]
     public void A_cause_that_comes_and_goes_does_not_restart_the_grace_period()
     {
         _answers = _ => false;
