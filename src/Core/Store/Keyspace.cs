@@ -39,7 +39,7 @@ internal sealed class Keyspace
     public long MaxBytes { get; set; }
 
     public string FullReason =>
-        $"the data takes {Committed.Size >> 20} MiB of memory, and may take {MaxBytes >> 20} MiB";
+        $"the data uses {Committed.Size >> 20} MiB of memory; the limit is {MaxBytes >> 20} MiB";
 
     /// <summary>The store is full and the current entry would grow it: it must be rolled back.</summary>
     public bool Overflows => Growth > 0;
