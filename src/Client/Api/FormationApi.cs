@@ -79,8 +79,11 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
         return !answer.IsMissing && Accepted(answer).IsSuccess;
     }
 
-    public async Task<JsonElement> StateAsync(string replica, CancellationToken cancel) =>
-        Parse(await GetAsync($"/state?replica={Uri.EscapeDataString(replica)}", cancel), Documents.JsonElement);
+    public async Task<JsonElement> StateAsync(string replica, CancellationToken cancel)
+    {
+        var read = new ApiRequest(HttpMethod.Get, $"/state?replica={Uri.EscapeDataString(replica)}") { IsBulk = true };
+        return Parse(Accepted(await client.SendAsync(read, cancel)), Documents.JsonElement);
+    }
 
     /// <summary>Hands events to the log pipeline.</summary>
     /// <param name="events">One a line, each with an id: a repeated request then changes nothing.</param>

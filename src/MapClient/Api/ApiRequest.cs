@@ -18,6 +18,9 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json =
     /// <summary>Whether carrying it out twice is the same as once.</summary>
     public bool IsIdempotent { get; init; } = Method == HttpMethod.Get;
 
+    /// <summary>Its duration grows with the data or the partitions, so a short attempt would only add load.</summary>
+    public bool IsBulk { get; init; }
+
     /// <summary>A key that decides the request's partition.</summary>
     public string? Key
     {

@@ -17,6 +17,8 @@ internal sealed partial class FormationClient
     {
         if (!request.IsRepeatable || (targets == 1 && !ExpectsBalancer))
             return left;
+        if (request.IsBulk)
+            return left > _options.AttemptTimeout * 4 ? left / 2 : left;
         // A single address gets one more short attempt, so that four fit into a lock's renewal. Its last attempt takes all the
         // remaining time, because the address may also be a single node on a slow link.
         var (doublings, reserve) = targets == 1 ? (Math.Max(0, round - 1), 3) : (round, 1);

@@ -141,6 +141,25 @@ public sealed class FormationClientTests
     }
 
     [Fact]
+    public async Task A_bulk_read_is_not_abandoned_after_one_short_attempt()
+    {
+        var time = new FakeTimeProvider();
+        await using var slow = await FakeNode.StartAsync(
+            (_, _) =>
+            {
+                time.Advance(TimeSpan.FromSeconds(4));
+                return Task.FromResult(new FakeAnswer(200));
+            }
+        );
+        await using var other = await FakeNode.StartAsync("{}");
+        using var client = new FormationClient([slow.Endpoint, other.Endpoint], null, time);
+
+        var answer = await client.SendAsync(new(HttpMethod.Get, "/state") { IsBulk = true }, default);
+
+        Assert.Equal((200, slow.Endpoint.Port), (answer.Status, answer.Endpoint.Port));
+    }
+
+    [Fact]
     public async Task When_no_node_can_be_reached_that_is_told_at_once()
     {
         var (one, other) = (await FakeNode.GoneAsync(), await FakeNode.GoneAsync());
