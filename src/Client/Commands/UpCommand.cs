@@ -120,7 +120,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         try
         {
             surroundings.Out.WriteLine($"starting {string.Join(", ", formation.Nodes.Select(node => node.Name))} …");
-            using var client = Endpoints.Connect([], local.Directory, TimeSpan.FromSeconds(10), surroundings);
+            using var client = Endpoints.Connect([], local.Directory, TimeSpan.FromSeconds(30), surroundings);
             var api = new FormationApi(client);
             var clusters = await ReadyAsync();
             // Others may hold more than can be looked through here.

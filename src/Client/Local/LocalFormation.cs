@@ -21,6 +21,9 @@ internal sealed class LocalFormation(string directory)
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>Each poll lists every replica, and would otherwise take the CPU time that the nodes need to start.</summary>
+    private static readonly TimeSpan PollPausePerPartition = TimeSpan.FromMilliseconds(0.75);
+
     public string Directory => directory;
 
     private string FullName => Path.Combine(directory, "formation.json");
@@ -203,7 +206,8 @@ internal sealed class LocalFormation(string directory)
     )
     {
         var start = Stopwatch.GetTimestamp();
-        var patience = StartPatience + (StartPatiencePerPartition * (TryRead()?.Partitions ?? 0));
+        var partitions = TryRead()?.Partitions ?? 0;
+        var patience = StartPatience + (StartPatiencePerPartition * partitions);
         while (true)
         {
             if (nodes.FirstOrDefault(node => !IsAlive(node)) is { } dead)
@@ -226,7 +230,7 @@ internal sealed class LocalFormation(string directory)
                     ?? throw new CommandException(
                         $"not ready after {patience.TotalSeconds:0} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
-            await Task.Delay(PollEvery, cancel);
+            await Task.Delay(PollEvery + (PollPausePerPartition * partitions), cancel);
         }
     }
 
