@@ -6,6 +6,7 @@ using Failover.Node.Hosting;
 namespace Failover.Node.Tests.Hosting;
 
 /// <summary>No member gossips here: only the one that welcomes a node knows of it.</summary>
+/// <remarks>Nor does the leader act. If it moved a welcoming node to Up, that node would count as a member that has seen the join.</remarks>
 [Trait("Tier", "Slow")]
 public sealed class JoinWatchTests : IAsyncLifetime
 {
@@ -16,6 +17,7 @@ public sealed class JoinWatchTests : IAsyncLifetime
           actor.provider = cluster
           remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
           cluster { gossip-interval = 1 h, downing-provider-class = "", failure-detector.acceptable-heartbeat-pause = 1 h }
+          cluster.leader-actions-interval = 1 h
           coordinated-shutdown { run-by-actor-system-terminate = off, default-phase-timeout = 100 ms }
         }
         """;
