@@ -90,7 +90,7 @@ internal sealed partial class FormationWatch(
         };
         detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
         parts.Board.Outages = detector.Outages;
-        parts.Feed.Faults = [.. Enumerable.Range(0, parts.Board.Count).Select(p => WatchFault(parts.Board, new(p)))];
+        parts.Feed.Faults = WatchFaults(parts.Board);
 
         foreach (var outage in detector.Outages ?? [])
         {
@@ -106,15 +106,24 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private static string? WatchFault(StatusBoard board, PartitionId partition) =>
-        board
-            .Outages?.FirstOrDefault(o => o.Diagnosis.BlocksReads && o.Partitions.Contains(partition))
-            ?.Diagnosis.Reason
-        ?? (
-            board.Of(partition)?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed
-                ? $"this node's replica of partition {partition} is not in sync"
-                : null
-        );
+    /// <summary>Why this node cannot serve watches, indexed by partition.</summary>
+    private static string?[] WatchFaults(StatusBoard board)
+    {
+        var faults = new string?[board.Count];
+        foreach (var outage in board.Outages?.Where(o => o.Diagnosis.BlocksReads) ?? [])
+        {
+            foreach (var partition in outage.Partitions.Where(p => p.Value < faults.Length))
+                faults[partition.Value] ??= outage.Diagnosis.Reason;
+        }
+
+        for (var i = 0; i < faults.Length; i++)
+        {
+            if (board.Of(new(i))?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed)
+                faults[i] ??= $"this node's replica of partition {i} is not in sync";
+        }
+
+        return faults;
+    }
 
     private void UpdateAlarms()
     {
