@@ -11,7 +11,6 @@ public sealed partial class Proposer
         _asked.Clear();
         _round++;
         _ballot = new Ballot(_round, options.Self, options.Incarnation);
-        _latency.Asked(_ballot, now);
         AskForPromises(now, effects);
     }
 
@@ -20,7 +19,7 @@ public sealed partial class Proposer
         _promises.Clear();
         _refusal = null;
         _recheck = false;
-        _deadline = now + RoundTimeout(now);
+        _deadline = now + RoundTimeout;
         _asked.UnionWith(_electorate.All);
         foreach (var voter in _asked.Order())
             effects.Add(new ProposerEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));

@@ -118,7 +118,7 @@ public sealed partial class Voter
             report = report with { Settings = earlier.Settings };
         (peer.Report, peer.SentAt) = (report, heartbeat.SentAt);
         if (report.Version > (_state?.Version ?? 0))
-            AskForState(report.Node);
+            Send(report.Node, RegisterMessage.Wanted.Instance);
         return true;
     }
 
