@@ -105,11 +105,12 @@ public sealed partial class GuideTests
     private Task<string> Token(string name) => OnWorkstation($"grep '^{name} ' tokens | tail -n 1 | cut -d ' ' -f 3");
 
     /// <summary>The status code of a request from node-0 to a node.</summary>
+    /// <returns>000 if there is no response: revoking a token aborts its requests in flight.</returns>
     private Task<string> Status(Machine node, string token, string path, string options = "") =>
         First.Run(
             $"curl -sS -o /dev/null -w '%{{http_code}}' --cacert /mnt/ca.crt {options} "
                 + (token is "" ? "" : $"-H 'Authorization: Bearer {token}' ")
-                + $"https://{node.Name}:8080{path}"
+                + $"https://{node.Name}:8080{path} || true"
         );
 
     private Task<string> Redis(Machine node, string token, string command) =>
