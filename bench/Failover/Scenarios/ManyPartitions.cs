@@ -22,11 +22,7 @@ internal static class ManyPartitions
     public static Task<Row> Run(Order order)
     {
         var started = Stopwatch.StartNew();
-        // The nodes' default, which `up` would relax for so many partitions.
-        return Stage.On(
-            ["--partitions", $"{Count}", "--set", "failover.heartbeat.interval=25ms", .. order.Options],
-            f => Run(order, f, started.Elapsed)
-        );
+        return Stage.On(["--partitions", $"{Count}", .. order.Options], f => Run(order, f, started.Elapsed));
     }
 
     private static async Task<Row> Run(Order order, LocalFormation formation, TimeSpan ready)

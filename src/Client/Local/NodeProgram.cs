@@ -22,15 +22,6 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
     public string[] Command(FormationDocument formation, LocalNode node, string dataDirectory) =>
         [.. Dotnet is null ? [] : new[] { Dotnet }, .. Arguments(formation, node, dataDirectory)];
 
-    /// <summary>
-    /// The nodes share one machine, and a heartbeat lists every replica. With many partitions the default timing can starve the
-    /// heartbeat threads, and the failovers that follow add more load. A user's own timing is left whole, because its values constrain each other.
-    /// </summary>
-    private static string[] Heartbeats(FormationDocument formation) =>
-        formation.Partitions > 256 && !formation.Settings.Any(s => s.Contains("heartbeat", StringComparison.Ordinal))
-            ? ["failover.heartbeat.interval=200ms", "failover.heartbeat.lease=3s"]
-            : [];
-
     /// <summary>The command line of one node.</summary>
     public IReadOnlyList<string> Arguments(FormationDocument formation, LocalNode node, string dataDirectory)
     {
@@ -57,7 +48,6 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
             $"failover.partitions={formation.Partitions}",
             .. node.Site is null ? [] : OfSite(formation, node, dataDirectory),
             .. node.Garnet is null ? [] : Garnet.Settings(Path.GetDirectoryName(dataDirectory)!),
-            .. Heartbeats(formation),
             .. formation.Settings,
         ];
         var hocon = Path.Combine(

@@ -10,7 +10,7 @@ public sealed partial class Proposer
             case ChangeResult.Next next when LeaseWait(next.State) is var wait && wait > TimeSpan.Zero:
                 // Accepting what a lease forbids would leave it half-accepted. Evidence may shorten the lease any moment.
                 _recheck = true;
-                _deadline = now + (wait < options.RecheckEvery ? wait : options.RecheckEvery);
+                _deadline = now + wait.AtMost(options.RecheckEvery + VoterDelay(now));
                 break;
             case ChangeResult.Next next
                 when current is not null && (MustConfirmFirst(current, next.State) || !IsRemembered(current)):
@@ -127,7 +127,7 @@ public sealed partial class Proposer
         _proposed = state;
         _accepted.Clear();
         _leased.Clear();
-        _deadline = now + RoundTimeout;
+        _deadline = now + RoundTimeout(now);
         foreach (var voter in ElectorateOf(state).All)
         {
             _asked.Add(voter);
@@ -160,7 +160,7 @@ public sealed partial class Proposer
 
     private void AskLeasedAgain(Instant now, ICollection<ProposerEffect> effects)
     {
-        _deadline = now + RoundTimeout;
+        _deadline = now + RoundTimeout(now);
         foreach (var voter in ElectorateOf(_proposed).All)
         {
             if (_accepted.Contains(voter) || (_leased.TryGetValue(voter, out var until) && until > now))

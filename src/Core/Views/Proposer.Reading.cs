@@ -11,6 +11,7 @@ public sealed partial class Proposer
         _asked.Clear();
         _round++;
         _ballot = new Ballot(_round, options.Self, options.Incarnation);
+        _latency.Asked(_ballot, now);
         AskForPromises(now, effects);
     }
 
@@ -19,7 +20,7 @@ public sealed partial class Proposer
         _promises.Clear();
         _refusal = null;
         _recheck = false;
-        _deadline = now + RoundTimeout;
+        _deadline = now + RoundTimeout(now);
         _asked.UnionWith(_electorate.All);
         foreach (var voter in _asked.Order())
             effects.Add(new ProposerEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));

@@ -14,6 +14,7 @@ public sealed partial class Proposer(ProposerOptions options)
     private readonly HashSet<NodeId> _accepted = [];
     private readonly Dictionary<NodeId, Instant> _leased = [];
     private readonly HashSet<NodeId> _asked = [];
+    private readonly PromiseLatency _latency = new();
     private Electorate _electorate = options.Electorate;
     private FormationId? _formation = options.Formation;
 
@@ -62,7 +63,14 @@ public sealed partial class Proposer(ProposerOptions options)
     /// <inheritdoc cref="Voting.StatusBoard.Allowance"/>
     internal TimeSpan Allowance { get; set; }
 
-    private TimeSpan RoundTimeout => options.RoundTimeout + (Allowance * 2);
+    private TimeSpan RoundTimeout(Instant now) => options.RoundTimeout + ((Allowance + VoterDelay(now)) * 2);
+
+    /// <summary>
+    /// How much longer than usual the voters take to reply, apart from the network. Asking again any sooner would add to their
+    /// backlog, which also delays their lease grants, and no round would ever complete.
+    /// </summary>
+    private TimeSpan VoterDelay(Instant now) =>
+        (_latency.At(now) - Allowance - options.RecheckEvery).AtLeast(TimeSpan.Zero);
 
     public void Step(ProposerInput input, Instant now, ICollection<ProposerEffect> effects)
     {
@@ -72,7 +80,7 @@ public sealed partial class Proposer(ProposerOptions options)
                 _waiting.Enqueue(propose);
                 break;
             case ProposerInput.Withdraw withdraw:
-                OnWithdraw(withdraw.Id, effects);
+                OnWithdraw(withdraw.Id, now, effects);
                 break;
             case ProposerInput.Answered answered:
                 OnAnswered(answered.From, answered.Message, now, effects);
@@ -92,7 +100,7 @@ public sealed partial class Proposer(ProposerOptions options)
         Invariant.Holds((_phase == Phase.Idle) == (_deadline is null));
     }
 
-    private void OnWithdraw(ProposalId id, ICollection<ProposerEffect> effects)
+    private void OnWithdraw(ProposalId id, Instant now, ICollection<ProposerEffect> effects)
     {
         // Once acceptors were asked to accept it, it may happen without this proposer's help.
         var mayHappen = _tried.Contains(id) || (_current?.Id == id && _phase == Phase.Accepting);
@@ -101,7 +109,17 @@ public sealed partial class Proposer(ProposerOptions options)
             : new ProposalOutcome.Refused("withdrawn");
         if (_current?.Id == id)
         {
-            End(outcome, effects);
+            if (_phase == Phase.Accepting || !_waiting.TryDequeue(out var next))
+            {
+                End(outcome, effects);
+                return;
+            }
+
+            // A ballot is bound to a value only in the accept phase, so the next proposal continues this round. A false suspicion
+            // withdraws one promotion per partition, and a new ballot for each would cost every voter that many syncs.
+            _tried.Remove(id);
+            effects.Add(new ProposerEffect.Finished(id, outcome));
+            MakeCurrent(next, now);
             return;
         }
 
@@ -126,17 +144,25 @@ public sealed partial class Proposer(ProposerOptions options)
 
     private void Begin(ProposerInput.Propose propose, Instant now, ICollection<ProposerEffect> effects)
     {
-        _current = propose;
-
-        // Distant rivals need several back-offs to get out of each other's way, and each new proposal starts without one.
-        _givesUpAt = now + propose.Patience + (Allowance * 30);
+        MakeCurrent(propose, now);
         _lostRounds = 0;
         _knowsRound = false;
         Prepare(now, effects);
     }
 
+    private void MakeCurrent(ProposerInput.Propose propose, Instant now)
+    {
+        _current = propose;
+        _silent = [];
+
+        // Distant rivals need several back-offs to get out of each other's way, and each new proposal starts without one.
+        _givesUpAt = now + propose.Patience + (Allowance * 30);
+    }
+
     private void OnAnswered(NodeId from, RegisterMessage message, Instant now, ICollection<ProposerEffect> effects)
     {
+        if (message is RegisterMessage.Promise { Ballot: var promised })
+            _latency.Promised(from, promised, _electorate, now);
         if (!_asked.Contains(from))
             return;
         switch (message)
@@ -187,7 +213,8 @@ public sealed partial class Proposer(ProposerOptions options)
         _deadline =
             now
             + (options.BackOff * (place * Math.Min(_lostRounds, 8)))
-            + (Allowance * (1 + (place * Math.Min(_lostRounds, 4))));
+            + (Allowance * (1 + (place * Math.Min(_lostRounds, 4))))
+            + (VoterDelay(now) * (1 + place));
     }
 
     private void OnDeadline(Instant now, ICollection<ProposerEffect> effects)
@@ -260,7 +287,6 @@ public sealed partial class Proposer(ProposerOptions options)
         _proposed = null;
         _recheck = false;
         _confirmsFirst = false;
-        _silent = [];
         _phase = Phase.Idle;
         _deadline = null;
         effects.Add(new ProposerEffect.Finished(finished, outcome));

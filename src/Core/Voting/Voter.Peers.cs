@@ -118,7 +118,7 @@ public sealed partial class Voter
             report = report with { Settings = earlier.Settings };
         (peer.Report, peer.SentAt) = (report, heartbeat.SentAt);
         if (report.Version > (_state?.Version ?? 0))
-            Send(report.Node, RegisterMessage.Wanted.Instance);
+            AskForState(report.Node);
         return true;
     }
 

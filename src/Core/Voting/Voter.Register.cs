@@ -8,6 +8,8 @@ public sealed partial class Voter
 {
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(100);
+
     /// <summary>This voter's own proposal, by which it reads the state when it starts.</summary>
     private static readonly ProposalId Reading = new(-1);
 
@@ -32,6 +34,9 @@ public sealed partial class Voter
     private bool _mustRead = true;
     private FormationId? _refused;
 
+    /// <summary>When a peer was asked for a newer state that has not arrived yet.</summary>
+    private Instant? _askedForStateAt;
+
     /// <summary>Why the state could not be read last.</summary>
     private string? _unread;
 
@@ -51,6 +56,15 @@ public sealed partial class Voter
             _toItself.Enqueue(message);
         else
             _effects.Add(new VoterEffect.Send(to, message));
+    }
+
+    /// <summary>Not for every heartbeat: each reply is a whole state, and would put a busy node further behind.</summary>
+    private void AskForState(NodeId peer)
+    {
+        if (_now - _askedForStateAt < AskAgainAfter + (_board.Allowance * 2))
+            return;
+        _askedForStateAt = _now;
+        Send(peer, RegisterMessage.Wanted.Instance);
     }
 
     private void OnReceived(NodeId from, RegisterMessage message)
@@ -256,6 +270,7 @@ public sealed partial class Voter
 
         var before = _state;
         _state = state;
+        _askedForStateAt = null;
         _voters = state.Electorate;
         if (_limits is null && state.Level >= Level.Measured)
             _board.LimitsArePending = _options.Application != default;

@@ -58,23 +58,6 @@ public sealed class FormationPlanTests
         );
     }
 
-    [Theory]
-    [InlineData(256, "failover.zone=a", false)]
-    [InlineData(257, "failover.zone=a", true)]
-    [InlineData(1024, "failover.heartbeat.lease=500ms", false)]
-    public void Many_partitions_get_slower_heartbeats_unless_the_user_sets_any(
-        int partitions,
-        string setting,
-        bool isSlower
-    )
-    {
-        var plan = FormationPlan.Make(AnyPorts, null) with { Partitions = partitions, Settings = [setting] };
-
-        var settings = new NodeProgram("dotnet", "/bin/Failover.Node.dll").Arguments(plan, plan.Nodes[0], "/d");
-
-        Assert.Equal(isSlower, settings.Contains("failover.heartbeat.interval=200ms"));
-    }
-
     [Fact]
     public void Any_free_ports_are_all_different_and_none_that_a_client_may_be_lent()
     {

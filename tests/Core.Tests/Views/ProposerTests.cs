@@ -260,6 +260,33 @@ public sealed class ProposerTests : ProposerStories
     }
 
     [Fact]
+    public void Withdrawing_many_proposals_in_order_takes_no_new_ballot()
+    {
+        for (var id = 1; id <= 512; id++)
+            Propose(PromoteB, id);
+        Propose(Pause, id: 513);
+        Promises(A, 1, Current, 3);
+
+        for (var id = 1; id <= 512; id++)
+            Spelled.Equal([Ends(new ProposalOutcome.Refused("withdrawn"), id)], Withdraw(id));
+
+        Spelled.Equal(AskToAccept(1, Paused), Promises(B, 1, Current, 3));
+        Accepts(A, 1);
+        Spelled.Equal(IsDone(Paused, id: 513), Accepts(B, 1));
+    }
+
+    [Fact]
+    public void A_ballot_that_was_sent_with_a_withdrawn_value_is_not_used_for_the_next_proposal()
+    {
+        Propose(PromoteB, id: 1);
+        Propose(Pause, id: 2);
+        Promises(A, 1, Current, 3);
+        Promises(C, 1, Current, 3);
+
+        Spelled.Equal([Ends(new ProposalOutcome.Unknown("withdrawn")), .. AskForPromises(2)], Withdraw(1));
+    }
+
+    [Fact]
     public void A_waiting_proposal_is_withdrawn_without_touching_the_one_under_way()
     {
         Propose(Pause, id: 1);

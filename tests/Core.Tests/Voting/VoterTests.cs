@@ -151,6 +151,24 @@ public sealed class VoterTests : VoterStories
     }
 
     [Fact]
+    public void A_voter_that_is_behind_asks_again_only_after_a_timeout_or_an_answer()
+    {
+        GivenStarted();
+        bool Asks(double after, long version)
+        {
+            Now += Ms(after);
+            return Hears(Of(B, version: version), LinkB)
+                .Any(effect => effect is VoterEffect.Send { Message: RegisterMessage.Wanted });
+        }
+
+        Assert.True(Asks(after: 1, version: 4));
+        Assert.False(Asks(after: 99, version: 4));
+        Assert.True(Asks(after: 1, version: 4));
+        Commits(State(4, ViewOf(1, ReplicaB)));
+        Assert.True(Asks(after: 1, version: 5));
+    }
+
+    [Fact]
     public void A_death_is_told_at_once_with_what_the_others_hold()
     {
         GivenStarted();
