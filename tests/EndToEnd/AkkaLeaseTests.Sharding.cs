@@ -9,6 +9,7 @@ public sealed partial class AkkaLeaseTests
 {
     [Fact]
     [Trait("Tier", "Slow")]
+    [Trait("Suite", "Full")]
     public async Task A_shard_runs_in_one_of_two_clusters_and_moves_when_that_one_shuts_down()
     {
         var (formation, _) = await usual.Whole();

@@ -11,6 +11,7 @@ public sealed class BalancerTests
 {
     [InstalledFact("nginx", "/usr/sbin/nginx")]
     [Trait("Tier", "Slow")]
+    [Trait("Suite", "Full")]
     public async Task A_browser_can_write_through_each_balancer_from_its_own_origin_only()
     {
         await using var node = new LoneNode();

@@ -5,6 +5,7 @@ namespace Failover.EndToEnd;
 
 /// <summary><c>up --garnet</c>, with the client library that most .NET programs use.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class GarnetTests
 {
     [GarnetFact]

@@ -10,6 +10,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>The way from a release to this one: stop, install, start. <c>tests/releases</c> has what they have stored.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class ReleaseTests
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>Clients of a node that serves HTTP and the Redis protocol by TLS, with an authority that only they know.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class SecureClientTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("certificates-");

@@ -2,6 +2,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>The handlers in deploy/handlers, with real servers.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class ServerHandlerTests
 {
     [InstalledFact(RedisServers.Package, RedisServers.Program)]

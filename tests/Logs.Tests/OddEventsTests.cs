@@ -8,6 +8,7 @@ namespace Failover.Logs.Tests;
 /// <summary>Records of other programs, by both ways into each store of a real node. Each is stored once, refused, or set aside.</summary>
 [Collection(nameof(PostgresServer))]
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class OddEventsTests(PostgresServer postgres) : Pipeline
 {
     private const string Node = "app1";

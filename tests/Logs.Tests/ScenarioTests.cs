@@ -66,6 +66,7 @@ public sealed class OneMachineTests(OneMachine pipeline) : ScenarioTests(pipelin
 /// <summary>Kafka's protocol between gateway and consumer, and PostgreSQL behind it where it is installed.</summary>
 [Collection(nameof(PostgresServer))]
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class SeveralMachinesTests(SeveralMachines pipeline)
     : ScenarioTests(pipeline),
         IClassFixture<SeveralMachines>

@@ -3,6 +3,7 @@ using StackExchange.Redis;
 namespace Failover.RedisClients.Tests;
 
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class ClusterTests
 {
     private const int Keys = 200;

@@ -17,6 +17,7 @@ namespace Failover.RedisClients.Tests;
 
 /// <summary>What .NET programs use Redis for. Each goes on when the primary is killed, and has lost nothing.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class FrameworkTests(FrameworkTests.Servers servers)
     : IClassFixture<FrameworkTests.Servers>,
         IAsyncLifetime

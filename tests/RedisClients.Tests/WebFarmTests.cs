@@ -15,6 +15,7 @@ namespace Failover.RedisClients.Tests;
 
 /// <summary>Two ASP.NET Core servers that share state. Each uses another node, and neither uses the primary, which is killed.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture<FrameworkTests.Servers>, IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -5,6 +5,7 @@ using Failover.Formation;
 namespace Failover.SideBySide.Tests;
 
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class DistanceTests
 {
     [DelayedLinksFact]

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 namespace Failover.EndToEnd.Deployment;
 
 /// <summary>compose.yaml, as Compose itself resolves it.</summary>
+[Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class ComposeTests
 {
     [DeploymentFact]

@@ -6,6 +6,7 @@ namespace Failover.EndToEnd.Deployment;
 
 /// <summary>The Helm chart and the manifests, against a real API server.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
 {
     private const string Chart = "failover deploy/helm/failover";

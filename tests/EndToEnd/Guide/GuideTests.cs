@@ -8,6 +8,7 @@ namespace Failover.EndToEnd.Guide;
 /// <summary>Runs the commands of the manual's task pages against a release, with a network namespace for each machine.</summary>
 /// <remarks>The operator's workstation is <c>/mnt</c> on node-0. A copy from there stands for <c>scp</c>.</remarks>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetime
 {
     /// <summary>Three for the installation, one to add, and one as a replacement.</summary>

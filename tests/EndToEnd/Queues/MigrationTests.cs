@@ -5,6 +5,7 @@ using Failover.Node.Tests.Redis;
 namespace Failover.EndToEnd.Queues;
 
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class MigrationTests
 {
     [InstalledFact("redis-server", "/usr/bin/redis-server")]
