@@ -96,5 +96,5 @@ public sealed class MutantTests
 
     [Fact]
     public void Every_mutant_is_in_the_table() =>
-        Assert.Equal(Mutant.All.Order(), MutantTable.Mistakes.Select(m => m.Name).Order());
+        Assert.Equal(Mutant.All.Concat(Mutant.OfSites).Order(), MutantTable.All.Select(m => m.Name).Order());
 }
