@@ -23,10 +23,11 @@ internal static class ConfigurationLoader
             // The host reports an unrelated environment variable named FAILOVER or AKKA as the value of that section.
             if (!ReplacesSection(setting))
                 config = Parse($"{key} = {HoconNormalizer.QuoteIfBare(value)}", $"--set {setting}")
-                    .WithFallback(config);
+                    .SafeWithFallback(config);
         }
 
-        config = config.WithFallback(JoinSettings.Defaults(config)).WithFallback(Reference);
+        // Without settings, the first two are both Config.Empty, and WithFallback rejects a config as its own fallback.
+        config = config.SafeWithFallback(JoinSettings.Defaults(config)).SafeWithFallback(Reference);
 
         // Akka.NET wants an IPv6 address as it stands in a URL.
         foreach (var key in (string[])["hostname", "public-hostname"])
@@ -36,7 +37,7 @@ internal static class ConfigurationLoader
                 && host.Contains(':')
                 && !host.StartsWith('[')
             )
-                config = Parse($"akka.remote.dot-netty.tcp.{key} = \"[{host}]\"", key).WithFallback(config);
+                config = Parse($"akka.remote.dot-netty.tcp.{key} = \"[{host}]\"", key).SafeWithFallback(config);
         }
 
         return config;
