@@ -12,6 +12,7 @@ public sealed class ReleaseTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
 
+    /// <summary>The fixtures with one partition and a list of its keys and versions.</summary>
     public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0"];
 
     public void Dispose() => _directory.Dispose();
@@ -43,8 +44,36 @@ public sealed class ReleaseTests : IDisposable
         }
     }
 
+    /// <remarks><c>tests/releases/check</c> compares the contents of these partitions through a running formation.</remarks>
+    [Fact]
+    public void Both_replicas_of_each_partition_open_with_the_same_contents()
+    {
+        ReleaseData.Unpack("72c2bce", _directory.Path);
+        var replicas = new List<(int Partition, int Keys, long Size)>();
+        foreach (var node in new[] { "app1", "app2", "app3" })
+        {
+            using var opened = Open(node);
+            using var files = NodeFiles.Open(LocalDisk.Instance, opened.Root, new());
+            Assert.Null(files.Damage ?? files.TailCut);
+            foreach (var partition in files.Stored)
+            {
+                var recovered = files.Load(partition)();
+
+                Assert.Empty(recovered.Problems);
+                Assert.Null(recovered.TailCut);
+                var map = Replay(recovered);
+                Assert.NotEqual(0, map.Count);
+                replicas.Add((partition.Value, map.Count, map.Size));
+            }
+        }
+
+        Assert.Equal([0, 0, 1, 1, 2, 2, 3, 3], replicas.Select(r => r.Partition).Order());
+        Assert.Equal(4, replicas.DistinctBy(r => (r.Partition, r.Keys, r.Size)).Count());
+    }
+
     [Theory]
     [MemberData(nameof(Releases))]
+    [InlineData("72c2bce")]
     public void A_voter_remembers_its_formation_and_its_votes(string release)
     {
         ReleaseData.Unpack(release, _directory.Path);
@@ -116,12 +145,17 @@ public sealed class ReleaseTests : IDisposable
     private NodeDirectory Open(string node) =>
         NodeDirectory.Open(_directory[node], new NodeId(node), new FakeTimeProvider());
 
-    private static void IsMapOf(string release, Recovered recovered)
+    private static ReplicatedMap Replay(Recovered recovered)
     {
         var map = new ReplicatedMap(recovered.Snapshot.Entries, default);
         foreach (var entry in recovered.Entries.Where(e => e.Sequence > recovered.Snapshot.At.Sequence))
             map.Apply(entry.Command, entry.Sequence);
-        var found = map.Snapshot();
+        return map;
+    }
+
+    private static void IsMapOf(string release, Recovered recovered)
+    {
+        var found = Replay(recovered).Snapshot();
         var expected = ReleaseData.MapOf(release);
         Assert.Equal(
             expected.Keys.Order(StringComparer.Ordinal),
