@@ -23,13 +23,6 @@ Scenario[] scenarios =
     ),
     new("switchover", "planned switchovers under load", 20, 1, o => Losses.Run("switchover", o)),
     new(
-        "sessions",
-        "SIGKILLs under clients on sessions: nothing lost, nothing twice, linearizable",
-        20,
-        8,
-        Sessions.Run
-    ),
-    new(
         "service",
         "a service that runs once: N kills, N/3 cuts (as root) and N/3 freezes of the primary",
         30,
@@ -89,7 +82,6 @@ Scenario[] scenarios =
     new("site-upgrade", "two sites are upgraded in either order; then the active one is lost", 2, 1, SiteUpgrade.Run),
     new("site-cuts", "as root: the ways between two sites and their witness are cut", 2, 1, SiteCuts.Run),
     new("following", "writes per second of a site that another one follows, or does not", 12, 64, Following.Run),
-    new("blackout", "SIGKILL of all processes at once, and a start of all", 5, 8, Blackout.Run),
     new(
         "upgrade",
         "a rolling upgrade from the previous release, or --from COMMIT [--to COMMIT], and back",

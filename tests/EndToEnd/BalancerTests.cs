@@ -20,7 +20,7 @@ public sealed class BalancerTests
         await LoneNode.Until(http, $"{url}/primary");
         foreach (var kind in Balancer.Kinds)
         {
-            await using var balancer = await Balancer.Before([url, url, url], node.Directory.FullName, kind);
+            await using var balancer = await Balancer.Before([url, url, url], node.Directory.Path, kind);
             // nginx routes requests with and without a session differently.
             foreach (var client in (string?[])[null, kind])
             {

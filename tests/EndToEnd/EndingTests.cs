@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Failover.EndToEnd;
 
 /// <summary>A node that is asked to end does so at any moment, and in any shortage.</summary>
@@ -9,8 +7,8 @@ public sealed class EndingTests
     [Fact]
     public async Task A_node_whose_output_nobody_reads_serves_and_ends()
     {
-        // The first program fills the pipe, and waits with it for a reader who never comes.
-        await using var node = new LoneNode("yes &");
+        // The node itself holds the pipe open for reading, and never reads. `yes` fills it, and ends with the node.
+        await using var node = new LoneNode("mkfifo pipe; exec 3<>pipe >pipe 2>&1; yes 3<&- &");
         using var http = new HttpClient();
         await LoneNode.Until(http, $"http://127.0.0.1:{node.Http}/primary");
 
@@ -20,8 +18,8 @@ public sealed class EndingTests
     [Fact]
     public async Task A_request_to_end_counts_while_a_node_that_was_taken_out_ends_its_run()
     {
-        var directory = Directory.CreateTempSubdirectory("failover-");
-        var (busy, seen) = (Path.Combine(directory.FullName, "busy"), Path.Combine(directory.FullName, "seen"));
+        using var directory = new TemporaryDirectory();
+        var (busy, seen) = (directory["busy"], directory["seen"]);
         await using var formation = await LocalFormation.Start(
             "--set",
             "failover.application.become-primary=[\"true\"]",
@@ -30,17 +28,15 @@ public sealed class EndingTests
         );
         var before = await formation.Until(Entry, c => c.AllAreMembers() && c.Serves(), "all are members", Patience);
         var primary = before.Primary()!;
-        using var process = Process.GetProcessById(formation.Node(primary).Pid!.Value);
+        var process = formation.ProcessOf(primary);
 
         await File.WriteAllTextAsync(busy, "");
         using var down = await formation.Http.PostAsync($"{formation.Node(Entry).Http}/members/{primary}/down", null);
         down.EnsureSuccessStatusCode();
         await Until(() => Task.FromResult(File.Exists(seen)), "its application becomes a standby");
-        using (var kill = Process.Start("/bin/sh", ["-c", $"kill -TERM {process.Id}"]))
-            await kill.WaitForExitAsync();
+        process.Terminate();
         File.Delete(busy);
 
-        await process.WaitForExitAsync().WaitAsync(Patience);
-        directory.Delete(recursive: true);
+        await process.WaitForExit();
     }
 }

@@ -1,24 +1,22 @@
-using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 
 namespace Failover.EndToEnd;
 
-/// <summary>A formation of one node, started as its program is, without the command line in between. Nobody reads what it prints.</summary>
+/// <summary>A formation of one node, started by its own program instead of the <c>failover</c> command.</summary>
 internal sealed class LoneNode : IAsyncDisposable
 {
-    private readonly Process _process;
+    private readonly NodeProcess _process;
 
-    /// <param name="shell">Commands of the shell before it becomes the node.</param>
+    /// <param name="shell">See <see cref="NodeProcess.Start"/>.</param>
     public LoneNode(string shell = "", params IEnumerable<string> settings)
     {
-        var remoting = FreePort();
+        var remoting = FreePort.Take();
         _process = Start(
             shell,
             [
                 "failover.node=n1",
                 "failover.voters=[n1]",
-                $"failover.data-dir={Directory.FullName}/data",
+                $"failover.data-dir={Directory.Path}/data",
                 $"failover.http.port={Http}",
                 $"failover.redis.port={Redis}",
                 "akka.cluster.roles=[data, monitor]",
@@ -31,11 +29,13 @@ internal sealed class LoneNode : IAsyncDisposable
 
     private LoneNode(string[] settings) => _process = Start("", settings);
 
-    public DirectoryInfo Directory { get; } = System.IO.Directory.CreateTempSubdirectory("failover-");
+    public TemporaryDirectory Directory { get; } = new();
 
-    public int Http { get; } = FreePort();
+    public string LogFile => _process.LogFile;
 
-    public int Redis { get; } = FreePort();
+    public int Http { get; } = FreePort.Take();
+
+    public int Redis { get; } = FreePort.Take();
 
     /// <summary>A node with no other settings than these.</summary>
     public static LoneNode With(params string[] settings) => new(settings);
@@ -60,52 +60,27 @@ internal sealed class LoneNode : IAsyncDisposable
 
     /// <summary>SIGTERM, as an init system sends it.</summary>
     /// <returns>The exit code.</returns>
-    public async Task<int> End()
+    public Task<int> End()
     {
-        using (var kill = Process.Start("/bin/sh", ["-c", $"kill -TERM {_process.Id}"]))
-            await kill.WaitForExitAsync();
-        return await Exited();
+        _process.Terminate();
+        return Exited();
     }
 
     /// <returns>The exit code.</returns>
-    public async Task<int> Exited()
-    {
-        await _process.WaitForExitAsync().WaitAsync(Patience);
-        return _process.ExitCode;
-    }
+    public Task<int> Exited() => _process.ExitCode();
 
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-            _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
-        Directory.Delete(recursive: true);
+        await _process.DisposeAsync();
+        Directory.Dispose();
     }
 
-    private Process Start(string shell, string[] settings)
-    {
-        var program = Path.Combine(Path.GetDirectoryName(CommandLine.Assembly)!, "Failover.Node.dll");
-        string[] arguments =
-        [
-            "-c",
-            $"{shell} exec dotnet \"$0\" \"$@\" 2>&1",
-            program,
-            .. settings.SelectMany(s => (string[])["--set", s]),
-        ];
-        return Process.Start(
-            new ProcessStartInfo("/bin/sh", arguments)
-            {
-                RedirectStandardOutput = true,
-                WorkingDirectory = Directory.FullName,
-            }
-        )!;
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    private NodeProcess Start(string shell, string[] settings) =>
+        NodeProcess.Start(
+            Directory.Path,
+            Directory["log"],
+            NodeProcess.NodeProgram,
+            settings.SelectMany(setting => (string[])["--set", setting]),
+            shell
+        );
 }

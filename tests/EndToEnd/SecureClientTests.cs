@@ -114,10 +114,9 @@ public sealed class SecureClientTests : IDisposable
     public async Task A_node_whose_certificate_lacks_clientAuth_exits_with_the_reason()
     {
         await TlsGuide.Issue(_directory.FullName, usages: "serverAuth");
-        var log = Path.Combine(_directory.FullName, "node.log");
 
         await using var node = new LoneNode(
-            $"exec >{log};",
+            "",
             "akka.remote.dot-netty.tcp.enable-ssl=on",
             $"akka.remote.dot-netty.tcp.ssl.certificate.path={Secret}"
         );
@@ -125,7 +124,7 @@ public sealed class SecureClientTests : IDisposable
         Assert.Equal(2, await node.Exited());
         Assert.Matches(
             "(?m)^error: akka.remote.dot-netty.tcp.ssl.certificate.path .* lacks the extended key usage clientAuth",
-            await File.ReadAllTextAsync(log)
+            await File.ReadAllTextAsync(node.LogFile)
         );
     }
 

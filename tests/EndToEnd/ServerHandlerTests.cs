@@ -14,6 +14,19 @@ public sealed class ServerHandlerTests
         Survives_a_kill(new PostgresServers());
 
     [InstalledFact(PostgresServers.Package, PostgresServers.Program)]
+    public async Task Postgresql_has_one_writer_and_needs_no_copy_through_kills_and_stalls_at_10_MB_per_second()
+    {
+        await using var servers = new PostgresServers(bytesPerWrite: 100_000);
+        await servers.Start();
+
+        var run = await ServerFailovers.Run(servers, rounds: 2, perSecond: 100);
+
+        Assert.Equal(0, run.Lost);
+        Assert.Equal(run.Failovers, run.WriterChanges);
+        Assert.True(servers.Copies == 0, servers.Logs);
+    }
+
+    [InstalledFact(PostgresServers.Package, PostgresServers.Program)]
     public async Task A_Postgresql_primary_whose_crash_recovery_fails_comes_back_with_a_full_copy()
     {
         await using var servers = new PostgresServers();

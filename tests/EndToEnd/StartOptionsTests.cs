@@ -27,7 +27,7 @@ public sealed class StartOptionsTests
         await using var node = new LoneNode(
             """
             export FAILOVER=/usr/bin/failover Logging__Console__FormatterName=json
-            echo failover.zone=east >node.conf; set -- --config node.conf "$@"; exec >log;
+            echo failover.zone=east >node.conf; set -- --config node.conf "$@";
             """
         );
         using var http = new HttpClient();
@@ -36,7 +36,7 @@ public sealed class StartOptionsTests
         Assert.Contains("failover.zone = east", await http.GetStringAsync($"http://127.0.0.1:{node.Http}/config"));
         Assert.Equal(0, await node.End());
 
-        var lines = await File.ReadAllLinesAsync(Path.Combine(node.Directory.FullName, "log"));
+        var lines = await File.ReadAllLinesAsync(node.LogFile);
         Assert.Contains(lines, line => line.Contains("\"Category\":\"Akka", StringComparison.Ordinal));
         // Akka.NET prints plain text while its loggers are not running.
         Assert.All(

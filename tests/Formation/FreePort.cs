@@ -4,28 +4,51 @@ using System.Net.Sockets;
 
 namespace Failover.Formation;
 
-/// <summary>Ports for servers that must be told one.</summary>
+/// <summary>Reserves loopback ports for servers that must be told one, and that keep it across restarts. Thread-safe.</summary>
+/// <remarks>
+/// The range lies below the ephemeral ports and below those that <c>failover up</c> chooses, so neither takes a port while its
+/// server is down. Test processes exclude each other by binding a UDP port at a fixed offset, which the kernel frees when they exit.
+/// </remarks>
 public static class FreePort
 {
-    private static readonly ConcurrentDictionary<int, bool> Given = new();
+    private const int First = 2_100;
+    private const int Count = 3_900;
+    private const int ReservationOffset = 10_000;
 
-    /// <summary>Below the range of outgoing connections: one of those could take it while the server is down.</summary>
+    private static readonly ConcurrentBag<Socket> Reservations = [];
+
+    /// <exception cref="InvalidOperationException">Every port of the range is reserved or in use.</exception>
     public static int Take()
     {
-        while (true)
+        var start = Random.Shared.Next(Count);
+        for (var i = 0; i < Count; i++)
         {
-            var port = Random.Shared.Next(10_240, 32_768);
-            try
-            {
-                using var listener = new TcpListener(IPAddress.Loopback, port);
-                listener.Start();
-                if (Given.TryAdd(port, true))
-                    return port;
-            }
-            catch (SocketException)
-            {
-                // Taken: try another.
-            }
+            var port = First + ((start + i) % Count);
+            if (TryReserve(port))
+                return port;
+        }
+
+        throw new InvalidOperationException($"no port from {First} to {First + Count - 1} is free");
+    }
+
+    public static int[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Take())];
+
+    private static bool TryReserve(int port)
+    {
+        var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        try
+        {
+            reservation.Bind(new IPEndPoint(IPAddress.Loopback, port + ReservationOffset));
+            // It does not listen: a child process that is being forked would keep a listener open for a moment.
+            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            Reservations.Add(reservation);
+            return true;
+        }
+        catch (SocketException)
+        {
+            reservation.Dispose();
+            return false;
         }
     }
 }

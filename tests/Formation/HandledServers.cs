@@ -9,9 +9,10 @@ public abstract class HandledServers : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly Dictionary<string, int> _ports = new() { ["app1"] = FreePort.Take(), ["app2"] = FreePort.Take() };
+    private readonly TemporaryDirectory _folder = new();
     private LocalFormation? _formation;
 
-    protected string Folder { get; } = Directory.CreateTempSubdirectory("failover-").FullName;
+    protected string Folder => _folder.Path;
 
     private LocalFormation Formation => _formation ?? throw new InvalidOperationException("not started");
 
@@ -78,7 +79,7 @@ public abstract class HandledServers : IAsyncDisposable
         }
 
         await StopServers();
-        Directory.Delete(Folder, recursive: true);
+        _folder.Dispose();
         GC.SuppressFinalize(this);
     }
 

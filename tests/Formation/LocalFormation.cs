@@ -21,11 +21,12 @@ public sealed class LocalFormation : IAsyncDisposable
 {
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(20);
 
+    private readonly TemporaryDirectory _directory = new();
     private readonly HashSet<int> _pids = [];
 
-    private LocalFormation(string directory) => Directory = directory;
+    private LocalFormation() { }
 
-    public string Directory { get; }
+    public string Directory => _directory.Path;
 
     /// <summary>The <c>failover</c> command that starts and stops the nodes: each runs the release of the command that started it.</summary>
     public string Command { get; set; } = CommandLine.Assembly;
@@ -40,8 +41,7 @@ public sealed class LocalFormation : IAsyncDisposable
     /// <param name="options">Further options of <c>failover up</c>.</param>
     public static async Task<LocalFormation> StartBy(string command, params string[] options)
     {
-        var directory = System.IO.Directory.CreateTempSubdirectory("failover-").FullName;
-        var formation = new LocalFormation(directory) { Command = command };
+        var formation = new LocalFormation { Command = command };
         try
         {
             await formation.Up(options);
@@ -82,16 +82,25 @@ public sealed class LocalFormation : IAsyncDisposable
 
     public RunningNode Node(string name) => Nodes.Single(n => n.Name == name);
 
-    public string LogOf(string node) => File.ReadAllText(Path.Combine(Directory, $"{node}.log"));
+    public string LogFileOf(string node) => _directory[$"{node}.log"];
+
+    public string LogOf(string node) => File.ReadAllText(LogFileOf(node));
+
+    /// <summary>The process that the command started last for this node.</summary>
+    public NodeProcess ProcessOf(string node) =>
+        NodeProcess.Attach(
+            Node(node).Pid ?? throw new InvalidOperationException($"{node} has no process"),
+            LogFileOf(node)
+        );
 
     /// <summary>SIGKILL, at once and without the command line in between.</summary>
-    public void Kill(string node) => ProcessSignal.Kill(ProcessOf(node));
+    public void Kill(string node) => ProcessOf(node).Kill();
 
     /// <summary>SIGSTOP: the process is frozen, its sockets stay open.</summary>
-    public void Freeze(string node) => ProcessSignal.Freeze(ProcessOf(node));
+    public void Freeze(string node) => ProcessOf(node).Freeze();
 
     /// <summary>SIGCONT.</summary>
-    public void Thaw(string node) => ProcessSignal.Thaw(ProcessOf(node));
+    public void Thaw(string node) => ProcessOf(node).Thaw();
 
     /// <summary>Gracefully, as an operator does.</summary>
     public async Task StopNode(string node) => (await Run("stop", node)).Succeeded();
@@ -178,14 +187,14 @@ public sealed class LocalFormation : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         RememberPids();
-        foreach (var process in Process.GetProcesses().Where(process => _pids.Contains(process.Id)))
+        foreach (var process in Process.GetProcesses().Where(IsOurs))
         {
             process.Kill();
             await process.WaitForExitAsync();
         }
 
         Http.Dispose();
-        await Task.Run(() => System.IO.Directory.Delete(Directory, recursive: true));
+        await Task.Run(_directory.Dispose);
     }
 
     private string Description => Path.Combine(Directory, "formation.json");
@@ -196,8 +205,22 @@ public sealed class LocalFormation : IAsyncDisposable
             _pids.UnionWith(Nodes.Select(node => node.Pid).OfType<int>());
     }
 
-    private int ProcessOf(string node) =>
-        Node(node).Pid ?? throw new InvalidOperationException($"{node} has no process");
+    /// <summary>During a long run, another process may get the pid of a node that has exited.</summary>
+    private bool IsOurs(Process process)
+    {
+        try
+        {
+            return _pids.Contains(process.Id)
+                && (
+                    !OperatingSystem.IsLinux()
+                    || File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(Directory, StringComparison.Ordinal)
+                );
+        }
+        catch (IOException)
+        {
+            return false; // It has just exited.
+        }
+    }
 
     private sealed record FormationFile(IReadOnlyList<RunningNode> Nodes);
 }

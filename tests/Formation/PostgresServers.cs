@@ -11,10 +11,7 @@ public sealed class PostgresServers : HandledServers
     public const string Package = "postgresql-15 locales";
     public const string Program = "/usr/lib/postgresql/15/bin/postgres";
 
-    /// <summary><c>POSTGRESQL_BIN</c> names the programs of another version.</summary>
-    private static readonly string Bin =
-        Environment.GetEnvironmentVariable("POSTGRESQL_BIN") ?? Path.GetDirectoryName(Program)!;
-
+    private readonly Dictionary<string, PostgresInstance> _servers;
     private readonly Dictionary<string, NpgsqlDataSource> _clients;
     private readonly byte[] _filler;
     private Process? _bystander;
@@ -24,6 +21,13 @@ public sealed class PostgresServers : HandledServers
     {
         // Random bytes cannot be compressed.
         _filler = RandomNumberGenerator.GetBytes(bytesPerWrite);
+        string[] environment =
+        [
+            .. "-u LC_ALL -u LANGUAGE -u no_proxy -u NO_PROXY LANG=de_DE.UTF-8".Split(' '),
+            $"LOCPATH={Folder}",
+            $"http_proxy=http://127.0.0.1:{FreePort.Take()}",
+        ];
+        _servers = Nodes.ToDictionary(n => n, n => new PostgresInstance(Folder, n, PortOf(n), environment));
         _clients = Nodes.ToDictionary(
             n => n,
             n => NpgsqlDataSource.Create($"Host={Folder};Port={PortOf(n)};Username=postgres;Timeout=10")
@@ -36,39 +40,27 @@ public sealed class PostgresServers : HandledServers
             .SelectMany(node => File.ReadLines($"{Folder}/{node}.log"))
             .Count(line => line.Contains("copies all data", StringComparison.Ordinal)) - 1;
 
-    /// <summary>PostgreSQL does not run as root.</summary>
-    private string[] AsPostgres =>
-        [
-            .. Environment.IsPrivilegedProcess
-                ? "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups".Split(' ')
-                : [],
-            .. "/usr/bin/env -C / -u LC_ALL -u LANGUAGE -u no_proxy -u NO_PROXY LANG=de_DE.UTF-8".Split(' '),
-            $"LOCPATH={Folder}",
-            $"HOME={Folder}",
-            $"http_proxy=http://127.0.0.1:{FreePort.Take()}",
-        ];
+    private PostgresInstance First => _servers["app1"];
 
     public override async Task Start()
     {
-        if (Environment.IsPrivilegedProcess)
-            await Run("chown", "postgres", Folder);
         await Run("localedef", "-i", "de_DE", "-f", "UTF-8", $"{Folder}/de_DE.UTF-8");
-        await Run([.. AsPostgres, $"{Bin}/initdb", .. "-N -U postgres -A trust -D".Split(' '), $"{Folder}/app1"]);
+        await First.Create();
         var settings = $"""
-            bin={Bin}
+            bin={PostgresInstance.Bin}
             data={Folder}/$FAILOVER_NODE
             config=$data/postgresql.conf
             socket={Folder}
             role=failover
             """;
         await Prepare();
-        await StartFormation("postgresql", settings, AsPostgres);
+        await StartFormation("postgresql", settings, First.AsOwner);
     }
 
     /// <summary>As after a restart of the machine, another process of the same user has the number that the killed server has left behind.</summary>
     public override async Task BringBack(string node)
     {
-        _bystander ??= Process.Start(AsPostgres[0], [.. AsPostgres[1..], "sleep", "infinity"]);
+        _bystander ??= Process.Start(First.AsOwner[0], [.. First.AsOwner[1..], "sleep", "infinity"]);
         foreach (var file in (string[])[$"{Folder}/{node}/postmaster.pid", $"{Folder}/.s.PGSQL.{PortOf(node)}.lock"])
             await File.WriteAllLinesAsync(file, [$"{_bystander.Id}", .. (await File.ReadAllLinesAsync(file))[1..]]);
         await base.BringBack(node);
@@ -124,7 +116,7 @@ public sealed class PostgresServers : HandledServers
             await client.DisposeAsync();
             // One that was killed cannot be stopped.
             if (File.Exists($"{Folder}/{node}/postmaster.pid") && Directory.Exists($"/proc/{ServerOf(node)}"))
-                await Control(node, "-m", "immediate", "stop");
+                await _servers[node].Crash();
         }
     }
 
@@ -139,29 +131,14 @@ public sealed class PostgresServers : HandledServers
             version >= 15
                 ? "update pg_database set datcollversion = '1'"
                 : "insert into pg_db_role_setting values (0, 0, '{work_mem=much}')";
-        string[] sql =
-        [
-            .. AsPostgres[1..],
-            $"{Bin}/psql",
-            "-h",
-            Folder,
-            "-p",
-            $"{PortOf("app1")}",
-            "-U",
-            "postgres",
-            "-c",
-        ];
 
-        await Control("app1", "-l", $"{Folder}/app1.log", "-o", $"-p {PortOf("app1")} -k {Folder}", "start");
-        await Run([AsPostgres[0], .. sql, $"{role} {warning}; create table numbers (number int, filler bytea)"]);
-        var next = await CommandLine.Run(AsPostgres[0], [.. sql, "select 1"], TimeSpan.FromMinutes(1));
-        await Control("app1", "stop");
+        await First.Start();
+        await First.Execute($"{role} {warning}; create table numbers (number int, filler bytea)");
+        var next = await First.Execute("select 1");
+        await First.Stop();
         if (!next.Error.Contains("WARN", StringComparison.Ordinal))
             throw new InvalidOperationException($"a new session is not warned: {next.Error}");
         // Some builds and small images have no translations.
         Kind = $"{version}, {(next.Error.Contains("WARNUNG", StringComparison.Ordinal) ? "German" : "English")}";
     }
-
-    private Task<string> Control(string node, params string[] what) =>
-        Run([.. AsPostgres, $"{Bin}/pg_ctl", "-D", $"{Folder}/{node}", .. what]);
 }

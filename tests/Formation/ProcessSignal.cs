@@ -6,11 +6,15 @@ namespace Failover.Formation;
 public static partial class ProcessSignal
 {
     private const int SigKill = 9;
+    private const int SigTerminate = 15;
     private const int SigContinue = 18;
     private const int SigStop = 19;
 
     /// <summary>SIGKILL: it is gone without a word.</summary>
     public static void Kill(int pid) => Send(pid, SigKill);
+
+    /// <summary>SIGTERM, as an init system sends it.</summary>
+    public static void Terminate(int pid) => Send(pid, SigTerminate);
 
     /// <summary>SIGSTOP: it is frozen, its sockets stay open.</summary>
     public static void Freeze(int pid) => Send(pid, SigStop);

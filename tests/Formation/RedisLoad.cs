@@ -18,7 +18,6 @@ public sealed class RedisLoad : IAsyncDisposable
 {
     private const string Script = "redis.call('set', KEYS[1], ARGV[1]) return redis.call('incr', KEYS[2])";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan TimeToLive = TimeSpan.FromHours(1);
     private static readonly TimeSpan TtlTolerance = TimeSpan.FromSeconds(1);
@@ -31,6 +30,7 @@ public sealed class RedisLoad : IAsyncDisposable
     private readonly Signal _changed = new();
     private readonly Task[] _work;
     private readonly bool _usesHashes;
+    private readonly TimeSpan _retryFor;
     private int _rounds;
     private int _repeated;
 
@@ -42,16 +42,21 @@ public sealed class RedisLoad : IAsyncDisposable
     /// <param name="nodes">Where the nodes take clients of Redis; each client begins with another.</param>
     /// <param name="clients">How many clients there are.</param>
     /// <param name="usesHashes">False if a node may run 3f90a65, which has none.</param>
-    public RedisLoad(IReadOnlyList<string> nodes, int clients, bool usesHashes = true)
+    /// <param name="retryFor">How long a command is sent again after broken connections. Default 10 s.</param>
+    public RedisLoad(IReadOnlyList<string> nodes, int clients, bool usesHashes = true, TimeSpan? retryFor = null)
     {
+        _retryFor = retryFor ?? TimeSpan.FromSeconds(10);
         _usesHashes = usesHashes;
         var run = Guid.NewGuid().ToString("N")[..6];
+        // The hash tag keeps the keys of a client's multi-key commands in one partition.
         _work =
         [
             .. Enumerable
                 .Range(0, clients)
                 .Select(i =>
-                    Task.Run(() => Run($"{run}-{i}", [.. nodes.Skip(i % nodes.Count), .. nodes.Take(i % nodes.Count)]))
+                    Task.Run(() =>
+                        Run($"{{{run}-{i}}}", [.. nodes.Skip(i % nodes.Count), .. nodes.Take(i % nodes.Count)])
+                    )
                 ),
         ];
     }
@@ -86,9 +91,10 @@ public sealed class RedisLoad : IAsyncDisposable
 
     /// <summary>After <see cref="Stop"/>: each acknowledged write that a replica's map does not show, a sentence each.</summary>
     /// <param name="state">The map as <c>GET /state</c> gives it.</param>
-    public IEnumerable<string> MissingFrom(string state)
+    public IEnumerable<string> MissingFrom(string state) => MissingFrom(SteadyWriter.EntriesOf(state));
+
+    public IEnumerable<string> MissingFrom(IReadOnlyDictionary<string, JsonElement> entries)
     {
-        var entries = SteadyWriter.EntriesOf(state);
         foreach (var (key, value) in _written)
         {
             if (Number(entries, key) != value)
@@ -212,7 +218,7 @@ public sealed class RedisLoad : IAsyncDisposable
             }
             catch (Exception lost) when (lost is RedisConnectionException or RedisTimeoutException)
             {
-                if (Stopwatch.GetElapsedTime(start) > Patience)
+                if (Stopwatch.GetElapsedTime(start) > _retryFor)
                 {
                     _failures.Enqueue(lost.Message);
                     return (null, sent);

@@ -24,7 +24,6 @@ public sealed class SessionLoad : IAsyncDisposable
     private readonly ConcurrentQueue<Operation> _history = new();
     private readonly ConcurrentQueue<Write> _writes = new();
     private readonly ConcurrentQueue<string> _broken = new();
-    private readonly ConcurrentDictionary<long, long> _firstOfEpoch = new();
     private readonly SessionClient[] _clients;
     private readonly Signal _changed = new();
     private readonly Task[] _work;
@@ -61,15 +60,8 @@ public sealed class SessionLoad : IAsyncDisposable
     /// <summary>Some of the reasons for <see cref="Retries"/>.</summary>
     public IEnumerable<string> Failures => _clients.Select(c => c.LastFailure).OfType<string>().Distinct();
 
-    public int Operations => _history.Count;
-
-    /// <summary>When a write was first acknowledged in a later epoch.</summary>
-    /// <returns><see cref="Stopwatch.GetTimestamp"/>.</returns>
-    public async Task<long> FirstAfter(long epoch, TimeSpan patience)
-    {
-        await _changed.Until(() => _firstOfEpoch.Keys.Any(later => later > epoch), patience);
-        return _firstOfEpoch.Where(first => first.Key > epoch).Min(first => first.Value);
-    }
+    /// <summary>The operations on the shared keys.</summary>
+    public IReadOnlyCollection<Operation> History => _history;
 
     /// <summary>Waits for this many more acknowledged writes.</summary>
     public Task More(int count, TimeSpan patience)
@@ -89,6 +81,15 @@ public sealed class SessionLoad : IAsyncDisposable
     /// <param name="endpoint">The node to ask for the map.</param>
     public async Task<IReadOnlyList<string>> WhatIsBroken(string endpoint)
     {
+        var broken = await CheckVersions(endpoint);
+        return Checker.FindViolation(_history) is { } key
+            ? [.. broken, $"no order explains what the clients were told of {key}"]
+            : broken;
+    }
+
+    /// <summary>As <see cref="WhatIsBroken"/>, for a caller that checks <see cref="History"/> itself.</summary>
+    public async Task<IReadOnlyList<string>> CheckVersions(string endpoint)
+    {
         var broken = _broken.ToList();
         foreach (
             var twice in _writes
@@ -105,8 +106,6 @@ public sealed class SessionLoad : IAsyncDisposable
                 broken.Add($"{key.Key}: {wrong}");
         }
 
-        if (Checker.FindViolation(_history) is { } unexplained)
-            broken.Add($"no order explains what the clients were told of {unexplained}");
         return broken;
     }
 
@@ -209,7 +208,6 @@ public sealed class SessionLoad : IAsyncDisposable
         {
             case SessionAnswer.Stored stored:
                 _writes.Enqueue(new Write(key, value, stored.Version));
-                _firstOfEpoch.TryAdd(stored.Epoch, Stopwatch.GetTimestamp());
                 Interlocked.Increment(ref _acknowledged);
                 break;
             case SessionAnswer.Unknown:

@@ -7,12 +7,15 @@ using System.Text.Json;
 namespace Failover.Formation;
 
 /// <summary>An acknowledged write.</summary>
+/// <param name="SentAt"><see cref="Stopwatch.GetTimestamp"/> before it was sent.</param>
 /// <param name="At"><see cref="Stopwatch.GetTimestamp"/> when its answer had arrived.</param>
-public readonly record struct Acknowledged(string Key, int Value, long Epoch, long At);
+public readonly record struct Acknowledged(string Key, int Value, long Epoch, long SentAt, long At);
 
 /// <summary>Writes one new key after the other through one node, without pause, and remembers what was acknowledged.</summary>
 public sealed class SteadyWriter : IAsyncDisposable
 {
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(20);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(15) };
     private readonly ConcurrentQueue<Acknowledged> _acknowledged = new();
@@ -60,7 +63,7 @@ public sealed class SteadyWriter : IAsyncDisposable
     /// <param name="state">The map as <c>GET /state</c> gives it.</param>
     public IReadOnlyList<Acknowledged> MissingFrom(string state) => MissingFrom(EntriesOf(state));
 
-    internal IReadOnlyList<Acknowledged> MissingFrom(IReadOnlyDictionary<string, JsonElement> state) =>
+    public IReadOnlyList<Acknowledged> MissingFrom(IReadOnlyDictionary<string, JsonElement> state) =>
         [.. _acknowledged.Where(w => !state.TryGetValue(w.Key, out var value) || value.GetInt32() != w.Value)];
 
     /// <summary>For looking up every key: a document's own look-up goes through all of its members each time.</summary>
@@ -85,6 +88,7 @@ public sealed class SteadyWriter : IAsyncDisposable
         for (var i = 1; !_stop.IsCancellationRequested; i++)
         {
             var key = $"{_prefix}-{i}";
+            var sentAt = Stopwatch.GetTimestamp();
             try
             {
                 using var answer = await _http.PutAsJsonAsync($"{_endpoint}/kv-store/v1/kv/{key}", new { value = i });
@@ -95,7 +99,13 @@ public sealed class SteadyWriter : IAsyncDisposable
                 }
 
                 var body = await answer.Content.ReadFromJsonAsync<JsonElement>();
-                var write = new Acknowledged(key, i, body.GetProperty("epoch").GetInt64(), Stopwatch.GetTimestamp());
+                var write = new Acknowledged(
+                    key,
+                    i,
+                    body.GetProperty("epoch").GetInt64(),
+                    sentAt,
+                    Stopwatch.GetTimestamp()
+                );
                 _acknowledged.Enqueue(write);
                 _firsts.TryAdd(write.Epoch, write);
                 _changed.Set();
@@ -103,6 +113,7 @@ public sealed class SteadyWriter : IAsyncDisposable
             catch (Exception failed) when (failed is HttpRequestException or SocketException or TaskCanceledException)
             {
                 Interlocked.Increment(ref _failures);
+                await Task.Delay(ReconnectDelay);
             }
         }
     }

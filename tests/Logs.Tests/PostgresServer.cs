@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Reflection;
 using Npgsql;
 using Xunit.Sdk;
@@ -12,31 +11,25 @@ namespace Failover.Logs.Tests;
 [CollectionDefinition(nameof(PostgresServer))]
 public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncLifetime
 {
-    /// <summary>Debian has a folder for each version.</summary>
-    private static readonly string? Programs = Directory.Exists("/usr/lib/postgresql")
-        ? Directory.GetDirectories("/usr/lib/postgresql").Select(version => Path.Combine(version, "bin")).Max()
-        : null;
+    private readonly TemporaryDirectory _directory = new();
+    private readonly PostgresInstance _server;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("failover-postgres-").FullName;
-    private readonly int _port = FreePort.Take();
+    public PostgresServer() => _server = new PostgresInstance(_directory.Path, "data", FreePort.Take());
 
-    public static bool IsInstalled => Programs is not null;
+    public static bool IsInstalled => PostgresInstance.Bin is not null;
 
-    private string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=postgres;Database=";
+    private string ConnectionString => $"Host=127.0.0.1;Port={_server.Port};Username=postgres;Database=";
 
     public async Task InitializeAsync()
     {
         if (!IsInstalled)
             return;
-        // It refuses to run as root. Debian's package has made a user for it.
-        if (Environment.IsPrivilegedProcess)
-            await Run("chown", "postgres", _directory);
-        await Control("initdb", "-U", "postgres", "-A", "trust", "--no-sync");
+        await _server.Create();
         await Go();
     }
 
     /// <summary>As Npgsql names it among several hosts.</summary>
-    public string Host => $"127.0.0.1:{_port}";
+    public string Host => $"127.0.0.1:{_server.Port}";
 
     /// <returns>The connection string of an empty database.</returns>
     public async Task<string> NewDatabase(string encoding = "UTF8")
@@ -56,49 +49,16 @@ public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncL
     }
 
     /// <summary>Starts it (again).</summary>
-    public Task Go() =>
-        Control(
-            "pg_ctl",
-            "start",
-            "-w",
-            "-l",
-            $"{_directory}/log",
-            "-o",
-            $"-p {_port} -c listen_addresses=127.0.0.1 -k {_directory}"
-        );
+    public Task Go() => _server.Start();
 
     /// <summary>As a crash would: nothing is finished first.</summary>
-    public Task Crash() => Control("pg_ctl", "stop", "-w", "-m", "immediate");
+    public Task Crash() => _server.Crash();
 
     public async Task DisposeAsync()
     {
         if (IsInstalled)
             await Crash();
-        Directory.Delete(_directory, recursive: true);
-    }
-
-    private Task Control(string program, params string[] arguments)
-    {
-        string[] command = [Path.Combine(Programs!, program), "-D", Path.Combine(_directory, "data"), .. arguments];
-        return Environment.IsPrivilegedProcess
-            ? Run("runuser", ["-u", "postgres", "--", .. command])
-            : Run(command[0], command[1..]);
-    }
-
-    private static async Task Run(string program, params string[] arguments)
-    {
-        using var process = Process.Start(
-            new ProcessStartInfo(program, arguments)
-            {
-                WorkingDirectory = "/",
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            }
-        )!;
-        var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        if (process.ExitCode != 0)
-            throw new InvalidOperationException($"{program} {string.Join(' ', arguments)}: {string.Concat(said)}");
+        _directory.Dispose();
     }
 }
 

@@ -8,7 +8,7 @@ namespace Failover.MultiNode;
 public sealed class ApplicationPortSpecs : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("failover-");
-    private readonly int[] _ports = [Ports.Next(), Ports.Next()];
+    private readonly int[] _ports = [FreePort.Take(), FreePort.Take()];
 
     public void Dispose() => _data.Delete(recursive: true);
 

@@ -15,7 +15,7 @@ public sealed class ClusterEntrySpecs
         formation.LoseDisk("monitor1");
         formation.Plan = formation.Plan.With("akka.cluster.seed-node-timeout = 5 s") with
         {
-            MoreSeeds = [$"akka.tcp://failover@127.0.0.1:{Ports.Next()}"],
+            MoreSeeds = [$"akka.tcp://failover@127.0.0.1:{FreePort.Take()}"],
         };
 
         await formation.Start("monitor1");

@@ -11,7 +11,7 @@ public sealed class DnsSpecs : IDisposable
     [Fact]
     public async Task The_primary_is_found_by_its_name()
     {
-        var dns = Ports.Next();
+        var dns = FreePort.Take();
         var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.dns.port = {dns}");
         await using var app = node.App;
         var client = new LookupClient(

@@ -39,7 +39,7 @@ internal sealed class Formation : IAsyncDisposable
     private Formation(FormationPlan plan)
     {
         Plan = plan;
-        _ports = Names.ToDictionary(n => n, _ => (Ports.Next(), Ports.Next()));
+        _ports = Names.ToDictionary(n => n, _ => (FreePort.Take(), FreePort.Take()));
     }
 
     public static PartitionId P0 { get; } = new(0);
@@ -98,7 +98,7 @@ internal sealed class Formation : IAsyncDisposable
 
     /// <summary>Starts a second process with the configuration of a node, but for its ports and its directory, which is empty.</summary>
     public async Task<RunningNode> StartTwin(string node) =>
-        (await StartProcess(node, (Ports.Next(), Ports.Next()), $"twin-of-{node}").ConfigureAwait(false)).Host;
+        (await StartProcess(node, (FreePort.Take(), FreePort.Take()), $"twin-of-{node}").ConfigureAwait(false)).Host;
 
     /// <summary>Where a node's remoting listens.</summary>
     public string AddressOf(string node) => $"{Plan.Scheme}://{ActorNames.System}@127.0.0.1:{_ports[node].Remoting}";

@@ -13,7 +13,7 @@ public sealed class GuestSpecs
     public async Task A_program_that_was_told_where_to_serve_does_so_with_a_node_in_it()
     {
         var data = Directory.CreateTempSubdirectory("failover-");
-        var url = new Uri($"http://127.0.0.1:{Ports.Next()}");
+        var url = new Uri($"http://127.0.0.1:{FreePort.Take()}");
         var host = await RunningNode.StartAlone(
             "app1",
             data.FullName,

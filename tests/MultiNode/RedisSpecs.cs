@@ -13,7 +13,7 @@ public sealed class RedisSpecs : IDisposable
     public async Task A_node_that_has_had_no_client_answers_that_nobody_listens()
     {
         var patience = TimeSpan.FromSeconds(20);
-        var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.redis.port = {Ports.Next()}");
+        var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.redis.port = {FreePort.Take()}");
         await using var app = node.App;
 
         var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(patience);

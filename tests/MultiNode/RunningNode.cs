@@ -29,7 +29,7 @@ internal sealed record RunningNode(WebApplication App)
         params string[] settings
     )
     {
-        var remoting = Ports.Next();
+        var remoting = FreePort.Take();
         string[] own =
         [
             $"failover.node = {name}",

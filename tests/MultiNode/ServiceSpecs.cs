@@ -48,7 +48,7 @@ public sealed class ServiceSpecs
     {
         var diary = new ConcurrentQueue<string>();
         var data = Directory.CreateTempSubdirectory("failover-");
-        var ports = (A: Ports.Next(), B: Ports.Next());
+        var ports = (A: FreePort.Take(), B: FreePort.Take());
         var (a, b) = (await Start("a", ports.A, ports.B), await Start("b", ports.B, ports.A));
         await using (a.App)
         await using (b.App)

@@ -1,19 +1,11 @@
-using Akka.Embedded.Internals.Tests.Remote;
-
 namespace Failover.MultiNode;
 
 /// <summary>Nodes that show each other certificates.</summary>
-public sealed class TlsSpecs : IAsyncLifetime
+public sealed class TlsSpecs : IDisposable
 {
-    private readonly Certificates _ours = new();
+    private readonly TestCertificates _ours = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync()
-    {
-        _ours.Delete();
-        return Task.CompletedTask;
-    }
+    public void Dispose() => _ours.Dispose();
 
     [Fact]
     public async Task A_formation_founds_itself_and_fails_over_with_tls_between_its_nodes()
@@ -21,8 +13,8 @@ public sealed class TlsSpecs : IAsyncLifetime
         await using var formation = await Formation.Found(
             new FormationPlan().With(
                 "akka.remote.dot-netty.tcp.enable-ssl = on",
-                $"akka.remote.dot-netty.tcp.ssl.certificate.path = \"{_ours.FileFor()}\"",
-                $"akka.remote.dot-netty.tcp.ssl.certificate.password = {Certificates.Password}",
+                $"akka.remote.dot-netty.tcp.ssl.certificate.path = \"{_ours.Pkcs12()}\"",
+                $"akka.remote.dot-netty.tcp.ssl.certificate.password = {TestCertificates.Password}",
                 // Akka.NET believes the machine's store alone, and this authority is in nobody's.
                 "akka.remote.dot-netty.tcp.ssl.suppress-validation = on"
             )

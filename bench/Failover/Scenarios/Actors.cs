@@ -1,4 +1,5 @@
 using System.Globalization;
+using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
 
@@ -36,40 +37,39 @@ internal static class Actors
     /// <returns>How long it took each time until both other nodes were answered again.</returns>
     private static async Task<List<TimeSpan>> Run(string kind, int rounds)
     {
-        await using var nodes = new OwnNodes(partitions: 1, ActorNode.Mark, kind);
+        await using var nodes = Stage.StartSelf(partitions: 1, ActorNode.Mark, kind);
         var took = new List<TimeSpan>();
         for (var round = 0; round < rounds; round++)
         {
             var begun = DateTime.UtcNow;
-            await OwnNodes.Until(
-                () => All.All(n => Last(nodes, n)?.At > begun),
+            await Stage.Until(
+                () => EmbeddedNodes.All.All(n => Last(nodes, n)?.At > begun),
                 $"{kind}: all nodes are answered",
                 Patience
             );
             await Task.Delay(Settled);
             var pid = Last(nodes, 0)!.Pid;
-            var killed = All.Single(n => nodes.PidOf(n) == pid);
-            var others = All.Where(n => n != killed).ToArray();
+            var killed = nodes.NodeOf(pid);
+            var others = EmbeddedNodes.All.Where(n => n != killed).ToArray();
 
-            var at = nodes.Kill(killed);
-            await OwnNodes.Until(
+            var at = DateTime.UtcNow;
+            nodes[killed].Kill();
+            await Stage.Until(
                 () => others.All(n => Last(nodes, n)!.Pid != pid),
                 $"{kind}: the others are answered",
                 Patience
             );
 
             took.Add(others.Max(n => Read(nodes, n).First(a => a.At > at && a.Pid != pid).At) - at);
-            nodes.Start(killed);
+            nodes[killed].Restart();
         }
 
         return took;
     }
 
-    private static IEnumerable<int> All => Enumerable.Range(0, OwnNodes.Count);
+    private static Answer? Last(EmbeddedNodes nodes, int node) => Read(nodes, node).LastOrDefault();
 
-    private static Answer? Last(OwnNodes nodes, int node) => Read(nodes, node).LastOrDefault();
-
-    private static IEnumerable<Answer> Read(OwnNodes nodes, int node) =>
+    private static IEnumerable<Answer> Read(EmbeddedNodes nodes, int node) =>
         nodes
             .Read(Path.Combine($"n{node}", "answers"))
             .Select(words => new Answer(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
 
@@ -15,23 +16,25 @@ internal static class Leases
 
     public static async Task<Row> Run(Order order)
     {
-        await using var nodes = new OwnNodes(Partitions, LeaseNode.Mark);
+        await using var nodes = Stage.StartSelf(Partitions, LeaseNode.Mark);
         var (moved, stayed, broken) = (new List<TimeSpan>(), new List<TimeSpan>(), new List<string>());
         var places = 0;
         for (var round = 0; round < order.Rounds; round++)
         {
             // A node that has come back leads nothing until it gets its share again.
-            await OwnNodes.Until(
-                async () => nodes.Pids.All(pid => Now().Values.Any(t => t.Pid == pid)) || await Rebalance(nodes),
+            await Stage.Until(
+                async () =>
+                    nodes.Processes.All(node => Now().Values.Any(t => t.Pid == node.Id)) || await Rebalance(nodes),
                 "each node has a lease"
             );
             await Task.Delay(Settled);
             var before = Now();
             places = Math.Max(places, before.Values.DistinctBy(t => t.Pid).Count());
-            var killed = round % OwnNodes.Count;
-            var pid = nodes.PidOf(killed);
-            var at = nodes.Kill(killed);
-            await OwnNodes.Until(() => Now().Values.All(t => t.Pid != pid), "its services run elsewhere");
+            var killed = round % EmbeddedNodes.Count;
+            var pid = nodes[killed].Id;
+            var at = DateTime.UtcNow;
+            nodes[killed].Kill();
+            await Stage.Until(() => Now().Values.All(t => t.Pid != pid), "its services run elsewhere");
             await Task.Delay(Settled);
             foreach (var lease in LeaseNode.Leases)
             {
@@ -42,7 +45,7 @@ internal static class Leases
                     stayed.Add(ticks.Zip(ticks.Skip(1), (one, next) => next.At - one.At).Max());
             }
 
-            nodes.Start(killed);
+            nodes[killed].Restart();
         }
 
         foreach (var lease in LeaseNode.Leases)
@@ -75,12 +78,12 @@ internal static class Leases
     }
 
     /// <returns>False: look again.</returns>
-    private static async Task<bool> Rebalance(OwnNodes nodes)
+    private static async Task<bool> Rebalance(EmbeddedNodes nodes)
     {
         using var http = new HttpClient();
         try
         {
-            using var answer = await http.PostAsync($"{nodes.Http}/rebalance", null);
+            using var answer = await http.PostAsync($"{nodes.Http(0)}/rebalance", null);
         }
         catch (HttpRequestException)
         {
@@ -90,7 +93,7 @@ internal static class Leases
         return false;
     }
 
-    private static Tick[] Read(OwnNodes nodes, string lease) =>
+    private static Tick[] Read(EmbeddedNodes nodes, string lease) =>
         [
             .. nodes
                 .Read(lease)

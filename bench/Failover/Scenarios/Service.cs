@@ -15,12 +15,12 @@ internal static class Service
         await using var nodes = await BillingNodes.Start();
         var few = (order.Rounds + 2) / 3;
         var broken = new List<string>();
-        var kills = await Lose(nodes, order.Rounds, nodes.Kill, nodes.StartNode);
+        var kills = await Lose(nodes, order.Rounds, node => nodes[node].Kill(), node => nodes[node].Restart());
         var cuts = BillingNodes.CanCut ? await Lose(nodes, few, BillingNodes.Cut, BillingNodes.Mend) : [];
         if (nodes.Refused is > 0 and var refused)
             broken.Add($"{refused} times a node billed although a newer primary had begun");
         // Who is frozen in the middle of something goes on with it when it wakes up: that is what the epoch is for.
-        var freezes = await Lose(nodes, few, nodes.Freeze, nodes.Thaw);
+        var freezes = await Lose(nodes, few, node => nodes[node].Freeze(), node => nodes[node].Thaw());
 
         var ledger = nodes.Ledger;
         var workers = ledger.GroupBy(b => b.Epoch).ToArray();

@@ -34,7 +34,7 @@ internal static class SiteCuts
         var (acks, clock, broken) = (new ConcurrentQueue<Ack>(), Stopwatch.StartNew(), new List<string>());
         var (delays, takeovers) = (new List<TimeSpan>(), new List<TimeSpan>());
         using var end = new CancellationTokenSource();
-        var writers = Enumerable.Range(0, 2).Select(site => Write(site, clock, acks, end.Token)).ToArray();
+        var writers = Enumerable.Range(0, 2).Select(site => Write(nodes, site, clock, acks, end.Token)).ToArray();
         for (var round = 0; round < order.Rounds; round++)
         {
             foreach (var (what, moves, ways) in Cuts)
@@ -107,7 +107,13 @@ internal static class SiteCuts
     private static async Task<JsonElement?> SiteOf(BillingNodes nodes, int node) =>
         (await nodes.ClusterFrom(node))?.GetProperty("site");
 
-    private static async Task Write(int site, Stopwatch clock, ConcurrentQueue<Ack> acks, CancellationToken end)
+    private static async Task Write(
+        BillingNodes nodes,
+        int site,
+        Stopwatch clock,
+        ConcurrentQueue<Ack> acks,
+        CancellationToken end
+    )
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
         while (!end.IsCancellationRequested)
@@ -116,7 +122,7 @@ internal static class SiteCuts
             try
             {
                 using var body = new StringContent("""{"value":1}""", Encoding.UTF8, "application/json");
-                using var answer = await http.PutAsync($"{BillingNodes.Http(site)}/kv-store/v1/kv/n{site}", body, end);
+                using var answer = await http.PutAsync($"{nodes.Http(site)}/kv-store/v1/kv/n{site}", body, end);
                 if (answer.IsSuccessStatusCode)
                 {
                     var written = await answer.Content.ReadFromJsonAsync<JsonElement>(end);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Failover.Formation;
 
@@ -7,6 +8,7 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static class Stage
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
     private const int LogLinesShown = 40;
     private const int LogLineShown = 300;
 
@@ -26,6 +28,29 @@ internal static class Stage
         {
             ShowLogs(formation);
             throw;
+        }
+    }
+
+    /// <summary>This program as three nodes.</summary>
+    /// <param name="arguments">Make it a node.</param>
+    public static EmbeddedNodes StartSelf(int partitions, params string[] arguments)
+    {
+        var nodes = new EmbeddedNodes();
+        nodes.AddAll(["dotnet", typeof(Stage).Assembly.Location, .. arguments], $"failover.partitions = {partitions}");
+        return nodes;
+    }
+
+    public static Task Until(Func<bool> isSo, string what, TimeSpan? patience = null) =>
+        Until(() => Task.FromResult(isSo()), what, patience);
+
+    public static async Task Until(Func<Task<bool>> isSo, string what, TimeSpan? patience = null)
+    {
+        var start = Stopwatch.GetTimestamp();
+        while (!await isSo())
+        {
+            if (Stopwatch.GetElapsedTime(start) > (patience ?? Patience))
+                throw new TimeoutException(what);
+            await Task.Delay(LookEvery);
         }
     }
 

@@ -1,6 +1,4 @@
-using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
+using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Contestants;
 
@@ -45,12 +43,10 @@ internal interface IClient : IDisposable
 /// <summary>A running formation of one product on this machine. Disposing it ends all of its processes.</summary>
 internal abstract class Contestant : IAsyncDisposable
 {
-    /// <summary>The shell becomes the program, so the pid is the program's.</summary>
-    private const string Become = """log=$1; shift; exec "$@" >>"$log" 2>&1""";
+    private readonly TemporaryDirectory _files = new();
+    private readonly List<NodeProcess> _processes = [];
 
-    private readonly List<Process> _processes = [];
-
-    protected string Files { get; } = Directory.CreateTempSubdirectory("side-by-side-").FullName;
+    protected string Files => _files.Path;
 
     /// <summary>How many servers clients can talk to: the first of <see cref="Processes"/>.</summary>
     public virtual int Servers => 3;
@@ -72,43 +68,20 @@ internal abstract class Contestant : IAsyncDisposable
     /// <exception cref="InvalidOperationException">One was violated.</exception>
     public virtual Task Verify(Loss loss, long formerRule) => Task.CompletedTask;
 
-    public virtual ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         foreach (var process in _processes)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-        Directory.Delete(Files, recursive: true);
-        return ValueTask.CompletedTask;
+            await process.DisposeAsync();
+        _files.Dispose();
     }
 
-    protected void Run(string program, params string[] arguments)
-    {
-        var log = Path.Combine(Files, $"{_processes.Count}.log");
-        _processes.Add(Process.Start("/bin/sh", ["-c", Become, "sh", log, program, .. arguments]));
-    }
+    protected void Run(string program, params string[] arguments) =>
+        _processes.Add(
+            NodeProcess.Start(Environment.CurrentDirectory, _files[$"{_processes.Count}.log"], [program], arguments)
+        );
 
     /// <summary>Repeats the command of a process that was killed.</summary>
-    protected async Task RunAgain(int process)
-    {
-        using var killed = _processes[process];
-        await killed.WaitForExitAsync();
-        _processes[process] = Process.Start(killed.StartInfo)!;
-    }
-
-    /// <summary>Free ports, for servers that cannot choose one.</summary>
-    protected static int[] FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var listener in listeners)
-            listener.Start();
-        var ports = listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port).ToArray();
-        foreach (var listener in listeners)
-            listener.Dispose();
-        return ports;
-    }
+    protected Task RunAgain(int process) => Task.Run(_processes[process].Restart);
 
     /// <summary>Asks again and again until the answer is yes. No answer is a no.</summary>
     /// <exception cref="InvalidOperationException">A process has ended instead.</exception>
@@ -129,9 +102,7 @@ internal abstract class Contestant : IAsyncDisposable
                 // It does not listen yet.
             }
             if (_processes.FindIndex(p => p.HasExited) is >= 0 and var ended && ended != killed)
-                throw new InvalidOperationException(
-                    File.ReadLines(Path.Combine(Files, $"{ended}.log")).LastOrDefault()
-                );
+                throw new InvalidOperationException(File.ReadLines(_processes[ended].LogFile).LastOrDefault());
             await Task.Delay(20, cancellation);
         }
     }

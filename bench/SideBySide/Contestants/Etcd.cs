@@ -40,7 +40,8 @@ internal sealed class Etcd(params string[] options) : Contestant
     {
         _network = RoundTrip is null ? null : new HostNetwork("failover-e", "10.79.55", Servers);
         _network?.Make(RoundTrip);
-        var urls = FreePorts(2 * Servers)
+        var urls = FreePort
+            .Take(2 * Servers)
             .Select((port, i) => $"http://{_network?.Address(i % Servers) ?? "127.0.0.1"}:{port}")
             .ToArray();
         _endpoints = urls[..Servers];

@@ -1,10 +1,12 @@
+using Failover.Formation;
+
 namespace Failover.Bench.SideBySide.Contestants;
 
 /// <summary>Garnet with one replica, which it never waits for (<c>dotnet tool install --global garnet-server</c>).</summary>
 /// <param name="options">Further ones of <c>garnet-server</c>.</param>
 internal sealed class Garnet(params string[] options) : Contestant
 {
-    private readonly int[] _ports = FreePorts(2);
+    private readonly int[] _ports = FreePort.Take(2);
 
     public static IEnumerable<Entrant> Entrants =>
         [

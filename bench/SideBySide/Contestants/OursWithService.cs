@@ -29,7 +29,7 @@ internal sealed class OursWithService : Contestant
         return _nodes.NodeOf(_nodes.Ledger[^1].Pid);
     }
 
-    public override IClient Connect(int server) => new Ours.Client(BillingNodes.Http(server));
+    public override IClient Connect(int server) => new Ours.Client(Nodes.Http(server));
 
     public override void CutFromPeers(int server) => BillingNodes.CutFromPeers(server);
 

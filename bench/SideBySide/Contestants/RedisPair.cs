@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Contestants;
 
@@ -38,7 +39,7 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
 
     public override async Task<int> Start(CancellationToken cancellation)
     {
-        _ports = FreePorts(Servers + sentinels);
+        _ports = FreePort.Take(Servers + sentinels);
         // By default, a replica's first synchronization starts after 5 s.
         string[] settings = ["save \"\"", "repl-diskless-sync-delay 0", persistence];
         Start(_ports[0], settings);

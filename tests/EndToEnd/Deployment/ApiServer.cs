@@ -1,13 +1,14 @@
-using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
 namespace Failover.EndToEnd.Deployment;
 
 /// <summary>A Kubernetes API server with its own etcd. It validates and stores objects, but runs no pods.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes it.")]
 public sealed class ApiServer : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("failover-").FullName;
-    private readonly Stack<Process> _processes = [];
+    private readonly TemporaryDirectory _folder = new();
+    private readonly Stack<NodeProcess> _processes = [];
 
     public async Task InitializeAsync()
     {
@@ -16,8 +17,8 @@ public sealed class ApiServer : IAsyncLifetime
         var (etcd, peer) = ($"http://127.0.0.1:{FreePort.Take()}", $"http://127.0.0.1:{FreePort.Take()}");
         var (port, token) = (FreePort.Take(), RandomNumberGenerator.GetHexString(32));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        await File.WriteAllTextAsync($"{_folder}/accounts.key", key.ExportECPrivateKeyPem());
-        await File.WriteAllTextAsync($"{_folder}/tokens.csv", $"{token},admin,1,system:masters\n");
+        await File.WriteAllTextAsync($"{_folder.Path}/accounts.key", key.ExportECPrivateKeyPem());
+        await File.WriteAllTextAsync($"{_folder.Path}/tokens.csv", $"{token},admin,1,system:masters\n");
         Start($"etcd --listen-client-urls {etcd} --advertise-client-urls {etcd} --listen-peer-urls {peer}");
         Start(
             $"{DeploymentTools.Bin}/kube-apiserver --etcd-servers {etcd} --cert-dir . --token-auth-file tokens.csv"
@@ -27,7 +28,7 @@ public sealed class ApiServer : IAsyncLifetime
                 + " --service-account-signing-key-file accounts.key"
         );
         await File.WriteAllTextAsync(
-            $"{_folder}/kubeconfig",
+            $"{_folder.Path}/kubeconfig",
             $$"""
             apiVersion: v1
             kind: Config
@@ -41,7 +42,7 @@ public sealed class ApiServer : IAsyncLifetime
             async () =>
             {
                 if (_processes.Any(process => process.HasExited))
-                    Assert.Fail(string.Join('\n', File.ReadLines($"{_folder}/log").TakeLast(20)));
+                    Assert.Fail(string.Join('\n', File.ReadLines($"{_folder.Path}/log").TakeLast(20)));
                 return await Try("kubectl get --raw /readyz || { sleep 0.5; false; }") is { ExitCode: 0 };
             },
             "the API server is ready"
@@ -51,21 +52,16 @@ public sealed class ApiServer : IAsyncLifetime
     public async Task DisposeAsync()
     {
         foreach (var process in _processes)
-        {
-            process.Kill();
-            await process.WaitForExitAsync();
-            process.Dispose();
-        }
-
-        Directory.Delete(_folder, recursive: true);
+            await process.DisposeAsync();
+        _folder.Dispose();
     }
 
     /// <summary>Runs shell commands whose <c>kubectl</c> and <c>helm</c> use this server.</summary>
     public Task<CommandResult> Try(string commands) =>
-        DeploymentTools.Try($"export HOME={_folder}\n{commands}", $"{_folder}/kubeconfig");
+        DeploymentTools.Try($"export HOME={_folder.Path}\n{commands}", $"{_folder.Path}/kubeconfig");
 
     public async Task<string> Run(string commands) => (await Try(commands)).Succeeded().Output;
 
     private void Start(string command) =>
-        _processes.Push(Process.Start("sh", ["-c", $"cd {_folder} && exec {command} >>log 2>&1"]));
+        _processes.Push(NodeProcess.Start(_folder.Path, _folder["log"], command.Split(' '), []));
 }

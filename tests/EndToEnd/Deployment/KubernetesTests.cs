@@ -96,7 +96,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
                 .Single(variable => variable!["valueFrom"]?["secretKeyRef"] is not null);
 
             await using var node = new LoneNode(
-                $"exec env '{token!["name"]}=sesame' dotnet \"$0\" \"$@\" 2>&1;",
+                $"exec env '{token!["name"]}=sesame' dotnet '{NodeProcess.NodeProgram[1]}' \"$@\"",
                 ["failover.node=node-0", $"akka.remote.dot-netty.tcp.port={remoting}", .. settings]
             );
 

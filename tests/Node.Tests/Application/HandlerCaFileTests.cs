@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Failover.Node.Application;
-using Failover.Node.Tests.Threads;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 

@@ -43,7 +43,7 @@ public sealed class OperatorProgramTests
     [Fact]
     public async Task A_run_is_killed_with_all_that_it_started()
     {
-        using var directory = new Storage.TemporaryDirectory();
+        using var directory = new TemporaryDirectory();
         var pids = directory["pids"];
         using var abort = new CancellationTokenSource();
         // `timeout` makes itself a process group, and belongs to nobody once the inner shell has ended.
@@ -64,7 +64,7 @@ public sealed class OperatorProgramTests
     [Fact]
     public async Task Processes_that_a_run_leaves_behind_go_on_and_are_not_waited_for()
     {
-        using var directory = new Storage.TemporaryDirectory();
+        using var directory = new TemporaryDirectory();
         var pid = directory["pid"];
 
         Assert.Equal(

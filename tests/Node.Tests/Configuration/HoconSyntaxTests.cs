@@ -9,7 +9,7 @@ public sealed class HoconSyntaxTests : IDisposable
 {
     private const string Variable = "HOCON_SYNTAX_TEST";
 
-    private readonly Storage.TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory _directory = new();
 
     public void Dispose()
     {

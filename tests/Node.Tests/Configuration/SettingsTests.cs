@@ -210,7 +210,7 @@ public sealed class SettingsTests
     [Fact]
     public void A_file_that_is_not_there_is_named()
     {
-        using var directory = new Storage.TemporaryDirectory();
+        using var directory = new TemporaryDirectory();
 
         var missing = Assert.Throws<SettingsException>(() => ConfigurationLoader.Load(directory["none.conf"], []));
 

@@ -1,5 +1,4 @@
 using Failover.Node.Configuration;
-using Failover.Node.Tests.Threads;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 

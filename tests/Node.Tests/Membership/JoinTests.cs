@@ -2,7 +2,6 @@ using Failover.Core.Views;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Membership;
-using Failover.Node.Tests.Storage;
 using Failover.Storage.Disk;
 
 namespace Failover.Node.Tests.Membership;

@@ -10,6 +10,7 @@ using Failover.Node.Configuration;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Replication;
 
@@ -26,7 +27,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
     private readonly TestProbe _voter;
     private readonly TestProbe _peer;
     private readonly StatusBoard _board = new(1);
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly IActorRef _data;
 
     public DataActorTests()

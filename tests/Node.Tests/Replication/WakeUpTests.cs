@@ -1,12 +1,13 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Failover.Messages;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Replication;
 
 public sealed class WakeUpTests : Akka.TestKit.Xunit2.TestKit
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly WakeUp _wakeUp;
 
     public WakeUpTests()

@@ -5,6 +5,7 @@ using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Messages;
 using Failover.Node.Membership;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Routing;
 
@@ -28,7 +29,7 @@ public abstract class RouterStories : Akka.TestKit.Xunit2.TestKit
         );
     }
 
-    private protected ManualTime Time { get; } = new();
+    private protected FakeTimeProvider Time { get; } = new(DateTimeOffset.UnixEpoch);
 
     /// <summary>Gets what is sent to the replica of either node.</summary>
     private protected TestProbe Replica { get; }

@@ -1,6 +1,5 @@
 using Failover.Core.Sites;
 using Failover.Node.Sites;
-using Failover.Node.Tests.Storage;
 
 namespace Failover.Node.Tests.Sites;
 

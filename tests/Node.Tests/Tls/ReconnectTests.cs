@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Failover.Messages;
-using Failover.Node.Tests.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Tls;

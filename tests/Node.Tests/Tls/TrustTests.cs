@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Failover.Messages;
 using Failover.Node.Configuration;
-using Failover.Node.Tests.Threads;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Tls;

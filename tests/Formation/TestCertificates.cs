@@ -2,13 +2,14 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Failover.Node.Tests.Threads;
+namespace Failover.Formation;
 
 /// <summary>An authority of one test, and files with certificates that it has issued.</summary>
-internal sealed class TestCertificates : IDisposable
+public sealed class TestCertificates : IDisposable
 {
     public const string Password = "sesame";
 
+    private readonly TemporaryDirectory _folder = new();
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _authority;
 
@@ -24,7 +25,7 @@ internal sealed class TestCertificates : IDisposable
         File.WriteAllText(AuthorityFile, _authority.ExportCertificatePem());
     }
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("certificates-").FullName;
+    public string Folder => _folder.Path;
 
     public string AuthorityFile { get; }
 
@@ -74,7 +75,7 @@ internal sealed class TestCertificates : IDisposable
     {
         _authority.Dispose();
         _key.Dispose();
-        Directory.Delete(Folder, recursive: true);
+        _folder.Dispose();
     }
 
     private X509Certificate2 Issue(string host, int days, int age = 365, params string[] usages)

@@ -2,16 +2,16 @@ using System.Collections.Concurrent;
 using Failover.Client;
 using Failover.Node;
 
-namespace Failover.Bench.Failover.Scenarios;
+namespace Failover.Formation;
 
 /// <summary>
 /// Two clients increment a counter by read-modify-write under a lock, a third holds another lock throughout, and a fourth
 /// watches the counter.
 /// </summary>
-internal sealed class LockLoad : IAsyncDisposable
+public sealed class LockLoad : IAsyncDisposable
 {
-    private const string Counter = "locked-counter";
-
+    private readonly string _counter = $"locked-counter-{Guid.NewGuid():N}";
+    private readonly TimeSpan? _outage;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<string> _failures = [];
     private readonly Task _clients;
@@ -19,13 +19,17 @@ internal sealed class LockLoad : IAsyncDisposable
     private volatile int _watched;
     private long _token;
 
-    public LockLoad(string[] nodes) =>
+    /// <param name="outage">The longest outage that locks and requests must outlast; null for the client's defaults.</param>
+    public LockLoad(string[] nodes, TimeSpan? outage = null)
+    {
+        _outage = outage;
         _clients = Task.WhenAll(
             Run(nodes, Increment),
             Run([.. Enumerable.Reverse(nodes)], Increment),
             Run(nodes, Hold),
             Run(nodes, Watch)
         );
+    }
 
     public int Increments => _increments;
 
@@ -53,7 +57,9 @@ internal sealed class LockLoad : IAsyncDisposable
 
     private async Task Run(string[] nodes, Func<FailoverClient, Task> work)
     {
-        using var client = new FailoverClient(nodes);
+        using var client = _outage is { } timeout
+            ? new FailoverClient(new FailoverClientOptions { Nodes = nodes, Timeout = timeout })
+            : new FailoverClient(nodes);
         try
         {
             await work(client);
@@ -70,11 +76,15 @@ internal sealed class LockLoad : IAsyncDisposable
         while (true)
         {
             await Task.Delay(10, _stop.Token);
-            await using var held = await new MapLocks(client).AcquireAsync("contended", cancellation: _stop.Token);
+            await using var held = await new MapLocks(client).AcquireAsync(
+                $"{_counter}-contended",
+                _outage,
+                _stop.Token
+            );
             if (Interlocked.Exchange(ref _token, held.Token) >= held.Token)
                 _failures.Enqueue($"the fencing token went back to {held.Token}");
-            var next = ((await client.GetAsync<int>(Counter))?.Value ?? 0) + 1;
-            await client.PutAsync(Counter, next);
+            var next = ((await client.GetAsync<int>(_counter))?.Value ?? 0) + 1;
+            await client.PutAsync(_counter, next);
             if (Interlocked.Increment(ref _increments) != next)
                 _failures.Enqueue($"the counter is {next} after {_increments} increments under the lock");
         }
@@ -82,7 +92,7 @@ internal sealed class LockLoad : IAsyncDisposable
 
     private async Task Hold(FailoverClient client)
     {
-        await using var held = await new MapLocks(client).AcquireAsync("held", cancellation: _stop.Token);
+        await using var held = await new MapLocks(client).AcquireAsync($"{_counter}-held", _outage, _stop.Token);
         await using var lost = held.Lost.Register(() =>
             _failures.Enqueue("a lock was lost while its holder was alive")
         );
@@ -91,7 +101,7 @@ internal sealed class LockLoad : IAsyncDisposable
 
     private async Task Watch(FailoverClient client)
     {
-        await foreach (var entry in client.WatchAsync<int>(Counter, _stop.Token))
+        await foreach (var entry in client.WatchAsync<int>(_counter, _stop.Token))
         {
             var value = entry?.Value ?? 0;
             if (value < _watched)
