@@ -1,17 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using Failover.Linearizability;
 using static Failover.Linearizability.Access;
 
-namespace Failover.EndToEnd;
+namespace Failover.Chaos;
 
 /// <summary>Redis clients that send random pipelines on shared keys, and record them for the history checker.</summary>
-/// <remarks>They use plain sockets: a client library would decide what is pipelined, retried and rerouted.</remarks>
-internal sealed class RedisHistory : IAsyncDisposable
+internal sealed class RedisHistory : IWorkload
 {
     /// <summary>All clients move on to new keys after this many pipelines, which bounds the checker's search.</summary>
     private const int PipelinesPerGroup = 100;
@@ -27,61 +22,62 @@ internal sealed class RedisHistory : IAsyncDisposable
     private readonly string _run = Guid.NewGuid().ToString("N")[..6];
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ConcurrentQueue<Operation> _history = new();
+    private readonly ConcurrentQueue<string> _errors = new();
     private readonly Signal _changed = new();
     private readonly Task[] _clients;
     private volatile bool _stops;
     private long _pipelines;
+    private int _answered;
 
     /// <param name="Commands">Only the reply to the last one is recorded.</param>
     /// <param name="Explain">Receives that reply flattened, or null if there was none.</param>
     private sealed record Request(string[][] Commands, Func<string?[]?, ImmutableArray<Access>> Explain);
 
     /// <param name="addresses">One for each client.</param>
-    public RedisHistory(string[] addresses) =>
-        _clients = [.. addresses.Select((address, i) => Task.Run(() => Run(address, new Random(i))))];
+    public RedisHistory(IEnumerable<string> addresses, int seed) =>
+        _clients = [.. addresses.Select((address, i) => Task.Run(() => Run(address, new Random(seed ^ i))))];
 
-    public Task More(int operations, TimeSpan patience)
+    public int Acknowledged => _answered;
+
+    public Task Progress()
     {
-        var until = _history.Count + operations;
-        return _changed.Until(() => _history.Count >= until, patience);
+        var until = _answered + 300;
+        return _changed.Until(() => _answered >= until, Incident.Timeout);
     }
 
-    public async Task<IReadOnlyCollection<Operation>> Stop()
+    public Task Stop()
     {
         _stops = true;
-        await Task.WhenAll(_clients).WaitAsync(Patience);
-        return _history;
+        return Task.WhenAll(_clients);
+    }
+
+    public Task Check(Incident incident, Findings findings)
+    {
+        findings.Add(_errors);
+        foreach (var group in _history.GroupBy(operation => operation.Key.Split('}')[0]))
+            findings.CheckLinearizable([.. group]);
+        return Task.CompletedTask;
     }
 
     public async ValueTask DisposeAsync() => await Stop();
 
-    private async Task Run(string address, Random random)
-    {
-        while (!_stops)
-        {
-            try
+    private Task Run(string address, Random random) =>
+        RespConnection.Repeat(
+            address,
+            () => _stops,
+            _errors,
+            async connection =>
             {
-                using var connection = new TcpClient { NoDelay = true };
-                await connection.ConnectAsync(IPEndPoint.Parse(address));
-                using var replies = new StreamReader(connection.GetStream());
-                while (!_stops)
-                {
-                    await SendPipeline(replies, random);
-                    await Task.Delay(random.Next(2));
-                }
+                await SendPipeline(connection, random);
+                await Task.Delay(random.Next(2));
             }
-            catch (Exception broken) when (broken is IOException or SocketException)
-            {
-                await Task.Delay(20);
-            }
-        }
-    }
+        );
 
-    private async Task SendPipeline(StreamReader replies, Random random)
+    private async Task SendPipeline(RespConnection connection, Random random)
     {
         var (id, sentAt) = (Interlocked.Increment(ref _pipelines), _clock.Elapsed);
 
-        // Some pipelines return to older keys, whose values must have survived the kills or expired since.
+        // Some pipelines return to older keys, whose values must have survived the fault or expired since.
         var age = random.Next(10) == 0 ? random.Next(30) : 0;
         var group = $"{{{_run}-{(id / PipelinesPerGroup) - age}}}";
         var pending = new Queue<Request>(
@@ -89,14 +85,13 @@ internal sealed class RedisHistory : IAsyncDisposable
         );
         try
         {
-            await replies.BaseStream.WriteAsync(
-                Encoding.ASCII.GetBytes(string.Concat(pending.SelectMany(r => r.Commands).Select(Encode)))
-            );
+            await connection.Send(pending.SelectMany(r => r.Commands));
             while (pending.TryPeek(out var request))
             {
                 string?[] reply = [];
                 foreach (var _ in request.Commands)
-                    reply = await Read(replies);
+                    reply = await connection.Read();
+                Interlocked.Increment(ref _answered);
                 Record(pending.Dequeue().Explain(reply), _clock.Elapsed);
             }
         }
@@ -195,27 +190,4 @@ internal sealed class RedisHistory : IAsyncDisposable
 
     private static IEnumerable<Access> Saw(string?[]? reply, params string[] keys) =>
         reply is null ? [] : keys.Select((key, i) => new Found(key, reply[i]));
-
-    private static string Encode(string[] command) =>
-        $"*{command.Length}\r\n{string.Concat(command.Select(word => $"${word.Length}\r\n{word}\r\n"))}";
-
-    private static async Task<string?[]> Read(StreamReader replies)
-    {
-        switch (await replies.ReadLineAsync() ?? throw new EndOfStreamException())
-        {
-            case "$-1":
-                return [null];
-            case ['$', ..]:
-                return [await replies.ReadLineAsync() ?? throw new EndOfStreamException()];
-            case ['+' or ':', .. var text]:
-                return [text];
-            case ['*', .. var count]:
-                List<string?> items = [];
-                for (var i = int.Parse(count, CultureInfo.InvariantCulture); i > 0; i--)
-                    items.AddRange(await Read(replies));
-                return [.. items];
-            case var error:
-                throw new InvalidDataException($"A command failed: {error}");
-        }
-    }
 }

@@ -1,0 +1,162 @@
+using System.Diagnostics;
+
+namespace Failover.Chaos;
+
+/// <summary>Injects the faults in shuffled rounds, one at a time, and stops at the first one with a violation.</summary>
+/// <remarks>
+/// Each fault has its own clients and keys, which bounds the checker's histories. Acknowledged writes are checked again after every
+/// later fault of their round, and then deleted. So the memory of this process and of the nodes does not grow with the duration.
+/// </remarks>
+internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
+{
+    private const int ViolationsShown = 20;
+
+    /// <summary>Standbys learn of the last commits a moment later, and keys expire for a second after the clients stop.</summary>
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly Random _random = new(options.Seed);
+    private readonly Findings _findings = new(output);
+    private readonly Stopwatch _clock = new();
+    private readonly List<IWorkload> _round = [];
+    private int _faults;
+    private long _acknowledged;
+
+    private bool HasFailed => _findings.Violations.Count > 0;
+
+    /// <returns>Whether every fault ran at least once, and every check passed.</returns>
+    public async Task<bool> Run(CancellationToken interrupted)
+    {
+        output.WriteLine($"seed {options.Seed}");
+        LocalFormation? formation = null;
+        try
+        {
+            formation = await LocalFormation.Start(Incident.UpOptions(options));
+            _clock.Start();
+            await RunRounds(formation, interrupted);
+            _findings.CheckCoverage();
+        }
+        catch (Exception failed)
+        {
+            _findings.Add(Describe(failed));
+        }
+
+        await using (formation)
+        {
+            Report();
+            if (HasFailed && formation is not null)
+                output.WriteLine($"logs: {KeepLogs(formation)}");
+        }
+
+        output.WriteLine($"replay: {options.ReplayCommand}");
+        return !HasFailed;
+    }
+
+    private static string Describe(Exception failed) =>
+        failed is TimeoutException or InvalidOperationException ? failed.Message : failed.ToString();
+
+    private async Task RunRounds(LocalFormation formation, CancellationToken interrupted)
+    {
+        while (true)
+        {
+            Fault[] faults = [.. options.Faults];
+            _random.Shuffle(faults);
+            foreach (var fault in faults)
+            {
+                if (
+                    _faults >= faults.Length
+                    && (_clock.Elapsed >= options.Duration || interrupted.IsCancellationRequested)
+                )
+                    return;
+                if (interrupted.IsCancellationRequested)
+                    throw new InvalidOperationException("interrupted before every fault had run");
+                await Inject(formation, fault);
+                if (HasFailed)
+                    return;
+            }
+
+            using var redis = await RespConnection.Open(formation.Nodes[0].Redis);
+            await redis.Ask("FLUSHALL").WaitAsync(Incident.Timeout, CancellationToken.None);
+            _round.Clear();
+        }
+    }
+
+    private async Task Inject(LocalFormation formation, Fault fault)
+    {
+        var before = await Incident.AwaitHealthy(formation, options.Partitions);
+        var incident = new Incident(
+            formation,
+            options,
+            _findings,
+            before,
+            fault.Victim,
+            _random.Next(options.Partitions),
+            _random.Next()
+        );
+        await using var load = incident.Load;
+        _faults++;
+        output.WriteLine(
+            $"{_clock.Elapsed.TotalSeconds, 7:0.0} s  {fault.Name, -14}  partition {incident.Partition}, epoch {before.Epoch(incident.Partition)}"
+                + string.Concat(incident.Victims.Select(node => $", {node}"))
+        );
+        try
+        {
+            await load.Progress();
+            await fault.Inject(incident);
+            await Incident.AwaitHealthy(formation, options.Partitions);
+            await load.Progress();
+        }
+        catch (Exception failed)
+            when (failed is TimeoutException or OperationCanceledException or InvalidOperationException)
+        {
+            // The safety checks still run: what the clients saw often explains why they are stuck.
+            _findings.Add($"no recovery from {fault.Name}: {Describe(failed)}");
+        }
+
+        await load.Stop();
+        _acknowledged += load.All.Sum(workload => workload.Acknowledged);
+        _round.AddRange(load.All);
+        foreach (var workload in load.All)
+            await workload.Check(incident, _findings).WaitAsync(Incident.Timeout);
+        await incident.CheckDecisions(await Incident.AwaitHealthy(formation, options.Partitions));
+        await CheckReplicas(formation);
+    }
+
+    private async Task CheckReplicas(LocalFormation formation)
+    {
+        string[] nodes = [.. formation.Nodes.Where(node => node.Roles.Contains("data")).Select(node => node.Name)];
+        var waiting = Stopwatch.StartNew();
+        var states = await Task.WhenAll(nodes.Select(formation.StateOf));
+        while (states.Distinct().Count() > 1 && waiting.Elapsed < ConvergenceTimeout)
+            states = await Task.WhenAll(nodes.Select(formation.StateOf));
+        if (states.Distinct().Count() > 1)
+            _findings.Add("the replicas differ");
+        foreach (var (node, state) in nodes.Zip(states))
+        {
+            var replica = SteadyWriter.EntriesOf(state);
+            _findings.Add(
+                _round.SelectMany(workload => workload.MissingFrom(replica)).Select(lost => $"lost on {node}: {lost}")
+            );
+        }
+    }
+
+    private void Report()
+    {
+        foreach (var violation in _findings.Violations.Take(ViolationsShown))
+            output.WriteLine($"violation: {violation}");
+        output.WriteLine(
+            $"{(HasFailed ? "FAILED" : "passed")}: seed {options.Seed}, {_faults} faults in {_clock.Elapsed.TotalSeconds:0} s, "
+                + $"{_acknowledged} operations acknowledged, {_findings.Histories} histories checked, "
+                + $"{_findings.Undecided} undecided, {_findings.Violations.Count} violations"
+        );
+    }
+
+    private string KeepLogs(LocalFormation formation)
+    {
+        var directory = Directory.CreateTempSubdirectory($"chaos-{options.Seed}-").FullName;
+        foreach (var log in Directory.GetFiles(formation.Directory, "*.log"))
+            File.Copy(log, Path.Combine(directory, Path.GetFileName(log)));
+        File.WriteAllLines(Path.Combine(directory, "violations.txt"), _findings.Violations);
+        File.WriteAllLines(Path.Combine(directory, "histories.txt"), _findings.Counterexamples);
+        return directory;
+    }
+}

@@ -1,0 +1,107 @@
+using System.Text.Json;
+
+namespace Failover.Chaos;
+
+/// <summary>All workloads at once, through both protocols and all nodes.</summary>
+internal sealed class MixedLoad : IAsyncDisposable
+{
+    public MixedLoad(IReadOnlyList<RunningNode> nodes, string[] victims, int partitions, int seed)
+    {
+        string[] http = [.. nodes.Select(node => node.Http)];
+        string[] redis = [.. nodes.Select(node => node.Redis)];
+        Writers = new WriterWorkload(nodes, victims, partitions);
+        Sessions = new SessionLoad(http, clients: nodes.Count);
+        All =
+        [
+            Writers,
+            new SessionWorkload(Sessions),
+            new CounterWorkload(http),
+            new LockWorkload(new LockLoad(http, Incident.Timeout)),
+            new RedisWorkload(new RedisLoad(redis, clients: 2, retryFor: Incident.Timeout)),
+            new RedisHistory([.. redis, .. nodes.Where(n => n.Roles.Contains("data")).Select(n => n.Redis)], seed),
+            new QueueWorkload(redis),
+        ];
+    }
+
+    public WriterWorkload Writers { get; }
+
+    public SessionLoad Sessions { get; }
+
+    public IReadOnlyList<IWorkload> All { get; }
+
+    /// <exception cref="TimeoutException">A workload is stuck.</exception>
+    public Task Progress() =>
+        Task.WhenAll(
+            All.Select(async workload =>
+            {
+                try
+                {
+                    await workload.Progress();
+                }
+                catch (OperationCanceledException)
+                {
+                    throw new TimeoutException($"{workload.GetType().Name} makes no progress");
+                }
+            })
+        );
+
+    public Task Stop() => Task.WhenAll(All.Select(workload => workload.Stop())).WaitAsync(Incident.Timeout);
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(All.Select(workload => workload.DisposeAsync().AsTask())).WaitAsync(Incident.Timeout);
+
+    private sealed class SessionWorkload(SessionLoad load) : IWorkload
+    {
+        public int Acknowledged => load.Acknowledged;
+
+        public Task Progress() => load.More(50, Incident.Timeout);
+
+        public Task Stop() => load.Stop();
+
+        public async Task Check(Incident incident, Findings findings)
+        {
+            findings.Add(await load.CheckVersions(incident.Observer.Http));
+            foreach (var key in load.History.GroupBy(operation => operation.Key))
+                findings.CheckLinearizable([.. key]);
+        }
+
+        public ValueTask DisposeAsync() => load.DisposeAsync();
+    }
+
+    private sealed class LockWorkload(LockLoad load) : IWorkload
+    {
+        public int Acknowledged => load.Increments;
+
+        public Task Progress() => load.More(Incident.Timeout);
+
+        public Task Stop() => load.Stop();
+
+        public Task Check(Incident incident, Findings findings)
+        {
+            findings.Add(load.Failures);
+            return Task.CompletedTask;
+        }
+
+        public ValueTask DisposeAsync() => load.DisposeAsync();
+    }
+
+    private sealed class RedisWorkload(RedisLoad load) : IWorkload
+    {
+        public int Acknowledged => load.Acknowledged;
+
+        public Task Progress() => load.More(5, Incident.Timeout);
+
+        public Task Stop() => load.Stop();
+
+        public Task Check(Incident incident, Findings findings)
+        {
+            findings.Add(load.Failures.Select(failure => $"a Redis command failed: {failure}"));
+            return Task.CompletedTask;
+        }
+
+        public IEnumerable<string> MissingFrom(IReadOnlyDictionary<string, JsonElement> replica) =>
+            load.MissingFrom(replica);
+
+        public ValueTask DisposeAsync() => load.DisposeAsync();
+    }
+}
