@@ -1,5 +1,5 @@
 # The node on Microsoft's runtime image. Build it from the repository root:
-#   docker build -f deploy/containers/Dockerfile -t failover-node:0.3.0 .
+#   docker build -f deploy/containers/Dockerfile -t failover-node:0.4.0 .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .

@@ -3,7 +3,7 @@
 # This survives the loss of a process, not of the machine.
 
 x-node: &node
-  image: failover-node:0.3.0
+  image: failover-node:0.4.0
   # node-0 builds the image; it is not published to a registry.
   pull_policy: never
   # Unlike on-failure, this also starts the nodes after a reboot.

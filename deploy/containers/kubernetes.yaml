@@ -124,7 +124,7 @@ spec:
                 matchLabels: { app: failover }
       containers:
         - name: node
-          image: failover-node:0.3.0
+          image: failover-node:0.4.0
           env:
             - name: FAILOVER_NODE
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
