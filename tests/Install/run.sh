@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the tool and the packages outside the checkout with the commands of the manual, and runs a failover with each.
 # Usage: tests/Install/run.sh [GIT_URL]. Without a URL it packs this checkout. Needs unshare, ip, curl and redis-cli.
+# With the ArtifactsPath that build/release was given, the pack commands reuse its build and compile nothing.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source=$here/../..
@@ -33,6 +34,7 @@ for page in service client akka-lease; do
     dotnet nuget remove source failover
 done
 dotnet nuget add source "$home/packages"
+unset ArtifactsPath
 
 # These packages must not enter the shared cache, where they would hide a later build with the same version.
 export NUGET_PACKAGES=$home/cache NUGET_FALLBACK_PACKAGES=$cache

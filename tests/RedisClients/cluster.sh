@@ -1,6 +1,7 @@
 #!/bin/bash
 # cluster.sh FAILOVER WORK: Redis Cluster clients against a formation in cluster mode. WORK has ioredis in its node_modules.
 # Each client gets one node's port, a command that kills a primary, and one that restarts it and spreads the primaries again.
+# shellcheck disable=SC2317  # The clients call the functions.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 command=$1 work=$2 formation=$2/cluster
@@ -21,7 +22,7 @@ restore() {
     "$command" rebalance --dir "$formation"
     # Nodes redirect once their slot maps have settled.
     for _ in $(seq 100); do
-        [ "$(for key in a b c; do redis-cli -p "$port" get $key; done | grep -c MOVED)" = 3 ] && return
+        [ "$(for key in a b c; do redis-cli -p "$port" get "$key"; done | grep -c MOVED)" = 3 ] && return
         sleep 0.1
     done
     return 1

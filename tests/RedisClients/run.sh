@@ -1,11 +1,11 @@
 #!/bin/bash
 # Client libraries and frameworks of other languages against a formation whose primary is killed while they work.
-# Needs node and npm (which fetches the packages of package.json), and Debian's packages of ../debian-packages.txt.
+# Needs node and npm (which fetches the packages of package.json), and Debian's packages of ../debian-packages*.txt.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 failover=$here/../../failover
 for program in npm node /usr/bin/python3 php ruby gcc jq redis-cli; do
-    command -v $program >/dev/null || { echo "NOT RUN: there is no $program; see tests/debian-packages.txt" >&2; exit 2; }
+    command -v $program >/dev/null || { echo "NOT RUN: there is no $program; see tests/debian-packages-full.txt" >&2; exit 2; }
 done
 
 work=$(mktemp -d)
