@@ -181,8 +181,6 @@ internal sealed partial class World
         machine.Process = null;
         machine.Paused = false;
         machine.Backlog.Clear();
-        if (Mutant.ForgetPromise)
-            machine.Acceptor = AcceptorState.Initial;
         for (var p = 0; p < machine.Logs.Length; p++)
         {
             if (isDurable)

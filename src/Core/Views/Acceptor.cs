@@ -105,7 +105,8 @@ public sealed class Acceptor(
     private readonly Recollection _recollection = new(self, incarnation);
     private FormationId? _founded = formation;
 
-    public AcceptorState State { get; private set; } = recovered;
+    public AcceptorState State { get; private set; } =
+        Mutant.ForgetPromise ? new(Ballot.None, Ballot.None, null) { Forgetful = recovered.Forgetful } : recovered;
 
     /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
     public Instant? NextDeadline => IsForgetful ? _recollection.NextDeadline : null;
