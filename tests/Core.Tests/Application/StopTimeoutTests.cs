@@ -1,0 +1,29 @@
+using Failover.Core.Application;
+using Failover.Core.Leases;
+
+namespace Failover.Core.Tests.Application;
+
+public sealed class StopTimeoutTests
+{
+    private readonly RoleKeeper _keeper = new(new RoleKeeperOptions(Timeout: Ms(1_000), Ms(55), Ms(2_000)));
+
+    [Fact]
+    public void A_successor_waits_for_the_longer_stop_timeout_of_the_former_primary()
+    {
+        var state = State(5, ViewOf(2, ReplicaA, ReplicaB));
+        state = state with { Limits = state.Limits.Add(B, new NodeLimits(Ms(300), Ms(55), StopsWithin: Ms(5_000))) };
+
+        Assert.False(StartsService(state, At(0)));
+        Assert.False(StartsService(state, At(4_999)));
+        Assert.True(StartsService(state, At(5_000)));
+    }
+
+    /// <summary>Node a is the new primary, and b does not report that its service has stopped.</summary>
+    private bool StartsService(FormationState state, Instant now)
+    {
+        var primary = new RoleWish(ApplicationRole.Primary, new Epoch(2), A);
+        List<RoleKeeperEffect> effects = [];
+        _keeper.Step(new RoleKeeperInput.Looked(primary, [B], []) { State = state, Self = A }, now, effects);
+        return effects.Contains(new RoleKeeperEffect.Run(primary));
+    }
+}
