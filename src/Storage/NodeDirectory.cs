@@ -8,7 +8,6 @@ internal sealed class DataDirectoryException(string path, string reason, Excepti
 /// <remarks>Thread-safe.</remarks>
 internal sealed class NodeDirectory : IDisposable
 {
-    private readonly IDisk _disk;
     private readonly FileStream _lock;
     private readonly NodeId _node;
     private readonly DurableFile _identity;
@@ -19,13 +18,16 @@ internal sealed class NodeDirectory : IDisposable
 
     private NodeDirectory(IDisk disk, string path, NodeId node, FileStream held, TimeProvider time)
     {
-        (_disk, Root, _node, _lock) = (disk, path, node, held);
+        (Disk, Root, _node, _lock) = (new TimedDisk(disk, time), path, node, held);
         _identity = File("node");
         Incarnation = NextIncarnation(time);
         _format = Math.Max(_format, _identity.Found);
     }
 
     public string Root { get; }
+
+    /// <summary>The disk of the small files.</summary>
+    public TimedDisk Disk { get; }
 
     /// <summary>Larger than any earlier incarnation, and already durable.</summary>
     public Incarnation Incarnation { get; }
@@ -72,7 +74,7 @@ internal sealed class NodeDirectory : IDisposable
     private string Stopped => Path.Combine(Root, "stopped");
 
     /// <summary>A small file of the node's own, such as its acceptor's promise.</summary>
-    public DurableFile File(string name) => new(Path.Combine(Root, name), _disk);
+    public DurableFile File(string name) => new(Path.Combine(Root, name), Disk);
 
     /// <summary>Makes the next incarnation larger than one that peers have already seen.</summary>
     /// <exception cref="StorageException">The write failed.</exception>

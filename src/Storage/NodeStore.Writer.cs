@@ -226,9 +226,9 @@ internal sealed partial class NodeStore
     private void Commit(bool listAll = false)
     {
         var (started, hasRecords) = (Stopwatch.GetTimestamp(), _files.PendingBytes > 0);
-        Volatile.Write(ref _syncingSince, started);
+        _disk.BeginCommit();
         _files.Commit(listAll);
-        Volatile.Write(ref _syncingSince, 0);
+        _disk.EndCommit();
         var elapsed = Stopwatch.GetElapsedTime(started);
         foreach (var (session, tail) in _toReport)
         {
@@ -264,7 +264,7 @@ internal sealed partial class NodeStore
         if (_failure is not null)
             return _failure;
         _failure = Wrapped(cause);
-        Volatile.Write(ref _syncingSince, 0);
+        _disk.EndCommit();
         foreach (var session in _open.Values.ToArray())
             Fail(session, _failure);
         _toComplete.ForEach(request => request.Done.TrySetException(_failure));

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Failover.Storage;
 
 /// <summary>Connects a <see cref="NodeStore"/> to its node. All must return quickly.</summary>
@@ -38,7 +36,7 @@ internal sealed partial class NodeStore : IDisposable
     private bool _isDeferred;
     private bool _closing;
 
-    private readonly IDisk _disk;
+    private readonly TimedDisk _disk;
     private readonly NodeFiles _files;
     private readonly NodeStoreCallbacks _callbacks;
     private readonly int _groupBytes;
@@ -48,10 +46,7 @@ internal sealed partial class NodeStore : IDisposable
     private readonly Worker _installs = new("failover-installs");
     private volatile bool _shares;
 
-    /// <summary>When the group commit in flight started; 0 if there is none.</summary>
-    private long _syncingSince;
-
-    private NodeStore(IDisk disk, NodeFiles files, StorageOptions options, NodeStoreCallbacks callbacks)
+    private NodeStore(TimedDisk disk, NodeFiles files, StorageOptions options, NodeStoreCallbacks callbacks)
     {
         (_disk, _files, _groupBytes, _callbacks) = (disk, files, options.GroupBytes, callbacks);
         _files.BeforeSharing = callbacks.BeforeSharing;
@@ -80,9 +75,11 @@ internal sealed partial class NodeStore : IDisposable
         }
     }
 
-    /// <summary>The age of the group commit in flight. It reveals a hung disk, which reports no error.</summary>
-    public TimeSpan SyncingFor =>
-        Volatile.Read(ref _syncingSince) is var since and not 0 ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
+    /// <summary>The age of the log's sync in flight. It reveals a hung disk, which reports no error.</summary>
+    public TimeSpan SyncingFor => _disk.SilentFor;
+
+    /// <inheritdoc cref="TimedDisk.LastSyncTime"/>
+    public TimeSpan LastSyncTime => _disk.LastSyncTime;
 
     /// <summary>Recovers all replicas in a data directory and starts the threads.</summary>
     /// <exception cref="StorageException">
@@ -90,10 +87,10 @@ internal sealed partial class NodeStore : IDisposable
     /// </exception>
     public static NodeStore Open(string root, StorageOptions options, NodeStoreCallbacks callbacks, IDisk? disk = null)
     {
-        disk ??= LocalDisk.Instance;
+        var timed = new TimedDisk(disk ?? LocalDisk.Instance, TimeProvider.System);
         try
         {
-            return new NodeStore(disk, NodeFiles.Open(disk, root, options), options, callbacks);
+            return new NodeStore(timed, NodeFiles.Open(timed, root, options), options, callbacks);
         }
         catch (Exception e) when (StorageException.ShouldWrap(e))
         {

@@ -36,6 +36,9 @@ internal sealed class ReplicaStore(NodeStore node, StoreSession session, Recover
     /// <inheritdoc cref="NodeStore.SyncingFor"/>
     public TimeSpan SyncingFor => node.SyncingFor;
 
+    /// <inheritdoc cref="NodeStore.LastSyncTime"/>
+    public TimeSpan LastSyncTime => node.LastSyncTime;
+
     /// <inheritdoc cref="NodeStore.UseSharedLog"/>
     public void UseSharedLog() => node.UseSharedLog();
 

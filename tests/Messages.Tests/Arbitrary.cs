@@ -196,6 +196,7 @@ internal static class Arbitrary
             Figures = figures,
             Timing = signs ? new NodeTiming(TimeSpan.FromSeconds(1), 7, time) : null,
             HasNoVotes = !stops,
+            SyncTime = time,
             HasCluster = monitoring,
             Profile = stops
                 ? null

@@ -72,16 +72,9 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         Instant now
     )
     {
-        // It counts voters that no longer decide.
-        if (known < state?.LeasesNeed)
-            return false;
         var isRenewal = _grants.TryGetValue(partition, out var grant);
         var isChecked = ReferenceEquals(grant.Checked, state) && grant.Epoch == epoch && grant.Holder == holder;
-        if (
-            !isChecked
-            && state?.ViewOf(partition) is { } accepted
-            && (accepted.Epoch > epoch || (accepted.Epoch == epoch && accepted.Primary.Node != holder))
-        )
+        if (CountsFormerVoters(state, known) || (!isChecked && IsReplaced(state, partition, holder, epoch)))
             return false;
         if (_newest.TryGetValue(holder, out var newest) && newest > incarnation)
             return false;
@@ -114,6 +107,16 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         );
         return true;
     }
+
+    /// <summary>Whether a voter that has accepted <paramref name="state"/> may grant the claim.</summary>
+    internal static bool Allows(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch, long known) =>
+        !CountsFormerVoters(state, known) && !IsReplaced(state, partition, holder, epoch);
+
+    private static bool CountsFormerVoters(FormationState? state, long known) => known < state?.LeasesNeed;
+
+    private static bool IsReplaced(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch) =>
+        state?.ViewOf(partition) is { } accepted
+        && (accepted.Epoch > epoch || (accepted.Epoch == epoch && accepted.Primary.Node != holder));
 
     private TimeSpan AssumedGrace(NodeId holder, Incarnation incarnation) =>
         _frequent.TryGetValue(holder, out var process) && process == incarnation

@@ -41,6 +41,15 @@ public interface IVoterHost : IHost
 
     /// <summary>Tell the voter <see cref="VoterInput.DeadlineReached"/> then, or earlier.</summary>
     void WakeVoter(Instant at) { }
+
+    /// <inheritdoc cref="Voter.MeasuredSyncTime"/>
+    internal TimeSpan? SyncTime => null;
+
+    /// <summary>
+    /// The host is carrying out <see cref="VoterEffect.SaveFormation"/> in the background, and calls
+    /// <see cref="VoterStation.FormationSaved"/> when it is done.
+    /// </summary>
+    internal bool IsSavingFormation => false;
 }
 
 /// <summary>Where a station lives whose machine has changes of the formation's state to propose.</summary>
@@ -75,6 +84,9 @@ public interface IReplicaHost : IProposingHost
 
     /// <summary>For how long the disk has owed an answer.</summary>
     TimeSpan DiskSilentFor => TimeSpan.Zero;
+
+    /// <summary>How long the log's last sync took; zero if there was none within <see cref="Detection.SyncTimes.ValidFor"/>.</summary>
+    internal TimeSpan LastSyncTime => TimeSpan.Zero;
 }
 
 /// <summary>Where a doorkeeper's station lives.</summary>

@@ -1,3 +1,4 @@
+using Failover.Core.Detection;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
 
@@ -48,11 +49,15 @@ public sealed class ReplicaStation(
             return;
         replica.Allowance = board.Allowance;
         replica.Wall = board.Wall;
+        // A write is only queued here, and reading the disk's clock for each one would be wasted.
+        if (input is not ReplicaInput.Write)
+            MeasureDisk();
         replica.Step(input, host.Now, effects);
         if (input is ReplicaInput.Retire)
         {
             _isDeleted = true;
             board.Remove(partition);
+            board.LogSyncTime = TimeSpan.Zero;
         }
 
         // A write that only waits for the others of its batch shows when that is flushed.
@@ -77,6 +82,16 @@ public sealed class ReplicaStation(
         _isNews = false;
         var signOfLife = host.Now + signOfLifeEvery;
         host.WakeReplica(replica.NextDeadline < signOfLife ? replica.NextDeadline.Value : signOfLife);
+    }
+
+    private void MeasureDisk()
+    {
+        var last = host.LastSyncTime;
+        var current = last.AtLeast(host.DiskSilentFor);
+        replica.LastSyncAllowance = SyncTimes.Allowance(last);
+        replica.SyncAllowance = SyncTimes.Allowance(current);
+        if (!_isDeleted)
+            board.LogSyncTime = current;
     }
 
     private void Post()

@@ -7,6 +7,9 @@ public sealed class VoterStation(Voter voter, IVoterHost host) : Station<VoterIn
 {
     private readonly List<DeciderStation> _deciders = [];
 
+    /// <summary>The effects that wait until the formation's identity is on disk.</summary>
+    private readonly Queue<VoterEffect> _deferred = new();
+
     public Voter Voter => voter;
 
     /// <summary>From now on it is told what the voter hears; first of all what is known already.</summary>
@@ -27,14 +30,28 @@ public sealed class VoterStation(Voter voter, IVoterHost host) : Station<VoterIn
             host.Tell(decider, input);
     }
 
+    internal void FormationSaved()
+    {
+        while (_deferred.TryDequeue(out var effect))
+            Routes.Send(effect, this, host);
+    }
+
     protected override void Step(VoterInput input, List<VoterEffect> effects)
     {
         voter.WallReading = (host.Now, host.WallNow);
+        voter.MeasuredSyncTime = host.SyncTime;
         voter.Step(input, host.Now, effects);
         host.Stepped(effects);
     }
 
-    protected override void Route(VoterEffect effect) => Routes.Send(effect, this, host);
+    /// <summary>Heartbeats and grants store nothing under the new identity, and holding them back would make the node look silent.</summary>
+    protected override void Route(VoterEffect effect)
+    {
+        if (host.IsSavingFormation && effect is not (VoterEffect.Beat or VoterEffect.Vote))
+            _deferred.Enqueue(effect);
+        else
+            Routes.Send(effect, this, host);
+    }
 
     protected override void Rest() => host.WakeVoter(voter.NextDeadline);
 }

@@ -50,7 +50,7 @@ public sealed partial class Replica
             switchover,
             target,
             now,
-            now + _options.SwitchoverTimeout + (Allowance * 2),
+            now + _options.SwitchoverTimeout + (Allowance * 2) + (SyncAllowance * 4),
             Released: false
         );
         Become(ReplicaRole.Draining, effects);

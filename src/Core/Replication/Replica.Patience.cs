@@ -14,9 +14,18 @@ public sealed partial class Replica
     /// <inheritdoc cref="Voting.StatusBoard.Allowance"/>
     internal TimeSpan Allowance { get; set; }
 
+    /// <summary>
+    /// The time that a timeout adds for each disk sync, measured on this node and including the sync in flight. A follower that is
+    /// about as slow as its primary stays in sync: removing it would not make writes faster.
+    /// </summary>
+    internal TimeSpan SyncAllowance { get; set; }
+
+    /// <summary>The same without the sync in flight, so that a disk that hangs does not postpone the report of its own stall.</summary>
+    internal TimeSpan LastSyncAllowance { get; set; }
+
     private TimeSpan ReplyTimeout => _options.AskAfter + (Allowance * 2);
 
-    private Instant? StallsAt => _waiting?.Since + StallsAfter + (Allowance * 2);
+    private Instant? StallsAt => _waiting?.Since + StallsAfter + (Allowance * 2) + (LastSyncAllowance * 2);
 
     /// <summary>How often an idle follower is asked for a sign of life: a stuck one is found before a write needs it.</summary>
     private TimeSpan KeepAliveEvery => _options.ReplicaTimeout * 2;
@@ -33,7 +42,7 @@ public sealed partial class Replica
     private TimeSpan PatienceWith(Follower follower) =>
         follower is { Progress: Progress.Installing, Counts: false }
             ? _options.ReplicaTimeout * 20
-            : _options.ReplicaTimeout + (Allowance * 4) + OnTheWay(follower);
+            : _options.ReplicaTimeout + ((Allowance + SyncAllowance) * 4) + OnTheWay(follower);
 
     /// <summary>How long what was sent last may take to arrive.</summary>
     private static TimeSpan OnTheWay(Follower follower) =>

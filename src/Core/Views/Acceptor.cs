@@ -33,6 +33,9 @@ public abstract record AcceptorInput
     ) : AcceptorInput
     {
         internal LeaseTerms? Terms { get; init; }
+
+        /// <summary>The acceptor's state on disk while a newer one is being written; otherwise null.</summary>
+        internal AcceptorState? Durable { get; init; }
     }
 
     /// <summary>The kernel says that the process is gone.</summary>
@@ -66,7 +69,10 @@ public abstract record AcceptorEffect
 {
     private AcceptorEffect() { }
 
-    /// <summary>Must be on disk before any later effect is carried out. If that fails the acceptor must fall silent.</summary>
+    /// <summary>
+    /// Must be on disk before any later effect other than <see cref="AnswerClaims"/> is carried out. If that fails the acceptor
+    /// must fall silent.
+    /// </summary>
     public sealed record Persist(AcceptorState State) : AcceptorEffect;
 
     public sealed record Answer(NodeId To, RegisterMessage Message) : AcceptorEffect;
@@ -271,6 +277,7 @@ public sealed class Acceptor(
             var granted =
                 !released
                 && !IsForgetful
+                && WouldSurviveCrash(claimed, partition, epoch)
                 && grants.Renew(
                     partition,
                     claimed.From,
@@ -295,6 +302,23 @@ public sealed class Acceptor(
     }
 
     /// <summary>
+    /// A grant does not wait for a write in flight, so both the old and the new state must allow it. The new one must, because its
+    /// acceptance is sent without another look at the leases. The old one must, because a crash may bring it back:
+    /// (1) the disk holds a successor that only this voter accepted, (2) a higher ballot restores the primary, in memory,
+    /// (3) the primary gets a grant, (4) the voter restarts and accepts the successor again at once, because its quarantine
+    /// protects only the epochs in the recovered state and later ones. Promised ballots have no bearing on grants.
+    /// </summary>
+    private static bool WouldSurviveCrash(AcceptorInput.Claimed claimed, PartitionId partition, Epoch epoch) =>
+        claimed.Durable is not { } durable
+        || (
+            (!durable.Forgetful || Mutant.VoteWithoutMemory)
+            && LeaseGrants.Allows(durable.State, partition, claimed.From, epoch, claimed.Known)
+        );
+
+    /// <summary>The leases for a promise that has waited for the disk, while grants were renewed or ran out.</summary>
+    internal IReadOnlyList<HeldLease> LeasesAt(Instant now) => grants.Held(State.State, now);
+
+    /// <summary>
     /// The proposer that has this voter's promise may be waiting for the lease that has just ended. So it is told now, not when
     /// it asks again. If it no longer waits, it ignores the answer.
     /// </summary>
@@ -305,7 +329,7 @@ public sealed class Acceptor(
     }
 
     private RegisterMessage.Promise PromiseAt(Ballot ballot, Instant now) =>
-        new(ballot, State.AcceptedAt, State.State, grants.Held(State.State, now))
+        new(ballot, State.AcceptedAt, State.State, LeasesAt(now))
         {
             Forgetful = IsForgetful,
             IsFounded = _founded is not null,

@@ -127,7 +127,7 @@ public sealed partial class Proposer
         _proposed = state;
         _accepted.Clear();
         _leased.Clear();
-        _deadline = now + RoundTimeout(now);
+        AwaitReplies(now);
         foreach (var voter in ElectorateOf(state).All)
         {
             _asked.Add(voter);
@@ -160,7 +160,7 @@ public sealed partial class Proposer
 
     private void AskLeasedAgain(Instant now, ICollection<ProposerEffect> effects)
     {
-        _deadline = now + RoundTimeout(now);
+        AwaitReplies(now);
         foreach (var voter in ElectorateOf(_proposed).All)
         {
             if (_accepted.Contains(voter) || (_leased.TryGetValue(voter, out var until) && until > now))

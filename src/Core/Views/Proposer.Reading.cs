@@ -20,11 +20,13 @@ public sealed partial class Proposer
         _promises.Clear();
         _refusal = null;
         _recheck = false;
-        _deadline = now + RoundTimeout(now);
+        AwaitReplies(now);
         _asked.UnionWith(_electorate.All);
         foreach (var voter in _asked.Order())
             effects.Add(new ProposerEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));
     }
+
+    private void AwaitReplies(Instant now) => (_askedAt, _deadline) = (now, now + RoundTimeout(now));
 
     private Electorate ElectorateOf(FormationState? state) =>
         state is null || Mutant.OutdatedElectorate ? _electorate : state.Electorate;

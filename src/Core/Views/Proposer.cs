@@ -28,6 +28,9 @@ public sealed partial class Proposer(ProposerOptions options)
     private Phase _phase = Phase.Idle;
     private ProposerInput.Propose? _current;
     private Instant _givesUpAt;
+
+    /// <summary>When the voters were last asked to promise or to accept.</summary>
+    private Instant _askedAt;
     private Instant? _deadline;
     private Ballot _ballot;
     private FormationState? _proposed;
@@ -63,11 +66,22 @@ public sealed partial class Proposer(ProposerOptions options)
     /// <inheritdoc cref="Voting.StatusBoard.Allowance"/>
     internal TimeSpan Allowance { get; set; }
 
-    private TimeSpan RoundTimeout(Instant now) => options.RoundTimeout + ((Allowance + VoterDelay(now)) * 2);
+    /// <summary>How long a majority of the voters takes to persist a vote, by their own reports. Zero with fast disks.</summary>
+    internal TimeSpan WriteAllowance { get; set; }
+
+    /// <summary>Names the voters' slow disks if every majority includes one; otherwise null.</summary>
+    internal string? SlowDisks { get; set; }
+
+    private TimeSpan RoundTimeout(Instant now) => RoundTimeout(PhaseDelay(now));
+
+    /// <summary>Twice the delay, because a request may have to wait for a voter's previous write.</summary>
+    private TimeSpan RoundTimeout(TimeSpan delay) => options.RoundTimeout + ((Allowance + delay) * 2);
+
+    private TimeSpan PhaseDelay(Instant now) => VoterDelay(now).AtLeast(WriteAllowance);
 
     /// <summary>
     /// How much longer than usual the voters take to reply, apart from the network. Asking again any sooner would add to their
-    /// backlog, which also delays their lease grants, and no round would ever complete.
+    /// backlog, and no round would ever complete.
     /// </summary>
     private TimeSpan VoterDelay(Instant now) =>
         (_latency.At(now) - Allowance - options.RecheckEvery).AtLeast(TimeSpan.Zero);
@@ -214,14 +228,14 @@ public sealed partial class Proposer(ProposerOptions options)
             now
             + (options.BackOff * (place * Math.Min(_lostRounds, 8)))
             + (Allowance * (1 + (place * Math.Min(_lostRounds, 4))))
-            + (VoterDelay(now) * (1 + place));
+            + (PhaseDelay(now) * (1 + place));
     }
 
     private void OnDeadline(Instant now, ICollection<ProposerEffect> effects)
     {
         if (_deadline is not { } deadline || now < deadline)
             return;
-        if (now >= _givesUpAt)
+        if (now >= _givesUpAt + (WriteAllowance * 8))
         {
             // Nobody was asked to accept it, so it cannot happen any more.
             End(
@@ -241,14 +255,19 @@ public sealed partial class Proposer(ProposerOptions options)
             AskForPromises(now, effects);
         else if (_phase == Phase.Preparing && HasBase)
             ApplyToBlockedBase(now, effects);
+        // Disks that have just become slow were not known to be when the deadline was set.
+        else if (_phase != Phase.BackingOff && WriteAllowance > TimeSpan.Zero && now < PhaseEndsAt)
+            _deadline = PhaseEndsAt;
         else
             Prepare(now, effects);
     }
 
+    private Instant PhaseEndsAt => _askedAt + RoundTimeout(WriteAllowance);
+
     private string WhyNoMajority() =>
-        _leased.Count > 0 || (_phase == Phase.Preparing && HasBase)
-            ? "the primary still holds its lease"
-            : $"no majority of the voters [{string.Join(", ", _electorate.All)}] is reachable";
+        _leased.Count > 0 || (_phase == Phase.Preparing && HasBase) ? "the primary still holds its lease"
+        : SlowDisks is { } slow ? $"the voters did not store the decision in time: {slow}"
+        : $"no majority of the voters [{string.Join(", ", _electorate.All)}] is reachable";
 
     private void Finish(Instant now, ICollection<ProposerEffect> effects)
     {

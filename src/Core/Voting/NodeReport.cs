@@ -44,6 +44,9 @@ public sealed record NodeReport(
     /// <summary>It cannot vote: it has not recovered its votes since it started with an empty data directory, or it cannot store them.</summary>
     internal bool HasNoVotes { get; init; }
 
+    /// <summary>How long its disk takes to sync. Zero if it is fast or idle, and from a release that does not send it.</summary>
+    internal TimeSpan SyncTime { get; init; }
+
     /// <summary>The settings that operators compare between nodes, by name. No decision depends on them.</summary>
     internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty;

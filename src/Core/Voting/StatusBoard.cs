@@ -49,6 +49,7 @@ public sealed class StatusBoard(int partitions)
     private readonly LeaseSlot[] _leases = [.. Enumerable.Range(0, partitions).Select(_ => new LeaseSlot())];
     private long _siteHeldUntil = Instant.Never.SinceStart.Ticks;
     private long _allowance;
+    private long _logSyncTime;
     private volatile StrongBox<WallClock?> _wall = new();
     private volatile int _count = partitions;
     private volatile bool _limitsArePending;
@@ -104,6 +105,13 @@ public sealed class StatusBoard(int partitions)
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _allowance));
         set => Volatile.Write(ref _allowance, value.Ticks);
+    }
+
+    /// <summary>How long a sync of this node's log takes. Every replica posts it, because they share the disk.</summary>
+    internal TimeSpan LogSyncTime
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _logSyncTime));
+        set => Volatile.Write(ref _logSyncTime, value.Ticks);
     }
 
     /// <summary>The result of <see cref="WallClockAgreement"/>; null until there is one.</summary>

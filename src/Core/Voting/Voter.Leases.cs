@@ -102,7 +102,11 @@ public sealed partial class Voter
             _grants.ClaimsOften(report.Node, report.Incarnation);
         var claims = MayVote ? ClaimsOf(peer, report) : [];
         StepAcceptor(
-            new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims) { Terms = terms }
+            new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims)
+            {
+                Terms = terms,
+                Durable = _writes.IsInFlight ? _writes.Durable : null,
+            }
         );
     }
 

@@ -20,10 +20,9 @@ public sealed partial class Voter
     /// <summary>Messages between this node's proposer and acceptor.</summary>
     private readonly Queue<RegisterMessage> _toItself = new();
 
-    /// <summary>While the votes are being written down: what the acceptor owes, and what it will be told then.</summary>
+    /// <summary>The acceptor's effects that wait for its write in flight.</summary>
     private readonly Queue<AcceptorEffect> _owed = new();
-    private readonly Queue<AcceptorInput> _held = new();
-    private bool _saving;
+    private readonly AcceptorWrites _writes;
     private bool _votesLost;
     private bool _reading;
 
@@ -95,9 +94,10 @@ public sealed partial class Voter
     {
         if (_votesLost)
             return;
-        if (_saving)
+        // Leases are kept in memory, so these inputs never start a write, and need not wait for one.
+        if (_writes.IsInFlight && input is not (AcceptorInput.Claimed or AcceptorInput.ProcessGone))
         {
-            _held.Enqueue(input);
+            _writes.Hold(input);
             return;
         }
 
@@ -105,7 +105,13 @@ public sealed partial class Voter
         List<AcceptorEffect> effects = [];
         _acceptor.Step(input, _now, effects);
         foreach (var effect in effects)
-            _owed.Enqueue(effect);
+        {
+            if (effect is AcceptorEffect.AnswerClaims answer)
+                AnswerClaims(answer);
+            else
+                _owed.Enqueue(effect);
+        }
+
         if (wasForgetful && !_acceptor.State.Forgetful && input is AcceptorInput.Told)
             _effects.Add(
                 new VoterEffect.Noted(
@@ -117,15 +123,19 @@ public sealed partial class Voter
     }
 
     /// <summary>A promise is on disk before any other node hears of it.</summary>
-    private void PerformUntilSaving()
+    private void PerformUntilSaving(bool haveWaited = false)
     {
-        while (!_saving && _owed.TryDequeue(out var effect))
+        while (!_writes.IsInFlight && _owed.TryDequeue(out var effect))
         {
             switch (effect)
             {
                 case AcceptorEffect.Persist persist:
-                    _saving = !Mutant.TellBeforeSaved;
+                    if (!Mutant.TellBeforeSaved)
+                        _writes.Begin(persist.State, _now);
                     _effects.Add(new VoterEffect.SaveVotes(persist.State));
+                    break;
+                case AcceptorEffect.Answer { Message: RegisterMessage.Promise promise } answer when haveWaited:
+                    Send(answer.To, promise with { Leases = _acceptor.LeasesAt(_now) });
                     break;
                 case AcceptorEffect.Answer answer:
                     Send(answer.To, answer.Message);
@@ -133,18 +143,15 @@ public sealed partial class Voter
                 case AcceptorEffect.Ask ask:
                     Send(ask.Voter, ask.Message);
                     break;
-                case AcceptorEffect.AnswerClaims answer:
-                    AnswerClaims(answer);
-                    break;
             }
         }
     }
 
     private void OnVotesSaved()
     {
-        _saving = false;
-        PerformUntilSaving();
-        while (!_saving && _held.TryDequeue(out var input))
+        _writes.Complete(_now);
+        PerformUntilSaving(haveWaited: true);
+        while (_writes.TakeHeld() is { } input)
             StepAcceptor(input);
     }
 
@@ -153,7 +160,7 @@ public sealed partial class Voter
     {
         _votesLost = true;
         _owed.Clear();
-        _held.Clear();
+        _writes.Fail();
         _effects.Add(new VoterEffect.Noted("membership", $"{_options.Self} has stopped voting: {reason}"));
     }
 
@@ -185,6 +192,7 @@ public sealed partial class Voter
     private void StepProposer(ProposerInput input)
     {
         List<ProposerEffect> effects = [];
+        TellProposerOfDisks();
         _proposer.Step(input, _now, effects);
         foreach (var effect in effects)
         {

@@ -6,7 +6,7 @@ using Failover.Core.Views;
 
 namespace Failover.Core.Voting;
 
-/// <summary>Measures round trips, and derives this node's lease terms and timeouts from them.</summary>
+/// <summary>Measures round trips and disk syncs, and derives this node's lease terms and timeouts from them.</summary>
 public sealed partial class Voter
 {
     /// <summary>How often a heartbeat without claims gets a reply, so that its sender can measure the round trip.</summary>
@@ -14,7 +14,11 @@ public sealed partial class Voter
 
     private static readonly ProposalId Recording = new(-2);
 
+    /// <summary>A disk that is slow again within this time is not logged again.</summary>
+    private static readonly TimeSpan DiskRecoveredAfter = TimeSpan.FromMinutes(1);
+
     private readonly WallClockAgreement _wallClocks;
+    private Instant? _diskWasSlowAt;
     private LeaseTerms _terms;
 
     /// <summary>Null while the register cannot record limits.</summary>
@@ -25,6 +29,42 @@ public sealed partial class Voter
 
     /// <summary>More often than configured while the register does not permit the configured reliance.</summary>
     private TimeSpan ClaimEvery => _options.Lease.ClaimEvery.AtMost(_terms.Reliance / 2);
+
+    /// <summary>
+    /// How long a sync of the votes takes, from an owner that times the syncs themselves. If it is null, the time is estimated from
+    /// whole writes, which also include encoding and waiting for a CPU.
+    /// </summary>
+    internal TimeSpan? MeasuredSyncTime { get; set; }
+
+    /// <inheritdoc cref="NodeReport.SyncTime"/>
+    private TimeSpan SyncTime =>
+        SyncTimes.Significant((MeasuredSyncTime ?? _writes.SyncTime(_now)).AtLeast(_board.LogSyncTime));
+
+    private TimeSpan? SyncTimeOf(NodeId voter) =>
+        voter == _options.Self ? (_votesLost ? null : SyncTime)
+        : _peers.GetValueOrDefault(voter) is { ToldVerdict: Verdict.Alive, Report: { } report } ? report.SyncTime
+        : null;
+
+    private void TellProposerOfDisks()
+    {
+        var sync = SyncTimes.OfMajority(_voters, SyncTimeOf);
+        _proposer.WriteAllowance = SyncTimes.Allowance(sync) * AcceptorWrites.SyncsPerWrite;
+        _proposer.SlowDisks = sync >= SyncTimes.Slow ? SyncTimes.Describe(_voters.All, SyncTimeOf) : null;
+    }
+
+    private void NoteSlowDisk()
+    {
+        if (SyncTime < SyncTimes.Slow)
+            return;
+        if (!(_now - _diskWasSlowAt < DiskRecoveredAfter))
+            _effects.Add(
+                new VoterEffect.Noted(
+                    "disk",
+                    $"the disk of {_options.Self} is slow: a sync takes {SyncTime.TotalMilliseconds:0} ms or more, which delays writes and failovers"
+                )
+            );
+        _diskWasSlowAt = _now;
+    }
 
     private void Echo(Peer peer, Heartbeat heartbeat, object link)
     {

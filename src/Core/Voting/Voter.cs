@@ -90,6 +90,7 @@ public sealed partial class Voter
         // Even an empty memory may be one that was lost just after a lease was granted.
         _grants = new LeaseGrants(options.Lease, now);
         _acceptor = new Acceptor(recovered, _grants, options.Self, options.Incarnation, formation);
+        _writes = new AcceptorWrites(recovered);
         _proposer = new Proposer(
             new ProposerOptions
             {
@@ -113,7 +114,7 @@ public sealed partial class Voter
         get
         {
             var next = _proposer.NextDeadline;
-            if (!_saving)
+            if (!_writes.IsInFlight && !_votesLost)
                 next = Instant.Earliest(next, _acceptor.NextDeadline);
             return next < _nextBeat ? next.Value : _nextBeat;
         }
@@ -225,6 +226,7 @@ public sealed partial class Voter
     {
         AdaptToNetwork();
         AgreeOnWallTime();
+        NoteSlowDisk();
         var report = Report();
         var leads = Array.Exists(ClaimsOf(_itself, report), claim => !claim.Released);
         _hasUnsentChange = false;
@@ -255,6 +257,7 @@ public sealed partial class Voter
             Figures = _board.Figures,
             Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
             HasNoVotes = _acceptor.State.Forgetful || _votesLost,
+            SyncTime = SyncTime,
             Settings = _options.Settings,
             Profile = _options.Profile,
             HasCluster = _board.HasCluster,

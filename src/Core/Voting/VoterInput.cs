@@ -103,7 +103,7 @@ public abstract record VoterEffect
 {
     private VoterEffect() { }
 
-    /// <summary>Write down which formation this node belongs to, before any later effect is carried out.</summary>
+    /// <summary>Write down which formation this node belongs to, before any later effect other than a heartbeat or its reply.</summary>
     public sealed record SaveFormation(FormationId Formation) : VoterEffect;
 
     /// <summary>Write the votes down; answer with <see cref="VoterInput.VotesSaved"/>. What depends on it waits in the voter.</summary>

@@ -250,9 +250,13 @@ internal sealed partial class NodeService
         }
     }
 
-    private static ServiceAnswer<OperationDone> Answer(ChangeEnded? ended, string message) =>
+    private ServiceAnswer<OperationDone> Answer(ChangeEnded? ended, string message) =>
         ended?.Outcome switch
         {
+            null when new SlowDisks(parts.Sights.Peers).Description is { } slow => new Refusal(
+                RefusalReason.NoPrimary,
+                $"the decision is not stored yet, and may still take effect: {slow}"
+            ),
             null => new Refusal(RefusalReason.NoPrimary, "the register did not respond"),
             ProposalOutcome.Done done => DoneWith(done.State, new PartitionId(0)) with { Message = message },
             ProposalOutcome.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),

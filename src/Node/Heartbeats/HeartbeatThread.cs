@@ -36,10 +36,11 @@ internal static class HeartbeatThread
                     failure = e;
                 }
 
-                owner.Tell(new Done(failure), ActorRefs.NoSender);
+                owner.Tell(new Done(name, failure), ActorRefs.NoSender);
             }
         );
 
+    /// <param name="Name">The name of the thread.</param>
     /// <param name="Failure">The exception of the work, if there was one.</param>
-    public sealed record Done(Exception? Failure);
+    public sealed record Done(string Name, Exception? Failure);
 }

@@ -17,6 +17,8 @@ namespace Failover.Node.Heartbeats;
 /// </summary>
 internal sealed class VoterActor : ReceiveActor, IVoterHost
 {
+    private const string FormationSave = "formation-save";
+
     private static readonly TimeSpan SaidAgainAfter = TimeSpan.FromMinutes(10);
 
     private readonly VoterSetup _setup;
@@ -30,6 +32,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     private readonly Passport _passport = Passport.Of(Context.System);
     private (RegisterMessage? Message, byte[] Frame) _encoded = (null, []);
     private Thread? _saving;
+    private Thread? _savingFormation;
     private ProbeGarbage? _garbage;
     private Instant _garbageSaidAt;
 
@@ -57,6 +60,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 m.Node
             )
         );
+        Receive<HeartbeatThread.Done>(OnFormationSaved, done => done.Name == FormationSave);
         Receive<HeartbeatThread.Done>(OnSaved);
         Receive<Terminated>(m => Forget(m.ActorRef));
     }
@@ -64,6 +68,10 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     public Instant Now => _setup.Clock.Now;
 
     public WallTime WallNow => _setup.Clock.WallNow;
+
+    TimeSpan? IVoterHost.SyncTime => _setup.Memory.SyncTime;
+
+    bool IVoterHost.IsSavingFormation => _savingFormation is not null;
 
     protected override void PreStart()
     {
@@ -80,6 +88,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
             dialer.Dispose();
         // A node that ends must not write behind its own back: the file may belong to the next process already.
         _saving?.Join();
+        _savingFormation?.Join();
     }
 
     public void Tell(PartitionId partition, ReplicaInput input) => _setup.Replica(partition)?.Tell(input);
@@ -124,7 +133,11 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 _setup.PartitionHost.Tell(start);
                 break;
             case VoterEffect.SaveFormation save:
-                _setup.Memory.Save(save.Formation);
+                _savingFormation = HeartbeatThread.Start(
+                    FormationSave,
+                    () => _setup.Memory.Save(save.Formation),
+                    _self
+                );
                 break;
             case VoterEffect.StateLearned learned:
                 Context.System.EventStream.Publish(new StateLearned(learned.State));
@@ -197,6 +210,14 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
             return;
         (_garbage, _garbageSaidAt) = (garbage, now);
         _log.Warning("closed a heartbeat connection: {0}", garbage.What);
+    }
+
+    private void OnFormationSaved(HeartbeatThread.Done saved)
+    {
+        if (saved.Failure is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
+        _savingFormation = null;
+        _voter.FormationSaved();
     }
 
     private void OnSaved(HeartbeatThread.Done saved)

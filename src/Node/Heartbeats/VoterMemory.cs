@@ -5,7 +5,7 @@ namespace Failover.Node.Heartbeats;
 
 /// <summary>
 /// The memory of this node's voter: its votes, and which formation the node belongs to. Epochs and ballots of two
-/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time uses it.
+/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time saves each of the two.
 /// </summary>
 internal sealed class VoterMemory
 {
@@ -39,17 +39,29 @@ internal sealed class VoterMemory
     /// <summary>Null until this node has heard of a committed state for the first time.</summary>
     public FormationId? Formation { get; }
 
+    /// <summary>The duration of the votes' sync in flight or of a recent one, whichever is longer. Any thread may read it.</summary>
+    public TimeSpan SyncTime => _directory.Disk.LastSyncTime.AtLeast(_directory.Disk.SilentFor);
+
     /// <exception cref="StorageException">They are not on disk.</exception>
     public void Save(AcceptorState votes)
     {
-        // The former release would drop what such a state says.
-        if (votes.State?.Level > Level.Unnamed)
-            _directory.Upgrade(
-                votes.State.Level >= Level.Executed ? 6
-                : votes.State.Level >= Level.Measured ? 5
-                : 4
-            );
-        Save(_votes, StateCodec.Encode(votes));
+        var content = StateCodec.Encode(votes);
+        _directory.Disk.BeginCommit();
+        try
+        {
+            // The former release would drop what such a state says.
+            if (votes.State?.Level > Level.Unnamed)
+                _directory.Upgrade(
+                    votes.State.Level >= Level.Executed ? 6
+                    : votes.State.Level >= Level.Measured ? 5
+                    : 4
+                );
+            Save(_votes, content);
+        }
+        finally
+        {
+            _directory.Disk.EndCommit();
+        }
     }
 
     /// <exception cref="StorageException">It is not on disk.</exception>

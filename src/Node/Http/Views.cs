@@ -14,7 +14,8 @@ internal static class Views
         new(self.Value, now.Formation?.ToString(), now.Version, now.Paused, now.Monitor?.Value, now.Leader,
             [.. now.Nodes.Select(Node)], [.. now.Partitions.Select(Partition)], Names(now.Voters),
             Problems(now), now.Alarms, now.Level, Names(now.LevelHeldBy),
-            Outages: NullIfEmpty(now.Outages.Select(Outage)), Notices: NullIfEmpty(now.Notices), Copies: now.Copies);
+            Outages: NullIfEmpty(now.Outages.Select(Outage)), Notices: NullIfEmpty(now.Notices.Concat(now.DiskNotices)),
+            Copies: now.Copies);
 
     public static VotersDocument Voters(NodeSnapshot now) =>
         new(now.Version, Names(now.Voters), Names(now.FormerVoters), FormationState.MajorityOf(now.Voters.Length));

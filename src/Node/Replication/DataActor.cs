@@ -97,6 +97,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     public TimeSpan DiskSilentFor => _store?.SyncingFor ?? TimeSpan.Zero;
 
+    TimeSpan IReplicaHost.LastSyncTime => _store?.LastSyncTime ?? TimeSpan.Zero;
+
     protected override void PreStart()
     {
         _station.Begin();

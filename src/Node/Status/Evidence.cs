@@ -136,20 +136,32 @@ internal sealed record Evidence(
                 $"recovery is waiting up to {RecoveryTimeout.TotalSeconds:0} s for {List(awaited)}, because {List(holders.Except(awaited))} restarted and may have lost writes",
                 $"start {List(awaited)}, or accept that risk and skip the wait with `failover failover`"
             );
-        return new(
-            OutageCause.NoPrimary,
-            $"the primary {view.Primary.Node} {down}",
-            HowToReplace(partition, view, holders)
-        );
+        var reason = $"the primary {view.Primary.Node} {down}";
+        var (advice, isAutomatic) = HowToReplace(partition, view, holders);
+        return isAutomatic
+            ? Disks.Explain(new(OutageCause.NoPrimary, reason, advice), Disks.DelayingDecisions(Electorate))
+            : new(OutageCause.NoPrimary, reason, advice);
     }
+
+    private SlowDisks Disks => new(Sights);
+
+    /// <summary>A commit waits for the in-sync replicas, and for the voters if one of those must be removed.</summary>
+    private Diagnosis NotCommitting(OutageCause cause, string reason, View view) =>
+        Disks.Explain(
+            new(cause, reason, CheckReplication(view)),
+            view.InSync.Select(r => r.Node).Concat(Disks.DelayingDecisions(Electorate))
+        );
 
     private string FailoverCommand(string options = "") =>
         $"failover failover{(State!.Views.Count > 1 ? " --partition N" : "")}{options}";
 
-    private string HowToReplace(PartitionId partition, View view, NodeId[] holders)
+    private (string Advice, bool IsAutomatic) HowToReplace(PartitionId partition, View view, NodeId[] holders)
     {
         if (holders is [])
-            return $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is permanently lost, run `{FailoverCommand(" --accept-data-loss")}`";
+            return (
+                $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is permanently lost, run `{FailoverCommand(" --accept-data-loss")}`",
+                false
+            );
         var fit = Array.FindAll(
             holders,
             node =>
@@ -157,11 +169,13 @@ internal sealed record Evidence(
                 && (node != view.Primary.Node || report.Role is ReplicaRole.Candidate or ReplicaRole.Starting)
         );
         NodeId[] eligible = [.. fit.Except(State!.Maintenance)];
-        return fit is []
+        var advice =
+            fit is []
                 ? $"no in-sync replica is healthy: repair or restart {List(view.InSync.Select(r => r.Node), "or")}"
             : State.Paused ? $"automatic failover is paused: run `failover resume` to promote {List(fit, "or")}"
             : eligible is [] ? $"{Are(fit)} in sync but in maintenance: run `failover maintenance disable {fit[0]}`"
             : $"{Are(eligible)} in sync: wait for the failover, or force it with `{FailoverCommand()}`";
+        return (advice, eligible is not [] && !State.Paused);
     }
 
     private Diagnosis? OfSite() =>
@@ -182,10 +196,10 @@ internal sealed record Evidence(
     {
         var node = view.Primary.Node;
         if (primary.Role != ReplicaRole.Primary || primary.Epoch != view.Epoch)
-            return new(
+            return NotCommitting(
                 OutageCause.Promoting,
                 $"{node} has not completed its {(primary.Role == ReplicaRole.Draining ? "switchover" : "promotion")}{Trouble(primary)}",
-                CheckReplication(view)
+                view
             );
         return (primary.Released ? Obstacle.NoLease : primary.Obstacle) switch
         {
@@ -194,10 +208,10 @@ internal sealed record Evidence(
                 $"the primary {node} has no lease",
                 $"check latency and packet loss between {node} and the voters' heartbeat ports"
             ),
-            Obstacle.Stalled => new(
+            Obstacle.Stalled => NotCommitting(
                 OutageCause.Stalled,
                 $"writes are not committing on the primary {node}{Trouble(primary)}",
-                CheckReplication(view)
+                view
             ),
             Obstacle.TooFewInSync => new(
                 OutageCause.MinInSync,

@@ -60,6 +60,7 @@ internal sealed class NodePicture
                     .Select(s => s.Report)
                     .OfType<NodeReport>()
             ),
+            DiskNotices = new SlowDisks(_parts.Sights.Peers).Notices,
             Alarms =
             [
                 .. nodes.SelectMany(node => node.Alarms),

@@ -44,6 +44,9 @@ internal sealed record NodeSnapshot(
     /// <summary>Worth knowing, and no fault. Computed when enumerated, because most readers of a snapshot do not need it.</summary>
     public IEnumerable<string> Notices { get; init; } = [];
 
+    /// <summary>Shown with <see cref="Notices"/>, but not counted as differences of settings.</summary>
+    public IEnumerable<string> DiskNotices { get; init; } = [];
+
     /// <summary>The state of the application that this node's handler puts into its role: <c>primary</c>, <c>standby</c>, <c>changing</c>; null without a handler.</summary>
     public string? Application { get; init; }
 

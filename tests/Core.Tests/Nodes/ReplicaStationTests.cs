@@ -28,6 +28,8 @@ public sealed class ReplicaStationTests : IReplicaHost
 
     public TimeSpan DiskSilentFor { get; private set; }
 
+    public TimeSpan LastSyncTime { get; private set; }
+
     [Fact]
     public void The_voter_finds_the_new_role_on_the_board_when_it_is_told()
     {
@@ -88,6 +90,37 @@ public sealed class ReplicaStationTests : IReplicaHost
         Assert.Equal(Now - DiskSilentFor, _board.Of(P0)!.ActiveAt);
     }
 
+    [Theory]
+    [InlineData(0, 0, 500)]
+    [InlineData(19, 19, 500)]
+    [InlineData(500, 0, 2_500)]
+    [InlineData(0, 500, 2_500)]
+    [InlineData(0, 60_000, 4_500)]
+    public void A_primary_waits_longer_for_a_standby_while_its_own_disk_is_slow(int last, int inFlight, int timeout)
+    {
+        GivenWaitingForStandby();
+        (LastSyncTime, DiskSilentFor) = (Ms(last), Ms(inFlight));
+
+        WakesAt(timeout - 1);
+        Assert.Empty(_performed.OfType<ReplicaEffect.Propose>());
+
+        WakesAt(timeout);
+        Assert.IsType<Change.RemoveInSync>(Assert.Single(_performed.OfType<ReplicaEffect.Propose>()).Change);
+    }
+
+    [Theory]
+    [InlineData(500, 0, 2_000)]
+    [InlineData(0, 500, 1_000)]
+    public void Only_completed_syncs_postpone_the_report_of_a_stall(int last, int inFlight, int stallsAt)
+    {
+        GivenWaitingForStandby();
+        (LastSyncTime, DiskSilentFor) = (Ms(last), Ms(inFlight));
+
+        WakesAt(500);
+
+        Assert.Equal((At(stallsAt), Ms(500)), (_board.Of(P0)!.StallsAt, _board.LogSyncTime));
+    }
+
     [Fact]
     public void The_lease_of_a_replica_that_has_ended_is_not_renewed()
     {
@@ -95,6 +128,18 @@ public sealed class ReplicaStationTests : IReplicaHost
 
         Assert.True(_board.Of(P0) is { Role: ReplicaRole.Failed, Released: true, Trouble: not null });
         Assert.Equal([(VoterInput.ReplicaChanged.Instance, ReplicaRole.Failed)], _voterHeard);
+    }
+
+    private void GivenWaitingForStandby()
+    {
+        _station.Tell(new ReplicaInput.FormationRead(null, 0));
+        _station.Tell(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, ReplicaB), 1));
+    }
+
+    private void WakesAt(int milliseconds)
+    {
+        Now = At(milliseconds);
+        _station.Tell(ReplicaInput.DeadlineReached.Instance);
     }
 
     void IProposingHost.Tell(VoterInput input) => _voterHeard.Add((input, _board.Of(P0)!.Role));

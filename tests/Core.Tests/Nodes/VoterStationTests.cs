@@ -18,6 +18,7 @@ public sealed class VoterStationTests : IVoterHost, IDeciderHost, IDecider
     private readonly List<PolicyInput> _deciderHeard = [];
     private readonly List<VoterEffect> _performed = [];
     private Change? _wanted;
+    private bool _hasSlowDisk;
 
     public VoterStationTests()
     {
@@ -43,6 +44,8 @@ public sealed class VoterStationTests : IVoterHost, IDeciderHost, IDecider
     public TimeSpan Patience => TimeSpan.FromSeconds(5);
 
     public Instant? NextDeadline => null;
+
+    public bool IsSavingFormation { get; private set; }
 
     [Fact]
     public void The_end_of_a_replicas_proposal_goes_to_the_replica()
@@ -87,6 +90,25 @@ public sealed class VoterStationTests : IVoterHost, IDeciderHost, IDecider
         Assert.Empty(_replicaHeard.OfType<ReplicaInput.ProposalEnded>());
     }
 
+    [Fact]
+    public void Only_heartbeats_go_on_while_the_formations_identity_is_being_written()
+    {
+        _hasSlowDisk = true;
+        _station.Tell(new VoterInput.Propose(P0, Founding, WallNow, Patience));
+        _station.Tell(VoterInput.ReplicaChanged.Instance);
+
+        Assert.IsType<VoterEffect.Beat>(
+            Assert.Single(_performed.SkipWhile(e => e is not VoterEffect.SaveFormation).Skip(1))
+        );
+        Assert.Empty(_replicaHeard.OfType<ReplicaInput.ProposalEnded>());
+
+        IsSavingFormation = false;
+        _station.FormationSaved();
+
+        Assert.Single(_performed.OfType<VoterEffect.StateLearned>());
+        Assert.Single(_replicaHeard.OfType<ReplicaInput.ProposalEnded>());
+    }
+
     void IDecider.Step(PolicyInput input, Instant now, ICollection<PolicyEffect> effects)
     {
         _deciderHeard.Add(input);
@@ -100,6 +122,7 @@ public sealed class VoterStationTests : IVoterHost, IDeciderHost, IDecider
     void IVoterHost.Perform(VoterEffect effect)
     {
         _performed.Add(effect);
+        IsSavingFormation |= _hasSlowDisk && effect is VoterEffect.SaveFormation;
         if (effect is VoterEffect.SaveVotes)
             _station.Tell(VoterInput.VotesSaved.Instance);
     }

@@ -21,6 +21,7 @@ internal sealed class ReplicaDriver : IReplicaHost
     private readonly Dictionary<RequestToken, PendingRequest> _requests = [];
     private bool _hangs;
     private Instant _syncingSince;
+    private (TimeSpan Took, Instant EndedAt) _lastSync;
     private long _lastToken;
 
     /// <summary>The end of the log after the previous step.</summary>
@@ -93,6 +94,9 @@ internal sealed class ReplicaDriver : IReplicaHost
     public TimeSpan Patience => _process.Patience;
 
     public TimeSpan DiskSilentFor => _log.Syncing ? Now - _syncingSince : TimeSpan.Zero;
+
+    TimeSpan IReplicaHost.LastSyncTime =>
+        Now - _lastSync.EndedAt < Core.Detection.SyncTimes.ValidFor ? _lastSync.Took : TimeSpan.Zero;
 
     private PartitionLedger Ledger => _world.Ledgers[Id.Value];
 
@@ -225,6 +229,7 @@ internal sealed class ReplicaDriver : IReplicaHost
                 if (_log.Failing)
                     return;
                 var safe = _log.EndSync(operations);
+                _lastSync = (Now - _syncingSince, Now);
                 Tell(new ReplicaInput.Persisted(safe));
                 if (Replica.Commit >= _log.Snapshot.At.Sequence + CheckpointEvery)
                     _log.Checkpoint(Replica.TakeSnapshot());
