@@ -7,8 +7,11 @@ namespace Failover.Linearizability;
 /// <remarks>Keys that share an operation are checked together, and each such group on its own. Thread-safe.</remarks>
 public static class Checker
 {
+    public const int DefaultMaxStates = 1_000_000;
+
+    /// <param name="maxStates">Roughly how many states it visits in one group before it throws <see cref="UndecidedException"/>.</param>
     /// <returns>A key of a group whose operations no order explains; null if the history is linearizable.</returns>
-    public static string? FindViolation(IEnumerable<Operation> history)
+    public static string? FindViolation(IEnumerable<Operation> history, int maxStates = DefaultMaxStates)
     {
         Operation[] operations = [.. history];
         Dictionary<string, string> parents = [];
@@ -21,19 +24,22 @@ public static class Checker
             }
         }
 
-        return operations.GroupBy(o => Root(o.Key)).FirstOrDefault(group => !IsLinearizable([.. group]))?.Key;
+        return operations
+            .GroupBy(o => Root(o.Key))
+            .FirstOrDefault(group => !IsLinearizable([.. group], maxStates))
+            ?.Key;
 
         string Root(string key) => parents.TryGetValue(key, out var parent) ? parents[key] = Root(parent) : key;
     }
 
     /// <summary>Checks the operations as one group, starting from an empty map.</summary>
-    public static bool IsLinearizable(IReadOnlyList<Operation> operations)
+    public static bool IsLinearizable(IReadOnlyList<Operation> operations, int maxStates = DefaultMaxStates)
     {
         var transactions = operations
             .Select(o => o with { Kind = OperationKind.Transaction, Accesses = AccessesOf(o) })
             .Where(o => o.ReturnedAt is not null || !o.IsReadOnly)
             .OrderBy(o => o.InvokedAt);
-        return new Search(MergeUnobservedValues([.. transactions])).Succeeds();
+        return new Search(MergeUnobservedValues([.. transactions]), maxStates).Succeeds();
     }
 
     private static ImmutableArray<Access> AccessesOf(Operation operation)

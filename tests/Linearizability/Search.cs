@@ -5,10 +5,10 @@ public sealed class UndecidedException(string message) : Exception(message);
 
 /// <summary>A depth-first search for a valid order. It does not recurse: a real history may have 100,000 operations.</summary>
 /// <param name="operations">Transactions, sorted by invocation.</param>
-internal sealed class Search(Operation[] operations)
+internal sealed class Search(Operation[] operations, int maxStates)
 {
     /// <summary>Many unanswered operations make the search exponential. It gives up before it runs out of memory.</summary>
-    private readonly long _maxStates = 1_000_000 + (50L * operations.Length);
+    private readonly long _maxStates = maxStates + (50L * operations.Length);
 
     private readonly int[] _predecessors = Predecessors(operations);
     private readonly int[] _unansweredFrom = UnansweredFrom(operations);

@@ -1,51 +1,99 @@
 using Failover.Simulation.Scenarios;
+using Failover.Simulation.Searching;
 
 namespace Failover.Simulation.Tests;
 
-/// <summary>A few seconds of what <c>tests/Simulation</c> does for as long as one lets it.</summary>
+/// <summary>The random search on one formation. Every assertion here holds for any seed.</summary>
 public sealed class SeedTests
 {
-    [Fact]
-    public void No_promise_is_broken() => Assert.Equal(0, new Campaign(mutant: null).Run(from: 1, seeds: 40));
+    public static TheoryData<string> ProfileNames => [.. Profiles.All.Select(profile => profile.Name)];
 
     [Theory]
-    [InlineData(4)]
-    [InlineData(96)]
-    [InlineData(573)]
-    public void A_seed_goes_the_same_way_every_time(ulong seed)
+    [MemberData(nameof(ProfileNames))]
+    public void A_profile_runs_without_a_violation_and_takes_the_same_steps_every_time(string name)
     {
-        var first = Campaign.Run(Scenario.FromSeed(seed), mutant: null);
-        var second = Campaign.Run(Scenario.FromSeed(seed), mutant: null);
+        var profile = Profiles.All.Single(p => p.Name == name);
 
-        Assert.Equal(first, second);
+        var (first, second) = (profile.Run(seed: 1, mutant: null), profile.Run(seed: 1, mutant: null));
+
+        Assert.Null(first.What);
         Assert.True(first.Steps > 1_000);
+        Assert.True(first.Acknowledged > 0);
+        Assert.Equal(first with { Coverage = second.Coverage }, second);
     }
 
     [Fact]
-    public void Clients_get_their_writes_acknowledged_while_things_go_wrong() =>
-        Assert.True(Campaign.Run(Scenario.FromSeed(96), mutant: null).Acknowledged > 20);
+    public void Consecutive_seeds_give_each_profile_its_share()
+    {
+        var cycle = Enumerable.Range(4_711, Profiles.All.Sum(p => p.Weight));
 
-    /// <summary>Seeds that once broke a promise; each found a fault that is mended now.</summary>
-    [Theory]
-    [InlineData(79)] // A firewall made a primary look dead to its voters, which then kept their grants shorter than it relied on them.
-    [InlineData(96)] // A snapshot for the data a node had lost took acknowledged entries from the data it has.
-    [InlineData(196)] // A write admitted with enough in sync was acknowledged with fewer after the set had shrunk.
-    [InlineData(347)] // Refused failovers were proposed again at once and kept everybody else from the register.
-    [InlineData(1592)] // A node that stayed out kept a past deadline, and was woken without pause.
-    [InlineData(4205)] // Two of four voters took a successor's view, the other two kept granting the old primary its lease.
-    [InlineData(4595)] // A replica whose node had come back with other data had a deadline that nothing could meet.
-    [InlineData(29011)] // A primary died before it announced that a standby was in sync, and no survivor read the register.
-    [InlineData(513536)] // Each copy of an acknowledgement started one more conversation that sent the same entries.
-    [InlineData(2030758)] // A voter of an older release was added while the proposal to raise the level was in flight.
-    [InlineData(3004213)] // A follower received no more entries per round trip than the primary executed.
-    [InlineData(3008222)] // Each retry ended its batch, and the queue grew for good.
-    [InlineData(4004423)] // Each retry of a large request was sent ahead again, although its result was known.
-    public void Seeds_that_once_found_a_fault_stay_clean(ulong seed) =>
-        Assert.Null(Campaign.Run(Scenario.FromSeed(seed), mutant: null).What);
+        var seeds = cycle.CountBy(seed => Profile.Of((ulong)seed, Profiles.All).Name);
 
-    /// <summary>Its history has so many overlapping pipelines that checking it takes long.</summary>
+        Assert.Equal(Profiles.All.ToDictionary(p => p.Name, p => p.Weight), seeds.ToDictionary());
+    }
+
     [Fact]
-    [Trait("Tier", "Slow")]
-    public void Four_distant_proposers_do_not_give_up_before_their_back_offs_separate_them() =>
-        Seeds_that_once_found_a_fault_stay_clean(1005155);
+    public void Every_kind_of_fault_is_drawn()
+    {
+        var faults = Profiles.All.SelectMany(p => Enumerable.Range(1, 500).SelectMany(s => p.Draw((ulong)s).Faults));
+
+        Assert.Equal(Enum.GetValues<FaultKind>(), faults.Select(f => f.Kind).Distinct().Order());
+    }
+
+    [Fact]
+    public void Clients_get_their_writes_acknowledged_while_things_go_wrong()
+    {
+        var scenario = Plain.Scenario with
+        {
+            Loss = 0.02,
+            Faults = [Plain.Fault(1_000, FaultKind.Crash), Plain.Fault(2_000, FaultKind.CutOff)],
+        };
+
+        Assert.True(Campaign.Run(scenario, mutant: null).Acknowledged > 20);
+    }
+
+    [Fact]
+    public void A_violation_fails_the_search_and_prints_a_command_that_replays_it()
+    {
+        var (exit, output) = Run("--profile upgrade --mutant execute-early --seeds 10");
+        var command = output.Split('\n').First(line => line.Contains("dotnet run", StringComparison.Ordinal));
+
+        var replay = Run(command.Split(" -- ")[1]);
+
+        Assert.Equal((1, 1), (exit, replay.Exit));
+        Assert.Contains("--profile upgrade --mutant execute-early --replay ", command, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--profile nonsense", "Unknown profile nonsense")]
+    [InlineData("--sites --mutant no-fencing", "Unknown mutant no-fencing")]
+    [InlineData("--seeds 0", "--seeds needs a positive number")]
+    [InlineData("--from", "--from needs a value")]
+    public void Invalid_options_are_refused(string arguments, string message)
+    {
+        var (exit, output) = Run(arguments);
+
+        Assert.Equal(2, exit);
+        Assert.StartsWith(message, output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_mutant_report_counts_only_seeds_that_are_clean_without_the_mutant()
+    {
+        // Seeds 2 and 4 fail with the mutant, but seed 4 also fails without it.
+        var profile = new FakeProfile(
+            (seed, mutant) => new Outcome(seed == 4 || (seed == 2 && mutant is not null) ? "a rule" : null, "", 0, 0, 0)
+        );
+        using var output = new StringWriter();
+
+        new MutantReport([profile], from: 1, seeds: 5, enough: 3).Print(["bug"], output);
+
+        Assert.Contains("| `bug` | fake 1/5 | a rule | 0 |", output.ToString(), StringComparison.Ordinal);
+    }
+
+    private static (int Exit, string Output) Run(string arguments)
+    {
+        using var output = new StringWriter();
+        return (CommandLine.Run(arguments.Trim().Split(' '), output), output.ToString());
+    }
 }

@@ -2,29 +2,21 @@ using Failover.Simulation.Sites;
 
 namespace Failover.Simulation.Tests;
 
+/// <summary>The random search on two sites. Every assertion here holds for any seed.</summary>
 public sealed class SitesTests
 {
-    [Theory]
-    [InlineData(1)]
-    [InlineData(47)]
-    [InlineData(307)]
-    [InlineData(728)]
-    [InlineData(737)]
-    public void Of_two_sites_one_is_active(ulong seed) => Assert.Null(SitesCampaign.Run(seed, null).Violation);
+    public static TheoryData<string> ProfileNames => [.. SitesProfiles.All.Select(profile => profile.Name)];
 
     [Theory]
-    [Trait("Tier", "Slow")]
-    [InlineData("ignore-site-grant")]
-    [InlineData("forget-term")]
-    [InlineData("drop-tail")]
-    [InlineData("forget-longer-hold")]
-    [InlineData("ignore-witness-holds")]
-    [InlineData("ignore-register-holds")]
-    [InlineData("trust-first")]
-    [InlineData("trust-name")]
-    [InlineData("trust-no-witness")]
-    [InlineData("any-witness")]
-    [InlineData("switch-witness-early")]
-    public void A_mistake_is_noticed(string mutant) =>
-        Assert.Contains(Enumerable.Range(1, 100), seed => SitesCampaign.Run((ulong)seed, mutant).Violation is not null);
+    [MemberData(nameof(ProfileNames))]
+    public void A_profile_runs_without_a_violation_and_takes_the_same_steps_every_time(string name)
+    {
+        var profile = SitesProfiles.All.Single(p => p.Name == name);
+
+        var (first, second) = (profile.Run(seed: 1, mutant: null), profile.Run(seed: 1, mutant: null));
+
+        Assert.Null(first.What);
+        Assert.True(first.Acknowledged > 0);
+        Assert.Equal(first with { Coverage = second.Coverage }, second);
+    }
 }

@@ -1,125 +1,102 @@
-using System.Globalization;
+using System.Collections.Concurrent;
+using Failover.Simulation.Checks;
 using Failover.Simulation.Scenarios;
+using Failover.Simulation.Searching;
 
 namespace Failover.Simulation;
 
 /// <summary>How one run ended.</summary>
+/// <param name="Rule">The rule that was broken; null if none was.</param>
 internal sealed record Outcome(string? Rule, string? What, ulong TraceHash, long Steps, int Acknowledged)
 {
     public bool Violated => Rule is not null;
-}
 
-/// <summary>Many seeds, on all processors, each on one thread.</summary>
-internal sealed class Campaign(string? mutant)
-{
-    private const int ReportedInFull = 5;
-    private int _reported;
+    public Coverage Coverage { get; init; } = new();
 
-    public static Outcome Run(Scenario scenario, string? mutant, Action<string>? log = null)
+    /// <summary>Runs a simulation with a mutant enabled on this thread. Any exception counts as a violation.</summary>
+    public static (string? Rule, string? What) Of(Action run, string? mutant)
     {
         Mutant.Active = mutant;
-        var world = new World(scenario, log);
         try
         {
-            world.Run();
-            return new Outcome(null, null, world.TraceHash, world.Steps, world.AcknowledgedWrites);
+            run();
+            return (null, null);
         }
         catch (Violation violation)
         {
-            return new Outcome(
-                violation.Rule,
-                violation.Message,
-                world.TraceHash,
-                world.Steps,
-                world.AcknowledgedWrites
-            );
-        }
-        catch (Linearizability.UndecidedException undecided)
-        {
-            // The history is checked last, so every other check has passed.
-            Console.WriteLine($"seed {scenario.Seed}: the history is undecided: {undecided.Message}");
-            return new Outcome(null, null, world.TraceHash, world.Steps, world.AcknowledgedWrites);
+            return (violation.Rule, violation.Message);
         }
         catch (Exception broken)
         {
-            // Whatever the core throws is a finding, not a reason to stop the campaign.
-            return new Outcome(
-                broken.GetType().Name + ": " + broken.Message,
-                broken.ToString(),
-                world.TraceHash,
-                world.Steps,
-                world.AcknowledgedWrites
-            );
+            return ($"{broken.GetType().Name}: {broken.Message}", broken.ToString());
         }
         finally
         {
             Mutant.Active = null;
         }
     }
+}
 
-    public int Run(ulong from, int seeds)
+/// <summary>A random search: consecutive seeds on all processors, each on one thread.</summary>
+internal sealed class Campaign(IReadOnlyList<Profile> profiles, string? mutant, TextWriter output)
+{
+    private const int ReportedInFull = 5;
+
+    private readonly Lock _lock = new();
+    private int _violations;
+
+    public int Violations => _violations;
+
+    /// <summary>The sum over all runs so far.</summary>
+    public Coverage Coverage { get; } = new();
+
+    public long Acknowledged { get; private set; }
+
+    public static Outcome Run(Scenario scenario, string? mutant, Action<string>? log = null)
     {
-        var violations = 0;
-        Parallel.For(
-            0,
-            seeds,
+        var world = new World(scenario, log);
+        var (rule, what) = Outcome.Of(world.Run, mutant);
+        return new Outcome(rule, what, world.TraceHash, world.Steps, world.AcknowledgedWrites)
+        {
+            Coverage = world.Coverage,
+        };
+    }
+
+    /// <summary>Hands out one item at a time, because the cost of a run varies widely.</summary>
+    public static void OnAllProcessors<T>(IEnumerable<T> items, Action<T> action) =>
+        Parallel.ForEach(
+            Partitioner.Create(items, EnumerablePartitionerOptions.NoBuffering),
             new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
-            i =>
-            {
-                var seed = from + (ulong)i;
-                var outcome = Run(Scenario.FromSeed(seed), mutant);
-                if (!outcome.Violated)
-                    return;
-                Interlocked.Increment(ref violations);
-                Report(seed, outcome);
-            }
+            action
         );
-        return violations;
-    }
 
-    private void Report(ulong seed, Outcome outcome)
+    public void Run(ulong from, int seeds) => OnAllProcessors(Enumerable.Range(0, seeds), i => Run(from + (ulong)i));
+
+    private void Run(ulong seed)
     {
-        if (Interlocked.Increment(ref _reported) > ReportedInFull)
+        var profile = Profile.Of(seed, profiles);
+        var outcome = profile.Run(seed, mutant);
+        var report = outcome.Violated ? Report(profile, seed, outcome) : [];
+        lock (_lock)
         {
-            Console.WriteLine($"seed {seed}: {outcome.Rule}");
-            return;
-        }
-
-        var shortest = Shrinker.Shrink(Scenario.FromSeed(seed), mutant, outcome);
-        lock (this)
-        {
-            Console.WriteLine($"seed {seed}: {outcome.What}");
-            Console.WriteLine($"  shortest schedule found: {shortest.Clients} clients, {shortest.Faults.Count} faults");
-            foreach (var fault in shortest.Faults)
-                Console.WriteLine($"    {fault}");
-            var options = mutant is null ? "" : $" --mutant {mutant}";
-            Console.WriteLine(
-                $"  dotnet run -c Release --project tests/Simulation -- --replay {seed.ToString(CultureInfo.InvariantCulture)}{options}"
-            );
+            Coverage.Add(outcome.Coverage);
+            Acknowledged += outcome.Acknowledged;
+            foreach (var line in report)
+                output.WriteLine(line);
+            if (outcome.Coverage.Histories.Skipped > 0)
+                output.WriteLine($"seed {seed} ({profile.Name}): the history is undecided");
         }
     }
 
-    /// <summary>Runs the shortest schedule that breaks the same promise, twice, and prints what happens in it.</summary>
-    public static int Replay(ulong seed, string? mutant)
+    private string[] Report(Profile profile, ulong seed, Outcome outcome)
     {
-        var scenario = Scenario.FromSeed(seed);
-        var outcome = Run(scenario, mutant);
-        if (outcome.Violated)
-            scenario = Shrinker.Shrink(scenario, mutant, outcome);
-        var first = Run(scenario, mutant, Console.WriteLine);
-        var second = Run(scenario, mutant);
-        if (first.TraceHash != second.TraceHash)
-        {
-            Console.WriteLine("the replay went another way: the simulation is not deterministic");
-            return 1;
-        }
-
-        Console.WriteLine(scenario with { Faults = [] });
-        foreach (var fault in scenario.Faults)
-            Console.WriteLine($"  {fault}");
-        Console.WriteLine(
-            $"trace {first.TraceHash:x16}, {first.Steps} steps, {first.Acknowledged} acknowledged writes: {first.What ?? "no violation"}"
-        );
-        return first.Violated ? 1 : 0;
+        var inFull = Interlocked.Increment(ref _violations) <= ReportedInFull;
+        var options = mutant is null ? profile.Options : $"{profile.Options} --mutant {mutant}";
+        return
+        [
+            $"seed {seed} ({profile.Name}): {(inFull ? outcome.What : outcome.Rule)}",
+            .. inFull ? profile.Explain(seed, mutant, outcome).Select(line => $"  {line}") : [],
+            $"  dotnet run -c Release --project tests/Simulation -- {options} --replay {seed}",
+        ];
     }
 }

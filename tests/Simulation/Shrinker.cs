@@ -6,14 +6,21 @@ namespace Failover.Simulation;
 internal static class Shrinker
 {
     private const int RunsAtMost = 200;
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(4);
+
+    /// <summary>A few seconds of work. A limit in steps gives the same result on every machine.</summary>
+    private const long StepsAtMost = 2_000_000;
 
     public static Scenario Shrink(Scenario scenario, string? mutant, Outcome outcome)
     {
-        var runs = 0;
-        var watch = System.Diagnostics.Stopwatch.StartNew();
-        bool StillBreaks(Scenario candidate) =>
-            runs++ < RunsAtMost && watch.Elapsed < _patience && Campaign.Run(candidate, mutant).Rule == outcome.Rule;
+        var (runs, steps) = (0, 0L);
+        bool StillBreaks(Scenario candidate)
+        {
+            if (runs++ >= RunsAtMost || steps >= StepsAtMost)
+                return false;
+            var result = Campaign.Run(candidate, mutant);
+            steps += result.Steps;
+            return result.Rule == outcome.Rule;
+        }
 
         var shrunk = true;
         while (shrunk)

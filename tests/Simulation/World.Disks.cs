@@ -28,7 +28,10 @@ internal sealed partial class World
                 break;
             case FaultKind.OlderCopy:
                 var (logs, votes) = (Array.ConvertAll(BadDisk.Logs, log => log.Copy()), BadDisk.Acceptor);
-                After(fault.For, () => LosePower(fault.For, () => PutBack(logs, votes)));
+                After(
+                    fault.For.AtMost((Scenario.FaultsFor - Now).AtLeast(TimeSpan.Zero)),
+                    () => LosePower(fault.For, () => PutBack(logs, votes))
+                );
                 break;
             case FaultKind.DamagedSuccessor when Ledgers[partition].NewestView is { } view:
                 DamageSuccessor(MachineOf(view.Primary.Node), new PartitionId(partition));
@@ -36,9 +39,7 @@ internal sealed partial class World
             case FaultKind.VotersRestart when Ledgers[partition].NewestView is { } view:
                 RestartVoters(MachineOf(view.Primary.Node), new PartitionId(partition), fault.For);
                 break;
-            // A survivor that is down already may stay so for longer than empty voters wait before they bootstrap.
-            case FaultKind.WipeMajority
-                when machine is { Formation: not null, Process: not null, Acceptor.Forgetful: false }:
+            case FaultKind.WipeMajority:
                 CrashThenStart(machine, fault.For * 1.1, wipe: false);
                 After(fault.For, () => WipeAllBut(machine, fault.For));
                 break;
@@ -73,6 +74,14 @@ internal sealed partial class World
         )
             BadDisk.Acceptor = votes;
     }
+
+    private string? WhyNoSuccessor(Fault fault) =>
+        Target(fault with { Aim = Aim.Primary }) switch
+        {
+            var primary when primary == BadDisk => "the bad disk is the primary's",
+            not { Process: not null, Paused: false } => "the primary is down or frozen",
+            _ => null,
+        };
 
     private void DamageSuccessor(Machine primary, PartitionId partition)
     {

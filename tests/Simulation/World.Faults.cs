@@ -13,7 +13,8 @@ internal sealed partial class World
     private bool _monitorAbsent;
 
     public TimeSpan SlowDisk(Machine machine) =>
-        _slowDisks.Contains(machine) ? TimeSpan.FromMilliseconds(100 * Random.Unit()) : TimeSpan.Zero;
+        (_healed ? TimeSpan.Zero : Scenario.SyncTime)
+        + TimeSpan.FromMilliseconds(_slowDisks.Contains(machine) ? 100 * Random.Unit() : 0);
 
     /// <summary>Whether a connection to the machine's process is refused, rightly or not; null: nobody says anything.</summary>
     public bool? Refuses(Machine from, Machine to) =>
@@ -21,12 +22,18 @@ internal sealed partial class World
         : Connected(from, to) ? to.Process is null
         : null;
 
-    private void Happen(Fault fault)
+    /// <returns>Null if the fault was injected. Otherwise nothing has changed, and this is the reason.</returns>
+    public string? Happen(Fault fault)
     {
         if (Logs)
             Log($"FAULT {fault}");
         var machine = Target(fault);
         var until = fault.For;
+        if (
+            FaultSchedule.WhyNot(fault.Kind, machine, Ledgers[fault.Index % Scenario.Partitions].NewestView) is
+            { } reason
+        )
+            return reason;
         switch (fault.Kind)
         {
             case FaultKind.Crash:
@@ -35,13 +42,20 @@ internal sealed partial class World
             case FaultKind.CrashAndWipe:
                 CrashThenStart(machine, until, wipe: true);
                 break;
-            case FaultKind.WipeVoter when MayLoseMemory(machine):
+            case FaultKind.WipeVoter when !MayLoseMemory(machine):
+                return "too few other voters have their votes";
+            case FaultKind.WipeVoter:
                 CrashThenStart(machine, until, wipe: true);
                 machine.Acceptor = AcceptorState.Initial;
                 machine.Formation = null;
                 break;
+            case FaultKind.DamagedSuccessor when WhyNoSuccessor(fault) is { } whyNot:
+                return whyNot;
             case >= FaultKind.WipeMajority and <= FaultKind.DamagedSuccessor:
                 Forget(fault, machine);
+                break;
+            case >= FaultKind.DelayedMessages and <= FaultKind.CrashDuringMove:
+                Triggers.Start(fault);
                 break;
             case FaultKind.CrashAll:
                 foreach (var each in Machines)
@@ -50,27 +64,29 @@ internal sealed partial class World
             case FaultKind.Pause:
                 Pause(machine, until);
                 break;
-            case FaultKind.Hang when machine.HasData:
-                Hang(machine, fault, until);
-                break;
+            case FaultKind.Hang:
+                return Hang(machine, fault, until);
             case FaultKind.CutOff or FaultKind.CutOneWay or FaultKind.CutPair:
                 CutThenHeal(machine, fault.Kind, until);
                 break;
+            case FaultKind.Resets when _refusing.Contains(machine):
+                return "its connections are being reset already";
             case FaultKind.Resets:
                 Reset(machine, until);
                 break;
             case FaultKind.Flapping:
                 Flap(TimeSpan.FromMilliseconds(Math.Pow(10, Random.Between(0, 2))), Now + until);
                 break;
-            case FaultKind.DiskFails when machine is { HasData: true, Process: not null, Paused: false }:
-                foreach (var partition in machine.Process.Replicas.ToArray())
+            case FaultKind.DiskFails:
+                foreach (var partition in machine.Process!.Replicas.ToArray())
                     partition.FailDisk();
                 break;
             case FaultKind.SlowDisk:
                 _slowDisks.Add(machine);
                 After(until, () => _slowDisks.Remove(machine));
                 break;
-            case FaultKind.Ailment when machine.Process is { Board: var board }:
+            case FaultKind.Ailment:
+                var board = machine.Process!.Board;
                 board.HealthAilment = "its check fails";
                 For(machine, Now + until, () => board.HealthAilment = null);
                 break;
@@ -82,12 +98,13 @@ internal sealed partial class World
                 After(until, () => StormLoss = 0);
                 break;
             default:
-                Administer(fault, machine);
-                break;
+                return Administer(fault, machine);
         }
+
+        return null;
     }
 
-    private void Administer(Fault fault, Machine machine)
+    private string? Administer(Fault fault, Machine machine)
     {
         var partition = new PartitionId(fault.Index % Scenario.Partitions);
         var acting = machine is { Process: not null, Paused: false } ? machine.Process : null;
@@ -124,6 +141,8 @@ internal sealed partial class World
             case FaultKind.ForcedFailoverWithLoss:
                 acting?.Force(partition, acceptDataLoss: true);
                 break;
+            case FaultKind.Restore when !Machines.Any(m => m is { Process: not null, Paused: false }):
+                return "no node runs";
             case FaultKind.Restore:
                 Ask(new Change.RaiseEpochs(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds)));
                 break;
@@ -136,9 +155,10 @@ internal sealed partial class World
                 After(fault.For, () => Ask(new Change.SetMaintenance(machine.Name, false)));
                 break;
             default:
-                AdministerMembers(fault, machine);
-                break;
+                return AdministerMembers(fault, machine);
         }
+
+        return null;
     }
 
     private void Ask(Change change)
@@ -162,7 +182,7 @@ internal sealed partial class World
         };
     }
 
-    private void CrashThenStart(Machine machine, TimeSpan downFor, bool wipe)
+    public void CrashThenStart(Machine machine, TimeSpan downFor, bool wipe)
     {
         if (machine.Process is null)
             return;
@@ -247,7 +267,7 @@ internal sealed partial class World
         PlaceMonitor();
     }
 
-    private void Pause(Machine machine, TimeSpan duration)
+    public void Pause(Machine machine, TimeSpan duration)
     {
         if (machine.Process is null || machine.Paused)
             return;
@@ -271,16 +291,17 @@ internal sealed partial class World
             action();
     }
 
-    private void Hang(Machine machine, Fault fault, TimeSpan duration)
+    private string? Hang(Machine machine, Fault fault, TimeSpan duration)
     {
         if (machine.Process?.ReplicaOf(new PartitionId(fault.Index % Scenario.Partitions)) is not { } partition)
-            return;
+            return "the target has no replica";
         partition.Hang(true);
         _hangs += duration;
         For(machine, Now + duration, () => partition.Hang(false));
+        return null;
     }
 
-    private void CutThenHeal(Machine machine, FaultKind kind, TimeSpan duration)
+    public void CutThenHeal(Machine machine, FaultKind kind, TimeSpan duration)
     {
         var pairs = kind switch
         {
@@ -293,7 +314,7 @@ internal sealed partial class World
         CutThenHeal([.. pairs], duration);
     }
 
-    private void CutThenHeal((Machine From, Machine To)[] cut, TimeSpan duration)
+    public void CutThenHeal((Machine From, Machine To)[] cut, TimeSpan duration)
     {
         foreach (var (from, to) in cut)
             Cut(from, to, true);

@@ -40,21 +40,19 @@ internal sealed partial class World
         );
     }
 
-    private void AdministerMembers(Fault fault, Machine machine)
+    private string? AdministerMembers(Fault fault, Machine machine)
     {
         switch (fault.Kind)
         {
             case FaultKind.AddNode:
-                ChangeMembers(Candidate(), null);
-                break;
+                return ChangeMembers(Candidate(), null);
             case FaultKind.RemoveNode:
-                ChangeMembers(null, machine);
-                break;
+                return ChangeMembers(null, machine);
             case FaultKind.ReplaceNode:
-                ChangeMembers(Candidate(), machine);
-                break;
+                return ChangeMembers(Candidate(), machine);
             case FaultKind.RemoveAndAdd:
-                ChangeMembers(null, machine);
+                if (ChangeMembers(null, machine) is { } whyNotRemoved)
+                    return whyNotRemoved;
                 After(fault.For, () => ChangeMembers(machine, null));
                 break;
             case FaultKind.ChangeCopies:
@@ -70,12 +68,18 @@ internal sealed partial class World
                     CrashThenStart(each, fault.For, wipe: false);
                 break;
             case FaultKind.Recover:
-                Recover(machine, fault.For);
-                break;
+                return Recover(machine, fault.For);
             case FaultKind.RecoverStale:
                 CutThenHeal(machine, FaultKind.CutOff, TimeSpan.FromSeconds(1.2));
                 After(TimeSpan.FromSeconds(0.6), () => Administer(fault with { Kind = FaultKind.Switchover }, machine));
-                After(TimeSpan.FromSeconds(1.1), () => Recover(machine, fault.For));
+                After(
+                    TimeSpan.FromSeconds(1.1),
+                    () =>
+                    {
+                        if (Recover(machine, fault.For) is { } reason)
+                            Coverage.Faults.Skip($"{fault.Kind}: {reason}");
+                    }
+                );
                 break;
             case FaultKind.StrandedCopy when Ledgers[0].NewestView is { InSync.Length: > 1 } view:
                 Strand(
@@ -83,8 +87,11 @@ internal sealed partial class World
                     [.. view.InSync.Remove(view.Primary).Select(r => MachineOf(r.Node))]
                 );
                 break;
+            case FaultKind.StrandedCopy:
+                return "no standby is in sync";
             case FaultKind.RemoveAmidCrashes:
-                ChangeMembers(null, machine);
+                if (ChangeMembers(null, machine) is { } whyNot)
+                    return whyNot;
                 for (var left = 1 + Random.Below(3); left > 0; left--)
                 {
                     var victim = Random.Pick([.. Others(machine)]);
@@ -96,9 +103,10 @@ internal sealed partial class World
 
                 break;
             default:
-                AdministerVoters(fault, machine);
-                break;
+                return AdministerVoters(fault, machine);
         }
+
+        return null;
     }
 
     private void Strand(Machine primary, Machine[] standbys)
@@ -120,7 +128,8 @@ internal sealed partial class World
         Register.Newest?.Members.GetValueOrDefault(machine.Name)?.Stays ?? !machine.Joins;
 
     /// <summary>With the checks of the real command, on what one node knows.</summary>
-    public void ChangeMembers(Machine? add, Machine? remove)
+    /// <returns>Null if the change was proposed; otherwise the reason.</returns>
+    public string? ChangeMembers(Machine? add, Machine? remove)
     {
         if (add is { IsSwitchedOff: true })
         {
@@ -128,18 +137,25 @@ internal sealed partial class World
             StartProcess(add);
         }
 
-        if (add == remove || Surviving()?.Process is not { State: { } state } at)
-            return;
+        if (add == remove)
+            return "there is no node to add";
+        if (Surviving()?.Process is not { State: { } state } at)
+            return "the operator's node has no state";
         var profile = add is null ? null : at.ReportOf(add.Name)?.Profile;
         if (add is not null && profile is null)
-            return;
+            return "the new node is unreachable";
 
         var change = new Change.ChangeMembers(profile is null ? null : (add!.Name, profile), remove?.Name);
         if (
-            change.ApplyTo(state, new Signature(default, default)) is ChangeResult.Next { State: var next }
-            && (remove is null || new Roster(next, at.ReportOf).WhyNotRemove(remove.Name, allowFewVoters: true) is null)
+            change.ApplyTo(state, new Signature(default, default)) is not ChangeResult.Next { State: var next }
+            || (
+                remove is not null
+                && new Roster(next, at.ReportOf).WhyNotRemove(remove.Name, allowFewVoters: true) is not null
+            )
         )
-            at.Propose(change, _commandPatience, _ => { });
+            return "the command refuses it";
+        at.Propose(change, _commandPatience, _ => { });
+        return null;
     }
 
     /// <summary>Two removals can pass the checks at once. The formation then keeps the data and waits for another node.</summary>
@@ -159,24 +175,33 @@ internal sealed partial class World
     /// <returns>False if the formation could not do without these machines, now or after a change that is in flight.</returns>
     private bool LoseForGood()
     {
-        var state = Register.Newest!;
-        var first = Random.Pick([.. Machines.Where(Stays)]);
-        Machine[] lost =
-            Scenario.LastLoss == LastLoss.Zone ? [.. Machines.Where(m => ZoneOf(m) == ZoneOf(first))] : [first];
-        bool IsLeft(NodeId node) => !lost.Contains(MachineOf(node));
-        if (
-            Scenario.LastLoss == LastLoss.None
-            || IsChangingVoters
-            || (Copies == 1 && lost.Any(m => m.HasData))
-            || !state.Electorate.IsMajority(v =>
-                IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
-            )
-            || state.Views.Values.Any(v => v.InSync.Count(r => IsLeft(r.Node)) < Scenario.MinInSync)
-        )
+        if (Scenario.LastLoss == LastLoss.None)
             return false;
 
-        Lose(lost);
+        Coverage.Faults.Plan();
+        Machine[] LostWith(Machine first) =>
+            Scenario.LastLoss == LastLoss.Zone ? [.. Machines.Where(m => ZoneOf(m) == ZoneOf(first))] : [first];
+        var choices = Machines.Where(Stays).Select(LostWith).Where(CanDoWithout).ToArray();
+        if (IsChangingVoters || choices is [])
+        {
+            var reason = IsChangingVoters ? "the voters are changing" : "too few voters or copies would be left";
+            Coverage.Faults.Skip($"Permanent loss: {reason}");
+            return false;
+        }
+
+        Lose(Random.Pick(choices));
         return true;
+    }
+
+    private bool CanDoWithout(Machine[] lost)
+    {
+        var state = Register.Newest!;
+        bool IsLeft(NodeId node) => !lost.Contains(MachineOf(node));
+        return !(Copies == 1 && lost.Any(m => m.HasData))
+            && state.Electorate.IsMajority(v =>
+                IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
+            )
+            && state.Views.Values.All(v => v.InSync.Count(r => IsLeft(r.Node)) >= Scenario.MinInSync);
     }
 
     public void Lose(Machine[] lost)

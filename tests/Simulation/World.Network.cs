@@ -31,9 +31,23 @@ internal sealed partial class World
         from.MessagesSent++;
         if (IsCut(from, to) || Lost())
             return;
+        if (from.HeldBack is { } held)
+        {
+            var sentAt = Now;
+            held.Add(extra => Deliver(to, run, Latency(from, to) + extra, deliver, sentAt));
+            return;
+        }
+
         Deliver(to, run, Delay(from, to), deliver);
         if (!_healed && _network.Chance(Scenario.Duplication))
             Deliver(to, run, Delay(from, to) + (Scenario.MaxDelay * (3 * _network.Unit())), deliver);
+    }
+
+    /// <summary>The held messages arrive in random order within <paramref name="spread"/>.</summary>
+    public void LetThrough(Machine from, TimeSpan spread)
+    {
+        from.HeldBack?.ForEach(deliver => deliver(spread * _network.Unit()));
+        from.HeldBack = null;
     }
 
     /// <summary>Between a client and a machine; clients are never cut off, so that requests keep coming everywhere.</summary>
@@ -79,9 +93,9 @@ internal sealed partial class World
         return !_healed && _network.Chance(Scenario.Stragglers) ? delay * (100 * _network.Unit()) : delay;
     }
 
-    private void Deliver(Machine to, long run, TimeSpan delay, Action<Process> deliver)
+    private void Deliver(Machine to, long run, TimeSpan delay, Action<Process> deliver, TimeSpan? heldSince = null)
     {
-        var sentAt = Now;
+        var sentAt = heldSince ?? Now;
         _queue.Enqueue(new Event(to, run, Arrive), ((Now + delay).Ticks, _order++));
 
         void Arrive()

@@ -15,6 +15,7 @@ internal sealed partial class World
         for (var i = 0; i < Outsiders.Count; i++)
         {
             var (machine, outsider) = (Outsiders[i], Scenario.Outsiders[i]);
+            Coverage.Faults.Plan();
             After(outsider.At, () => Intrude(machine, outsider));
         }
     }
@@ -24,7 +25,11 @@ internal sealed partial class World
     {
         var original = MachineOf(machine.Name);
         if (_healed)
+        {
+            Coverage.Faults.Skip("Outsider: the original is down, or a node has not joined the formation");
             return;
+        }
+
         // A copy of a disk is told from the original only while that one is there.
         if (Machines.Any(m => m.Formation is null) || original.Process is null)
         {

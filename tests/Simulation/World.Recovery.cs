@@ -10,17 +10,20 @@ internal sealed partial class World
 
     public bool IsFormer(Machine machine) => machine.Formation is { } formation && formation == FormerFormation;
 
-    private void Recover(Machine survivor, TimeSpan othersDownFor)
+    /// <returns>Null if the formation was rebuilt; otherwise the reason.</returns>
+    private string? Recover(Machine survivor, TimeSpan othersDownFor)
     {
         var known = new[] { survivor.Process?.State, survivor.Acceptor.State }.MaxBy(state => state?.Version);
+        if (_healed)
+            return "the faults had stopped";
+        if (survivor is not { HasData: true, Process: { } process })
+            return "the survivor is down or has no data";
         if (
-            _healed
-            || survivor is not { HasData: true, Process: { } process }
-            || known is null
+            known is null
             || known.Formation != survivor.Formation
             || Machines.Any(m => m.Formation is null && !m.Joins)
         )
-            return;
+            return "a node has not joined the formation";
 
         foreach (var machine in Machines)
             CrashThenStart(machine, machine == survivor ? TimeSpan.FromMilliseconds(10) : othersDownFor, wipe: false);
@@ -36,6 +39,7 @@ internal sealed partial class World
         survivor.Formation = state.Formation;
         FormerFormation = state.Formation == known.Formation ? null : known.Formation;
         Register.Recovered(state);
+        return null;
     }
 
     /// <summary>The former members get empty directories, and wait to be added.</summary>

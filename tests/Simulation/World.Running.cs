@@ -32,9 +32,12 @@ internal sealed partial class World
     {
         Start();
         RunUntil(Scenario.FaultsFor);
+        foreach (var fault in Triggers.Waiting)
+            Coverage.Faults.Skip($"{fault.Kind}: its trigger never fired");
         if (_majorityIsLost)
-            return;
-        HealAndDemandProgress();
+            _clients.ForEach(client => client.Stop());
+        else
+            HealAndDemandProgress();
         CheckWhatIsLeft();
     }
 
@@ -54,8 +57,9 @@ internal sealed partial class World
         foreach (var client in _clients)
             client.Start();
         PlanOutsiders();
-        foreach (var fault in Scenario.Faults)
-            After(fault.At, () => Happen(fault));
+        new FaultSchedule(this).Plan();
+        if (Scenario.ReadsFromDeposed)
+            new StaleReader(this).Poll();
     }
 
     private void HealAndDemandProgress()
@@ -72,6 +76,9 @@ internal sealed partial class World
             TakeAway(outsider);
         ResetFormerMembers();
         _dead = Scenario.OneStaysDead ? Expendable() : null;
+        Coverage.Faults.Plan(Scenario.OneStaysDead ? 1 : 0);
+        if (Scenario.OneStaysDead && _dead is null)
+            Coverage.Faults.Skip("One node stays dead: every node is needed");
         foreach (var machine in Machines)
             Heal(machine);
         if (_dead?.Process is not null)
@@ -163,6 +170,7 @@ internal sealed partial class World
             && Ledgers.Any(l => l.NewestView is { } v && v.InSync.All(r => r.Node == dead.Name || !Survives(r, l)))
         )
         {
+            Coverage.Faults.Skip("One node stays dead: every node is needed");
             _dead = null;
             StartProcess(dead);
         }
@@ -256,6 +264,10 @@ internal sealed partial class World
 
     private void CheckWhatIsLeft()
     {
+        Coverage.ProgressChecks.Plan();
+        if (_majorityIsLost)
+            Coverage.ProgressChecks.Skip("a majority of the voters was wiped");
+
         foreach (var ledger in Ledgers)
         {
             ledger.NothingLost();
@@ -263,14 +275,6 @@ internal sealed partial class World
                 ledger.SameMap(replica);
         }
 
-        foreach (var client in _clients)
-            client.WriteHistory();
-        var explained = History.Where(o => !Ledgers[o.Key[1] - '0'].LostByForce);
-        if (Checker.FindViolation(explained) is { } key)
-        {
-            foreach (var operation in History.Where(o => Logs && o.Key[1] == key[1]).OrderBy(o => o.InvokedAt))
-                Log($"{operation} {string.Join(' ', operation.Accesses)}");
-            throw new Violation("linearizability", $"no order explains what clients were told of {key}");
-        }
+        HistoryCheck.Run(this, _clients);
     }
 }

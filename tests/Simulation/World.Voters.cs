@@ -19,12 +19,19 @@ internal sealed partial class World
     /// <summary>One node stays dead at the end: what is left must be a majority of any list.</summary>
     private int FewestVoters => Scenario.OneStaysDead ? 3 : 1;
 
-    private void AdministerVoters(Fault fault, Machine machine)
+    private int Running => Machines.Count(m => m is { Process: not null, Paused: false });
+
+    private string? AdministerVoters(Fault fault, Machine machine)
     {
         var partition = new PartitionId(fault.Index % Scenario.Partitions);
         switch (fault.Kind)
         {
-            case FaultKind.RemoveVoter when MayRemove(machine):
+            case FaultKind.RemoveVoter or FaultKind.AddVoter or FaultKind.ChainOfVoters when Running == 0:
+            case FaultKind.RivalOperators when Running < 2:
+                return "too few nodes run";
+            case FaultKind.RemoveVoter when !MayRemove(machine):
+                return "too few voters would be left";
+            case FaultKind.RemoveVoter:
                 ChangeVoters(Surviving(), Remove(machine));
                 After(fault.For, () => ChangeVoters(Surviving(), new Change.AddVoter(machine.Name)));
                 break;
@@ -44,6 +51,8 @@ internal sealed partial class World
                 ReplaceVotersOf(MachineOf(view.Primary.Node), fault, partition);
                 break;
         }
+
+        return null;
     }
 
     private bool MayRemove(Machine machine) =>
@@ -71,7 +80,11 @@ internal sealed partial class World
             () =>
             {
                 if (_healed)
+                {
+                    Coverage.Faults.Skip($"{fault.Kind}: the faults had stopped");
                     return;
+                }
+
                 CutThenHeal(primary, FaultKind.CutOff, fault.For);
                 var leaving = new Queue<Machine>(others.Except(deaf));
                 // Whoever replaces a node replaces it in its role as well, and does not wait until it counts as dead.

@@ -36,6 +36,7 @@ internal sealed partial class World
             .. Enumerable.Range(0, scenario.Partitions).Select(p => new PartitionLedger(this, new PartitionId(p))),
         ];
         Register = new RegisterLedger(this);
+        Triggers = new TriggeredFaults(this);
         Machines =
         [
             .. Enumerable
@@ -71,6 +72,7 @@ internal sealed partial class World
         ];
         ExecutionRandom = random.Fork();
         _everyone = [.. Machines, .. Outsiders];
+        _byName = Machines.ToDictionary(m => m.Name);
         _cut = new bool[_everyone.Length, _everyone.Length];
         _lastDelivery = new TimeSpan[_everyone.Length, _everyone.Length];
     }
@@ -91,12 +93,17 @@ internal sealed partial class World
     public IReadOnlyList<Machine> Outsiders { get; }
 
     private readonly Machine[] _everyone;
+    private readonly Dictionary<NodeId, Machine> _byName;
 
     public System.Collections.Immutable.ImmutableArray<NodeId> Voters { get; }
 
     public IReadOnlyList<PartitionLedger> Ledgers { get; }
 
     public RegisterLedger Register { get; }
+
+    public TriggeredFaults Triggers { get; }
+
+    public Coverage Coverage { get; } = new();
 
     public TimeSpan Now { get; private set; }
 
@@ -105,7 +112,7 @@ internal sealed partial class World
 
     public long Steps { get; private set; }
 
-    public Machine MachineOf(NodeId node) => Machines.First(m => m.Name == node);
+    public Machine MachineOf(NodeId node) => _byName[node];
 
     public Machine At(string address) => _everyone.First(m => m.Address == address);
 

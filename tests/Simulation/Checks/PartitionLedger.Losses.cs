@@ -8,6 +8,22 @@ internal sealed partial class PartitionLedger
     /// <summary>Acknowledged entries that a promotion has lost.</summary>
     private readonly HashSet<Position> _orphans = [];
 
+    /// <summary>The nodes that were replaced by an empty duplicate, as seen by whoever decided a promotion.</summary>
+    private readonly HashSet<(Epoch Ended, NodeId Target, NodeId Replaced)> _replaced = [];
+
+    /// <summary>Each spans from the commit of the first entry that a promotion lost to that promotion.</summary>
+    private readonly List<(TimeSpan From, TimeSpan To)> _losses = [];
+    private readonly HashSet<long> _lostVersions = [];
+
+    /// <summary>Whether a request that was in flight during this time may have seen entries that were lost afterwards.</summary>
+    public bool OverlapsLoss(TimeSpan from, TimeSpan to) => _losses.Exists(loss => from <= loss.To && to >= loss.From);
+
+    public bool IsLost(long version) => _lostVersions.Contains(version);
+
+    /// <summary>A replaced node excuses a loss in this promotion only, because its disk is back once the duplicate has gone.</summary>
+    public void PromotionDecided(Change.Promote promote, IEnumerable<NodeId> replaced) =>
+        _replaced.UnionWith(replaced.Select(node => (promote.Epoch, promote.Target.Node, node)));
+
     /// <summary>An operator accepted the loss, or a damaged log leads because no intact in-sync replica was to be had.</summary>
     private bool MayLose(HistoryEvent decision, View previous)
     {
@@ -22,7 +38,7 @@ internal sealed partial class PartitionLedger
             !previous.InSync.Any(r =>
                 DiskOf(r.Node) is { IsDamaged: false } disk
                 && disk.Data == r.Data
-                && !world.MachineOf(r.Node).WasReplaced
+                && !_replaced.Contains((previous.Epoch, decision.To.Value, r.Node))
             )
         )
             return true;
@@ -30,6 +46,14 @@ internal sealed partial class PartitionLedger
         var hasWaited = world.Now - _views[previous.Epoch].ChosenAt >= world.Scenario.RecoveryWait * 0.95;
         return (hasWaited || decision.Kind == DecisionKind.ForcedInSync)
             && decision.Evidence.Any(e => e.Contains("may have writes", StringComparison.Ordinal));
+    }
+
+    private void RecordLoss(List<LogEntry> lost)
+    {
+        if (lost is not [var first, ..])
+            return;
+        _losses.Add((_committedAt.GetValueOrDefault(first.Position), world.Now));
+        _lostVersions.UnionWith(lost.Select(entry => entry.Position.Version));
     }
 
     private SimulatedLog DiskOf(NodeId node) => world.MachineOf(node).Logs[partition.Value];

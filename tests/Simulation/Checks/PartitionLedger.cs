@@ -31,9 +31,6 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
 
     public PartitionId Partition => partition;
 
-    /// <summary>Whether a forced failover lost committed entries, as documented.</summary>
-    public bool LostByForce { get; private set; }
-
     public long Count => _committed.Count;
 
     public View? NewestView => _newest;
@@ -229,7 +226,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         var had = replica.Commit - replica.InspectedApplied.Count;
         if (kept == _committed.Count && had <= kept)
             return;
-        LostByForce = true;
+        RecordLoss(_committed[kept..]);
         _orphans.UnionWith(_acknowledged.Values.Where(s => s > kept).Select(s => _committed[(int)s - 1].Position));
         _committed.RemoveRange(kept, _committed.Count - kept);
         // An earlier forced failover may have lost what this replica still had: it is back now.

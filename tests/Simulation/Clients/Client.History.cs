@@ -1,5 +1,6 @@
 using Failover.Core.Store;
 using Failover.Linearizability;
+using Failover.Simulation.Checks;
 using Failover.Simulation.Execution;
 using static Failover.Linearizability.Access;
 
@@ -10,25 +11,30 @@ internal sealed partial class Client
 {
     private readonly List<(Request Request, CommandResult? Result, TimeSpan At)> _ended = [];
 
-    /// <summary>Call it when the log is final: an unanswered command gets its result from there, or never happened.</summary>
+    /// <summary>
+    /// Call it when the log is final. A command gets its result from there, or never happened, if it has no reply or if the
+    /// reply may have been lost with the data.
+    /// </summary>
     public void WriteHistory()
     {
         foreach (var (request, result, at) in _ended)
         {
-            var outcome = result is null
-                ? world.Ledgers[request.Partition.Value].OutcomeOf(request.Command!)
-                : (result, at);
+            var ledger = world.Ledgers[request.Partition.Value];
+            var isExempt = result is not null && HistoryCheck.IsExempt(world, ledger, request.AskedAt, at);
+            var outcome = result is null || isExempt ? ledger.OutcomeOf(request.Command!) : (result, at);
             if (outcome is not var (known, returnedAt))
                 continue;
 
             var id = world.NextOperation();
             Write Set(string key, string? value, TimeSpan ttl) =>
                 Expiring(new Write(key, value), ttl, request, returnedAt);
+            // A lost version is used again, so a condition on it says nothing about the value.
+            var sawLostVersion = request.Saw is { } saw && ledger.IsLost(saw.Version);
             var units = request.Command is Command.Execute pipeline
                 ? Script
                     .Of(pipeline)
                     .Zip(Script.Replies(known), (script, reply) => AccessesOf(script, reply.Split(' '), Set))
-                : [AccessesOf(request, known, Set)];
+                : [AccessesOf(request, known, Set).RemoveAll(access => sawLostVersion && access is not Write)];
             foreach (var accesses in units.Where(unit => !unit.IsEmpty))
                 world.History.Add(
                     Operation.Atomic(id, request.AskedAt.Ticks, returnedAt.Ticks, accesses) with

@@ -9,6 +9,8 @@ public sealed partial class Replica
 
     internal Store.StoredMap InspectedMap => _map.Entries;
 
+    internal bool InspectedRunsScript => _detached is { HasEnded: false };
+
     /// <summary>The entries that the last step applied.</summary>
     internal List<LogEntry> InspectedApplied { get; } = [];
 

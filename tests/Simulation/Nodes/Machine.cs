@@ -26,8 +26,11 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>Counts the starts; what belongs to an earlier run never reaches a later one.</summary>
     public long Run { get; set; }
 
-    /// <summary>An empty twin was admitted under its name. To the formation, that is the loss of this machine's disk.</summary>
-    public bool WasReplaced { get; set; }
+    /// <summary>While not null, it collects the outgoing messages. Each takes a further delay and delivers itself.</summary>
+    public List<Action<TimeSpan>>? HeldBack { get; set; }
+
+    /// <summary>Added to the running time of each slow script that starts.</summary>
+    public TimeSpan ScriptDelay { get; set; }
 
     /// <summary>It is configured with a member to join instead of voters.</summary>
     public bool Joins { get; set; }

@@ -56,6 +56,10 @@ internal sealed partial class Process
 
     public bool HasMet(NodeId node) => node == _machine.Name || _guests.ContainsKey(node);
 
+    /// <summary>The members under whose names it sees a live, empty duplicate. To this process, they have lost their disks.</summary>
+    public IEnumerable<NodeId> Replaced =>
+        _guests.Values.Where(_world.IsTwin).Select(twin => twin.Name).Where(node => ReportOf(node) is not null);
+
     private void OnMet(Caller guest)
     {
         var machine = _world.At(guest.Address);
@@ -71,7 +75,6 @@ internal sealed partial class Process
             );
         if (machine.IsOutsider && !_machine.IsOutsider)
             _world.After(TimeSpan.FromMilliseconds(200), () => _world.TakeAway(machine));
-        _world.MachineOf(guest.Node).WasReplaced |= _world.IsTwin(machine) && !_machine.IsOutsider;
         _guests[guest.Node] = machine;
         _links.Remove(machine);
         Tell(new VoterInput.NodeMet(guest.Node, guest.Incarnation));

@@ -226,6 +226,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             _world.LevelProposedAt ??= _world.Now;
         switch (effect)
         {
+            case PolicyEffect.Propose propose when !_machine.IsOutsider:
+                _world.Triggers.Decided(_machine, propose.Change);
+                if (propose.Change is Change.Promote promote)
+                    _world.Ledgers[promote.Partition.Value].PromotionDecided(promote, Replaced);
+                break;
             case PolicyEffect.SwitchOver healthy:
                 _world.Send(
                     _machine,

@@ -204,7 +204,9 @@ internal sealed class ReplicaDriver : IReplicaHost
         var startedAt = _world.Now;
         _world.For(
             _machine,
-            startedAt + TimeSpan.FromMilliseconds(Math.Pow(10, _world.ExecutionRandom.Between(0, 2.5))),
+            startedAt
+                + _machine.ScriptDelay
+                + TimeSpan.FromMilliseconds(Math.Pow(10, _world.ExecutionRandom.Between(0, 2.5))),
             () =>
             {
                 request.Run(new ScriptExecutor(_world.ExecutionRandom, isDetached: true));

@@ -110,6 +110,24 @@ internal enum FaultKind
 
     /// <summary>A node is removed while the standbys that are to replace it fall out of sync.</summary>
     RemoveAmidCrashes,
+
+    /// <summary>The primary's messages are held back, and arrive just after its successor has been promoted.</summary>
+    DelayedMessages,
+
+    /// <summary>The primary is cut off while it runs a slow script, and is later promoted again.</summary>
+    DeposedDuringScript,
+
+    /// <summary>The primary crashes after the first batch that it acknowledges alone, and an operator accepts the loss.</summary>
+    LoneAcknowledgement,
+
+    /// <summary>The bad disk loses entries between the decision to promote its replica and the commit.</summary>
+    DamagedDuringFailover,
+
+    /// <summary>The bad disk's node is the only one in sync, and loses entries while a standby is being added.</summary>
+    DamagedDuringRejoin,
+
+    /// <summary>A standby crashes between the decision to drop the replica that it replaces and the commit.</summary>
+    CrashDuringMove,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

@@ -1,11 +1,20 @@
 namespace Failover.Simulation.Scenarios;
 
-/// <summary>Everything that makes a run what it is. The same scenario gives the same run, step by step.</summary>
-/// <remarks>
-/// Swarm testing (Groce et al. 2012): a seed switches whole classes of faults off, so that the others meet in
-/// combinations that a uniform mix would never give them room for.
-/// </remarks>
-internal sealed partial record Scenario
+/// <summary>The machines that are lost permanently once the formation has healed.</summary>
+internal enum LastLoss
+{
+    None,
+
+    /// <summary>Its copies must be rebuilt.</summary>
+    Node,
+
+    /// <summary>An operator removes it.</summary>
+    RemovedNode,
+    Zone,
+}
+
+/// <summary>Everything that determines a run. The same scenario gives the same run, step by step.</summary>
+internal sealed record Scenario
 {
     public required ulong Seed { get; init; }
     public required int DataNodes { get; init; }
@@ -28,7 +37,7 @@ internal sealed partial record Scenario
     public required int MinInSync { get; init; }
 
     /// <summary>A primary relies on its lease for two intervals: the longer they are, the more can happen meanwhile.</summary>
-    public TimeSpan HeartbeatEvery { get; init; } = Ms(25);
+    public TimeSpan HeartbeatEvery { get; init; } = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Few sessions are remembered in some seeds, so that clients are forgotten while they ask again.</summary>
     public int SessionCapacity { get; init; } = 10_000;
@@ -42,82 +51,52 @@ internal sealed partial record Scenario
     /// <summary>Some nodes begin with the release before this one, and are upgraded one after the other.</summary>
     public bool IsUpgrade { get; init; }
 
+    /// <summary>Added to every sync of every disk until the faults stop.</summary>
+    public TimeSpan SyncTime { get; init; }
+
+    /// <summary>Adds a <see cref="Simulation.Clients.StaleReader"/>.</summary>
+    public bool ReadsFromDeposed { get; init; }
+
+    /// <summary>Each link has a fixed one-way latency up to this.</summary>
+    public TimeSpan Latency { get; init; }
+
+    /// <summary>Before this, the links have none.</summary>
+    public TimeSpan LatencyFrom { get; init; }
+
+    /// <summary>Each process draws its own settings, and data nodes run a primary service.</summary>
+    public bool MixesSettings { get; init; }
+
+    /// <summary>The first primary sends a heartbeat a second, and relies on each grant for much longer than the others would.</summary>
+    public bool HasLongLease { get; init; }
+
+    /// <summary>The shortest that any node is configured with.</summary>
+    public TimeSpan RecoveryWait { get; init; } = TimeSpan.FromSeconds(8);
+
+    /// <summary>The one data node whose disk is unreliable.</summary>
+    public int BadDisk { get; init; }
+
+    /// <summary>The share of requests that are pipelines of scripts.</summary>
+    public double ScriptShare { get; init; }
+
+    /// <summary>The one node whose wall clock is unreliable.</summary>
+    public int BadClock { get; init; }
+
+    /// <summary>Data nodes that run, and wait to be added.</summary>
+    public int Spares { get; init; }
+
+    /// <summary>0: on every data node.</summary>
+    public int Copies { get; init; }
+    public int Zones { get; init; } = 1;
+    public int ConcurrentMoves { get; init; } = 4;
+    public TimeSpan RebuildAfter { get; init; } = TimeSpan.FromMinutes(10);
+    public LastLoss LastLoss { get; init; }
+
+    /// <summary>Only the first nodes vote at the bootstrap.</summary>
+    public int MostVoters { get; init; } = int.MaxValue;
+
     public int Nodes => DataNodes + MonitorNodes;
 
-    public static Scenario FromSeed(ulong seed)
-    {
-        var random = new SeededRandom(seed * 0x2545F4914F6CDD1D);
-        var nodes = 3 + random.Below(3);
-        var monitors = random.Below(3) == 0 ? 0 : 1;
-        var partitions = 1 + (random.Below(3) == 0 ? random.Below(3) : 0);
-        var faultsFor = Ms(2_000 + random.Below(4_000));
-        var scenario = new Scenario
-        {
-            Seed = seed,
-            DataNodes = nodes - monitors,
-            MonitorNodes = monitors,
-            Partitions = partitions,
-            Durable = random.Below(4) != 0,
-            Clients = 1 + random.Below(4),
-            FaultsFor = faultsFor,
-            Loss = random.Below(2) == 0 ? 0 : random.Between(0, 0.1),
-            Duplication = random.Below(2) == 0 ? 0 : random.Between(0, 0.1),
-            Ordered = random.Below(3) == 0,
-            MaxDelay = Ms(random.Pick([1, 1, 5, 20])),
-            Stragglers = random.Below(2) == 0 ? 0 : random.Between(0, 0.02),
-            ClockSkew = random.Below(2) == 0 ? 0 : random.Between(0, 0.05),
-            RetainedEntries = random.Pick([1, 4, 16, 1_000]),
-            BatchEntries = random.Pick([3, 16, 4_096]),
-            DiskLatency = Ms(random.Pick([0, 1, 5, 20])),
-            MinInSync = random.Below(6) == 0 ? 2 : 1,
-            OneStaysDead = random.Below(4) == 0,
-            Faults = [],
-        };
-        if (scenario.OneStaysDead)
-            scenario = scenario with { MinInSync = 1 };
-        return WithMembers(
-            WithExecution(
-                WithRestores(WithEnvironment(WithLaterKinds(scenario with { Faults = PlanFaults(scenario, random) })))
-            )
-        );
-    }
-
-    private static List<Fault> PlanFaults(Scenario scenario, SeededRandom random)
-    {
-        var kinds = Enum.GetValues<FaultKind>().Where(k => k < FaultKind.Resets && random.Below(5) < 2).ToArray();
-        // Crashes are what the product is about: most seeds have them.
-        if (random.Below(3) != 0)
-            kinds = [.. kinds, FaultKind.Crash];
-        // Changes of the voters matter when they meet each other.
-        if (random.Below(3) == 0)
-            kinds = [.. kinds, FaultKind.RemoveVoter, FaultKind.RemoveVoter, FaultKind.AddVoter];
-        return kinds.Length == 0 ? [] : PlanFaults(scenario, kinds, 1 + random.Below(12), random);
-    }
-
-    private static List<Fault> PlanFaults(Scenario scenario, FaultKind[] kinds, int count, SeededRandom random)
-    {
-        List<Fault> faults = [];
-        for (var i = 0; i < count; i++)
-        {
-            var aim = (Aim)random.Below(4);
-            var index = aim is Aim.Node or Aim.Monitor
-                ? random.Below(scenario.Nodes)
-                : random.Below(scenario.Partitions);
-            // Many short ones, some long ones.
-            var duration = Ms(Math.Pow(10, random.Between(0, 3.5)));
-            faults.Add(
-                new Fault(
-                    Ms(random.Between(0, scenario.FaultsFor.TotalMilliseconds)),
-                    random.Pick(kinds),
-                    aim,
-                    index,
-                    duration
-                )
-            );
-        }
-
-        return faults;
-    }
-
-    private static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+    /// <summary>The scenario that a search through all profiles runs for this seed.</summary>
+    public static Scenario FromSeed(ulong seed) =>
+        ((FormationProfile)Searching.Profile.Of(seed, Profiles.All)).Draw(seed);
 }

@@ -75,7 +75,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         && until > Now;
 
     /// <summary>Whether any of its nodes could acknowledge, if it were primary.</summary>
-    public bool IsHeld => IsUp && _nodes.Any(node => node.Keeper.HeldUntil(Now) > Now);
+    public bool IsHeld => IsUp && (Holds(_nodes[0]) || (_nodes.Length > 1 && Holds(_nodes[1])));
 
     public override string ToString() =>
         $"[{name} {State?.Site} {State?.Site?.Witness} {Replica.View} {Replica.Role} {Replica.Last} committed {Replica.Commit}, lease {_board.LeaseOf(P0).Current}, site {_board.SiteHeldUntil}, now {Now}]";
@@ -84,12 +84,12 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     {
         (IsUp, Run, _startedAt) = (true, Run + 1, world.Now);
         _clockStart = TimeSpan.FromHours(world.Random.Below(1_000));
-        IsOlderRelease = world.IsUpgrade && Run == 1;
+        IsOlderRelease = world.Scenario.IsUpgrade && Run == 1;
         _requests.Clear();
         _isCopying = false;
         _board = new StatusBoard(1) { SiteHeldUntil = null };
         _nodes = [new SiteNode(world, this, _board)];
-        if (world.HasMixedSettings)
+        if (world.Scenario.MixesSettings)
             _nodes = [_nodes[0], new SiteNode(world, this, new StatusBoard(1))];
         var voter = new Voter(
             new VoterOptions
@@ -170,13 +170,20 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     }
 
     /// <summary>In a pair without a witness the order is unsafe by design, so it is not given.</summary>
-    public void TakeOver()
+    /// <returns>Null if the order was given; otherwise the reason.</returns>
+    public string? TakeOver()
     {
-        if (State?.Site?.Witness?.Id != Guid.Empty && _nodes[0].Keeper.WhyNotTakeOver(Now) is null)
-            _nodes[0].Tell(SiteInput.TakeoverOrdered.Instance);
+        if (State?.Site?.Witness?.Id == Guid.Empty)
+            return "the pair has no witness";
+        if (_nodes[0].Keeper.WhyNotTakeOver(Now) is not null)
+            return "the command refuses it";
+        _nodes[0].Tell(SiteInput.TakeoverOrdered.Instance);
+        return null;
     }
 
     public SiteReport Report() => SiteReport.Of(name, State, (_, _) => _board.Report(Now) is [var own] ? own : null);
+
+    private bool Holds(SiteNode node) => node.Keeper.HeldUntil(Now) > Now;
 
     /// <summary>The site's regular work: heartbeats, everybody's deadlines, and reading the other site's log.</summary>
     private void Beat(long run)
@@ -248,9 +255,10 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 _formation = save.Formation;
                 break;
             case VoterEffect.StateLearned { State: var state }:
-                world.Log(
-                    $"{name} {state.Site} {state.Site?.Witness} {state.ViewOf(P0)} follows: {state.ViewOf(P0)!.Follows}"
-                );
+                if (world.Logs)
+                    world.Log(
+                        $"{name} {state.Site} {state.Site?.Witness} {state.ViewOf(P0)} follows: {state.ViewOf(P0)!.Follows}"
+                    );
                 if (state.Site?.Witness is { IsPending: true })
                     world.OnWitnessProposed();
                 foreach (var node in _nodes)
@@ -262,7 +270,11 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         }
     }
 
-    public void Perform(PolicyEffect effect, DeciderStation from) => world.Log($"{name} decides: {effect}");
+    public void Perform(PolicyEffect effect, DeciderStation from)
+    {
+        if (world.Logs)
+            world.Log($"{name} decides: {effect}");
+    }
 
     public void Stepped(List<ReplicaEffect> effects)
     {

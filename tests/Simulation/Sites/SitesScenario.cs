@@ -28,9 +28,22 @@ internal sealed record SitesScenario(
     public static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(2);
     public static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(30);
 
-    public static SitesScenario FromSeed(ulong seed)
+    /// <summary>Each node draws its own settings at every start, and the active site is isolated twice.</summary>
+    public bool MixesSettings { get; init; }
+
+    /// <summary>With <see cref="MixesSettings"/>, a node may also have another witness or none.</summary>
+    public bool MixesWitnesses { get; init; }
+
+    /// <summary>With <see cref="MixesSettings"/>, how often a site's second node restarts.</summary>
+    public int NodeRestarts { get; init; }
+
+    /// <summary>Each site runs an older release until its first restart.</summary>
+    public bool IsUpgrade { get; init; }
+
+    public int Restores { get; init; }
+
+    public static SitesScenario WithOutages(ulong seed, SeededRandom random)
     {
-        var random = new SeededRandom(seed);
         var faults = ImmutableArray.CreateBuilder<(TimeSpan, SiteFault, TimeSpan)>();
         var often = random.Between(0.5, 8);
         for (var at = TimeSpan.FromSeconds(2); at < FaultsEnd; at += TimeSpan.FromSeconds(random.Between(0.05, often)))

@@ -25,9 +25,6 @@ internal sealed partial class SitesWorld
 
     public SeededRandom ExecutionRandom { get; }
 
-    /// <summary>Each site runs an older release until its first restart.</summary>
-    public bool IsUpgrade => Scenario.Seed % 4 == 0;
-
     public int Promotions { get; set; }
 
     private void RunScripts()

@@ -13,19 +13,16 @@ internal sealed partial class SitesWorld
         [UsualWitness] = [WitnessRecord.None with { Witness = UsualWitness }],
         [OtherWitness] = [WitnessRecord.None with { Witness = OtherWitness }],
     };
-    private readonly bool _mixesWitnesses;
     private bool _isCorrected;
 
     public SeededRandom SettingsRandom { get; }
 
-    public bool HasMixedSettings { get; }
-
     public (SiteOptions Options, Guid Witness) DrawSettings(SiteMachine site)
     {
         var (options, random) = (Scenario.OptionsOf(site.Name), SettingsRandom);
-        if (!HasMixedSettings || _isCorrected)
+        if (!Scenario.MixesSettings || _isCorrected)
             return (options, UsualWitness);
-        var witness = _mixesWitnesses
+        var witness = Scenario.MixesWitnesses
             ? random.Pick([UsualWitness, UsualWitness, OtherWitness, Guid.Empty])
             : UsualWitness;
         // Before a site has joined, a wrong name or `first` keeps the pair from forming.
@@ -50,13 +47,10 @@ internal sealed partial class SitesWorld
     /// <summary>
     /// The active site loses the witness and the other site one after the other, so that the holds of only one of them protect it.
     /// </summary>
-    /// <returns>The scenario's faults that happen as well.</returns>
-    private ImmutableArray<(TimeSpan At, SiteFault Fault, TimeSpan For)> PlanIsolations()
+    private void PlanIsolations()
     {
         At(TimeSpan.FromSeconds(6), Isolate);
         At(TimeSpan.FromSeconds(24), Isolate);
-        var share = SettingsRandom.Pick([0.2, 1]);
-        return [.. Scenario.Faults.Where(_ => SettingsRandom.Chance(share))];
 
         void Isolate()
         {
@@ -69,25 +63,24 @@ internal sealed partial class SitesWorld
 
     private void PlanRestartsAndRestores()
     {
-        Plan(HasMixedSettings ? SettingsRandom.Below(12) : 0, site => site.RestartSecondNode());
+        Plan("NodeRestart", Scenario.NodeRestarts, site => site.RestartSecondNode());
         Plan(
-            SettingsRandom.Chance(0.3) ? 4 : 0,
+            "Restore",
+            Scenario.Restores,
             site => site.Restore(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds))
         );
 
-        void Plan(int count, Action<SiteMachine> happens)
+        void Plan(string kind, int count, Action<SiteMachine> happens)
         {
             for (var i = 0; i < count; i++)
+                PlanFault(kind, SitesScenario.FaultsEnd * SettingsRandom.Unit(), Attempt);
+
+            string? Attempt(SiteMachine site)
             {
-                var site = SettingsRandom.Pick(Sites);
-                At(
-                    SitesScenario.FaultsEnd * SettingsRandom.Unit(),
-                    () =>
-                    {
-                        if (site.IsUp)
-                            happens(site);
-                    }
-                );
+                if (!site.IsUp)
+                    return "the site is down";
+                happens(site);
+                return null;
             }
         }
     }
@@ -96,7 +89,7 @@ internal sealed partial class SitesWorld
     private void CorrectSettings()
     {
         _isCorrected = true;
-        foreach (var site in Sites.Where(s => s.IsUp && (HasMixedSettings || s.IsOlderRelease)))
+        foreach (var site in Sites.Where(s => s.IsUp && (Scenario.MixesSettings || s.IsOlderRelease)))
             site.Crash();
     }
 }

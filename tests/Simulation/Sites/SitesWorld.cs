@@ -1,6 +1,7 @@
 using Failover.Core.Sites;
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
+using Failover.Simulation.Checks;
 
 namespace Failover.Simulation.Sites;
 
@@ -27,8 +28,6 @@ internal sealed partial class SitesWorld
         Random = new SeededRandom(scenario.Seed + 1);
         SettingsRandom = new SeededRandom(scenario.Seed * 0xC4CEB9FE1A85EC53);
         ExecutionRandom = new SeededRandom(scenario.Seed * 0x8CB92BA72F3D8DD7);
-        HasMixedSettings = SettingsRandom.Chance(0.6);
-        _mixesWitnesses = SettingsRandom.Chance(0.5);
         _a = new SiteMachine(this, "a", scenario.RateOfA);
         _b = new SiteMachine(this, "b", scenario.RateOfB);
         (_a.Other, _b.Other) = (_b, _a);
@@ -42,10 +41,14 @@ internal sealed partial class SitesWorld
 
     public int Acknowledged => _acknowledged.Count;
 
-    /// <summary>What clients lost, and found in a tail.</summary>
-    public int Kept { get; private set; }
+    public Coverage Coverage { get; } = new();
 
-    public int Terms { get; private set; }
+    public long Steps { get; private set; }
+
+    /// <summary>Equal for two runs whose events occurred at the same times.</summary>
+    public ulong TraceHash { get; private set; }
+
+    public bool Logs => _log is not null;
 
     private SiteMachine[] Sites => [_a, _b];
 
@@ -53,8 +56,10 @@ internal sealed partial class SitesWorld
     {
         _a.Start();
         _b.Start();
-        foreach (var (at, fault, duration) in HasMixedSettings ? PlanIsolations() : Scenario.Faults)
-            At(at, () => Strike(fault, duration));
+        if (Scenario.MixesSettings)
+            PlanIsolations();
+        foreach (var (at, fault, duration) in Scenario.Faults)
+            PlanFault($"{fault}", at, site => Strike(fault, site, duration));
         At(TimeSpan.FromSeconds(1), Write);
         At(TimeSpan.FromSeconds(1), RunScripts);
         PlanRestartsAndRestores();
@@ -125,7 +130,8 @@ internal sealed partial class SitesWorld
                 {
                     records.Add(next!);
                     newest = next!;
-                    Log($"witness: {next}");
+                    if (Logs)
+                        Log($"witness: {next}");
                 }
 
                 if (_cuts.Contains((Witness, by.Name)))
@@ -151,6 +157,8 @@ internal sealed partial class SitesWorld
         {
             var happens = _events.Dequeue();
             Now = due.At;
+            Steps++;
+            TraceHash = (TraceHash ^ (ulong)Now.Ticks) * 1099511628211;
             happens();
             if ((_a.MayAcknowledge && _b.MayAcknowledge) || (_a.IsHeld && _b.IsHeld))
                 throw new Violation("one active site", $"both may acknowledge at {Now}");
@@ -159,10 +167,27 @@ internal sealed partial class SitesWorld
         Now = end;
     }
 
-    private void Strike(SiteFault fault, TimeSpan duration)
+    /// <summary>A fault that is impossible at a random site is retried, and counted as skipped if it stays so.</summary>
+    /// <param name="inject">Returns null if it has injected the fault; otherwise the reason.</param>
+    private void PlanFault(string kind, TimeSpan at, Func<SiteMachine, string?> inject)
     {
-        Log($"{fault} for {duration.TotalSeconds:0.0} s");
-        var site = Random.Pick(Sites);
+        Coverage.Faults.Plan();
+        At(at, Attempt);
+
+        void Attempt()
+        {
+            var site = Random.Pick(Sites);
+            if (inject(site) is not { } reason)
+                Log($"FAULT {kind} ({site.Name})");
+            else if (Now + Patience < SitesScenario.FaultsEnd)
+                At(Patience, Attempt);
+            else
+                Coverage.Faults.Skip($"{kind}: {reason}");
+        }
+    }
+
+    private string? Strike(SiteFault fault, SiteMachine site, TimeSpan duration)
+    {
         string[] places = ["a", "b", Witness];
         switch (fault)
         {
@@ -177,6 +202,8 @@ internal sealed partial class SitesWorld
                     duration
                 );
                 break;
+            case SiteFault.Crash or SiteFault.TakeOver when !site.IsUp:
+                return "the site is down";
             case SiteFault.Crash:
                 Crash(site, duration);
                 break;
@@ -184,13 +211,16 @@ internal sealed partial class SitesWorld
                 Crash(_a, duration);
                 Crash(_b, duration * Random.Unit());
                 break;
-            case SiteFault.HandOver when site.MayAcknowledge:
+            case SiteFault.HandOver when !site.MayAcknowledge:
+                return "the site is not active";
+            case SiteFault.HandOver:
                 site.HandOver();
                 break;
-            case SiteFault.TakeOver when site.IsUp:
-                site.TakeOver();
-                break;
+            case SiteFault.TakeOver:
+                return site.TakeOver();
         }
+
+        return null;
     }
 
     private void Cut((string, string)[] ways, TimeSpan duration)
@@ -217,7 +247,10 @@ internal sealed partial class SitesWorld
     /// <summary>A client writes a key of its own, now here, now there.</summary>
     private void Write()
     {
-        At(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(HasMixedSettings ? 400 : 80)), Write);
+        At(
+            Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(Scenario.MixesSettings ? 400 : 80)),
+            Write
+        );
         var site = Random.Pick(Sites);
         if (!site.IsUp)
             return;
@@ -240,8 +273,6 @@ internal sealed partial class SitesWorld
             throw new Violation("an older term is silent", $"{site.Name} in term {term} after {_newestTerm}");
         if (long.IsOddInteger(term) != (site == _a))
             throw new Violation("each site has terms of its own", $"{site.Name} in term {term}");
-        if (term > _newestTerm)
-            Terms++;
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
     }
@@ -265,7 +296,6 @@ internal sealed partial class SitesWorld
             {
                 if (!kept.Contains(key))
                     throw new Violation("nothing is thrown away", $"{key} (version {version}) is nowhere");
-                Kept++;
             }
             else if (value.Version != version)
                 throw new Violation("a write keeps its version", $"{key}: {version}, now {value.Version}");

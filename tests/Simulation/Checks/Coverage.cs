@@ -1,0 +1,66 @@
+using static System.FormattableString;
+
+namespace Failover.Simulation.Checks;
+
+/// <summary>What one or more runs set out to do, and how much of it they skipped.</summary>
+internal sealed class Coverage
+{
+    /// <summary>One for each run that searches for a linearization.</summary>
+    public Tally Histories { get; } = new("undecided histories", limit: 0.005);
+
+    public Tally Faults { get; } = new("skipped faults", limit: 0.1);
+
+    public Tally ProgressChecks { get; } = new("skipped progress checks", limit: 0.03);
+
+    /// <summary>The replies to clients. An exempt one is left out of the history.</summary>
+    public Tally Replies { get; } = new("exempt replies", limit: 0.05);
+
+    public IReadOnlyList<Tally> Tallies => [Histories, Faults, ProgressChecks, Replies];
+
+    public void Add(Coverage other)
+    {
+        foreach (var (sum, part) in Tallies.Zip(other.Tallies))
+            sum.Add(part);
+    }
+}
+
+/// <summary>Counts the planned items of one kind, and the skipped ones by reason.</summary>
+/// <param name="limit">The share that a search may skip.</param>
+internal sealed class Tally(string name, double limit)
+{
+    private readonly Dictionary<string, long> _reasons = [];
+
+    public string Name => name;
+
+    public long Planned { get; private set; }
+
+    public long Skipped => _reasons.Values.Sum();
+
+    public IReadOnlyDictionary<string, long> Reasons => _reasons;
+
+    /// <summary>The limit's share plus four standard deviations, so that a short search does not fail by chance.</summary>
+    public long Allowed => (long)((Planned * limit) + (4 * Math.Sqrt(Planned * limit)));
+
+    public bool ExceedsLimit => Skipped > Allowed;
+
+    public void Plan(int count = 1) => Planned += count;
+
+    public void Skip(string reason, long count = 1) => _reasons[reason] = _reasons.GetValueOrDefault(reason) + count;
+
+    public void Add(Tally other)
+    {
+        Planned += other.Planned;
+        foreach (var (reason, count) in other._reasons)
+            Skip(reason, count);
+    }
+
+    public void Print(TextWriter output)
+    {
+        var percent = 100.0 * Skipped / Math.Max(1, Planned);
+        output.WriteLine(
+            Invariant($"{name}: {Skipped} of {Planned} ({percent:0.0}%; the limit of {limit * 100}% allows {Allowed})")
+        );
+        foreach (var (reason, count) in _reasons.OrderByDescending(r => r.Value).ThenBy(r => r.Key))
+            output.WriteLine(Invariant($"{count, 8} {reason}"));
+    }
+}
