@@ -1,8 +1,8 @@
 namespace Failover.Core;
 
 /// <summary>
-/// Deliberate mistakes by which the simulator proves that it would notice them. A production build has none: every
-/// member is constantly false there, and the compiler drops what it guards.
+/// Deliberate bugs that the tests must catch; tests/Simulation/MutantTable.cs describes each one. Only the simulator's build
+/// can enable them. In a production build every member is always false.
 /// </summary>
 internal static class Mutant
 {
@@ -10,92 +10,12 @@ internal static class Mutant
     [ThreadStatic]
     private static string? _active;
 
-    /// <summary>The mistake that this thread makes; null for none.</summary>
+    /// <summary>The mutant that is enabled on this thread; null for none.</summary>
     public static string? Active
     {
         get => _active;
         set => _active = value;
     }
-
-    public static readonly string[] All =
-    [
-        "no-fencing",
-        "own-stop-timeout",
-        "trust-commit-mark",
-        "own-lease-terms",
-        "forget-lease-limit",
-        "fixed-lease",
-        "trust-restarted-disk",
-        "confirm-early",
-        "any-log-wins",
-        "promote-any-run",
-        "promote-uncompared",
-        "discard-contradicted",
-        "empty-majority",
-        "ack-before-standby",
-        "no-barrier",
-        "keep-versions",
-        "keep-diverged-tail",
-        "forget-promise",
-        "tell-before-saved",
-        "vote-without-memory",
-        "ignore-grant",
-        "stale-read",
-        "forget-session",
-        "forget-eviction",
-        "serve-before-catch-up",
-        "shrink-before-commit",
-        "naive-voters",
-        "outdated-electorate",
-        "settle-early",
-        "expire-early",
-        "meet-anyone",
-        "hear-anyone",
-        "raise-early",
-        "duplicate-in-batch",
-        "reply-before-commit",
-        "forget-continuation",
-        "ignore-overlay",
-        "log-rolled-back",
-        "detach-early",
-        "keep-deposed-script",
-        "shortcut-without-lease",
-        "expire-unstamped",
-        "read-expired",
-        "edit-expired",
-        "freeze-in-outage",
-        "keep-old-clock",
-        "trust-own-wall-clock",
-        "stamp-earliest-wall",
-        "bridge-latest-wall",
-        "execute-early",
-        "silent-snapshot",
-        "drop-early",
-        "place-unchecked",
-        "add-unplaced",
-        "retire-without-tail",
-        "remove-voter-early",
-        "remove-while-stopping",
-        "ignore-zones",
-        "recover-old-epochs",
-        "recover-same-formation",
-    ];
-
-    /// <summary>Those that only the simulation of two sites can notice.</summary>
-    public static readonly string[] OfSites =
-    [
-        "ignore-site-grant",
-        "forget-term",
-        "switch-witness-early",
-        "any-witness",
-        "trust-no-witness",
-        "trust-name",
-        "trust-first",
-        "ignore-register-holds",
-        "ignore-witness-holds",
-        "forget-longer-hold",
-        "drop-tail",
-    ];
 
     private static bool Is(string name) => _active == name;
 #else

@@ -1,5 +1,3 @@
-using Failover.Simulation.Scenarios;
-
 namespace Failover.Simulation;
 
 /// <summary>A deliberate bug that <see cref="Mutant"/> can enable, and the rule that it breaks.</summary>
@@ -16,7 +14,7 @@ internal sealed record MutantRow(string Name, string Promise, string Mistake, st
 }
 
 /// <summary>Every mutant.</summary>
-internal sealed class MutantTable(ulong from, int seedsAtMost)
+internal static class MutantTable
 {
     // csharpier-ignore
     public static readonly IReadOnlyList<MutantRow> All =
@@ -323,42 +321,4 @@ internal sealed class MutantTable(ulong from, int seedsAtMost)
             "Entries that only one site has are preserved",
             "Core.Replication.CopyTests.Entries_that_the_other_site_never_got_are_kept_before_its_log_replaces_this_one") { TwoSites = true },
     ];
-
-    /// <returns>Whether each was caught.</returns>
-    public bool Print(TextWriter to, string[] only)
-    {
-        to.WriteLine("| mutant | the mistake | promise | first seed | caught as |");
-        to.WriteLine("|---|---|---|---|---|");
-        var all = true;
-        foreach (var mistake in All.Where(m => !m.TwoSites && (only is [] || only.Contains(m.Name))))
-        {
-            var (seeds, rule) = SeedsUntil(mistake.Name, from);
-            all &= rule is not null;
-            var seed = rule is null ? $"none of {seedsAtMost}" : $"{from + (ulong)seeds - 1}";
-            to.WriteLine($"| `{mistake.Name}` | {mistake.Mistake} | {mistake.Promise} | {seed} | {rule} |");
-        }
-
-        return all;
-    }
-
-    /// <summary>How many seeds until the first that breaks a promise, that one included.</summary>
-    private (int Seeds, string? Rule) SeedsUntil(string mutant, ulong start)
-    {
-        var batch = Environment.ProcessorCount * 4;
-        for (var done = 0; done < seedsAtMost; done += batch)
-        {
-            var rules = new string?[Math.Min(batch, seedsAtMost - done)];
-            Parallel.For(
-                0,
-                rules.Length,
-                new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
-                i => rules[i] = Campaign.Run(Scenario.FromSeed(start + (ulong)(done + i)), mutant).Rule
-            );
-            var first = Array.FindIndex(rules, r => r is not null);
-            if (first >= 0)
-                return (done + first + 1, rules[first]);
-        }
-
-        return (int.MaxValue, null);
-    }
 }
