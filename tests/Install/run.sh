@@ -13,7 +13,8 @@ if [ $# -gt 0 ]; then
 fi
 
 # A user who has installed nothing yet, but has the same feeds and package cache.
-cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
+# The path is spelled as NuGet spells its default, with the slash: any other spelling makes every project out of date.
+cache=${NUGET_PACKAGES:-$HOME/.nuget/packages/}
 mkdir "$home/.nuget"
 cp -r "$HOME/.nuget/NuGet" "$home/.nuget"
 export HOME=$home DOTNET_CLI_HOME=$home DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 MSBUILDDISABLENODEREUSE=1
