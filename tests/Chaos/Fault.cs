@@ -31,11 +31,7 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
 
     private static async Task KillPrimary(Incident incident)
     {
-        // The command kills the primary of the first partition.
-        if (incident.Partition == 0)
-            (await incident.Formation.Run("kill-primary")).Succeeded();
-        else
-            await incident.KillVictims();
+        (await incident.Formation.Run("kill-primary", "--partition", $"{incident.Partition}")).Succeeded();
         await incident.ServeWithoutVictim();
         await incident.Formation.StartNode(incident.Victims.Single());
         incident.ExpectBrokenConnections();

@@ -5,6 +5,8 @@ namespace Failover.Chaos;
 /// <summary>All workloads at once, through both protocols and all nodes.</summary>
 internal sealed class MixedLoad : IAsyncDisposable
 {
+    private bool _isStuck;
+
     public MixedLoad(IReadOnlyList<RunningNode> nodes, string[] victims, int partitions, int seed)
     {
         string[] http = [.. nodes.Select(node => node.Http)];
@@ -45,10 +47,29 @@ internal sealed class MixedLoad : IAsyncDisposable
             })
         );
 
-    public Task Stop() => Task.WhenAll(All.Select(workload => workload.Stop())).WaitAsync(Incident.Timeout);
+    /// <exception cref="TimeoutException">A client's last request got no reply.</exception>
+    public async Task Stop()
+    {
+        var stops = All.ToDictionary(workload => workload.GetType().Name, workload => workload.Stop());
+        try
+        {
+            await Task.WhenAll(stops.Values).WaitAsync(Incident.Timeout);
+        }
+        catch (TimeoutException)
+        {
+            _isStuck = true;
+            throw new TimeoutException(
+                $"requests remain unanswered: {string.Join(", ", stops.Where(stop => !stop.Value.IsCompleted).Select(stop => stop.Key))}"
+            );
+        }
+    }
 
-    public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(All.Select(workload => workload.DisposeAsync().AsTask())).WaitAsync(Incident.Timeout);
+    /// <summary>Abandons stuck clients: the run has failed, and the process is about to exit.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (!_isStuck)
+            await Task.WhenAll(All.Select(workload => workload.DisposeAsync().AsTask())).WaitAsync(Incident.Timeout);
+    }
 
     private sealed class SessionWorkload(SessionLoad load) : IWorkload
     {

@@ -135,6 +135,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [InlineData(false, 1)]
     [InlineData(true, 0)]
     [Trait("Tier", "Slow")]
+    [Trait("Suite", "Full")]
     public async Task After_a_split_only_a_side_with_the_lease_survives(bool isTaken, int survivors)
     {
         var (formation, _) = await usual.Whole();

@@ -6,6 +6,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>The sample handler and its worker, of which one runs at a time: the one on the primary's node.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class ApplicationHandlerTests : IDisposable
 {
     private readonly string _shared = Directory.CreateTempSubdirectory("failover-").FullName;

@@ -15,6 +15,7 @@ public sealed class ManyPartitionsTests
     ];
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task All_partitions_survive_a_kill_and_messages_count_them()
     {
         await using var formation = await LocalFormation.Start("--partitions", $"{Count}");

@@ -312,7 +312,7 @@ public sealed class MapClientTests(UsualFormation usual)
 
     [Fact]
     [Trait("Tier", "Slow")]
-    public async Task A_rolling_restart_does_not_extend_a_cache_entry()
+    public async Task A_rolling_restart_extends_neither_a_cache_entry_nor_a_Redis_deadline()
     {
         var (formation, cluster) = await usual.Whole();
         using var client = new FailoverClient(Addresses(formation));
@@ -320,6 +320,9 @@ public sealed class MapClientTests(UsualFormation usual)
         await cache.SetAsync(_key, [1], new() { AbsoluteExpirationRelativeToNow = lifetime });
         await cache.SetAsync($"{_key}/long", [2], new() { AbsoluteExpirationRelativeToNow = lifetime * 100 });
         var deadline = Task.Delay(lifetime + TimeSpan.FromSeconds(0.5));
+        using var redis = await Queues.Collections.Connect(formation, Entry);
+        var expiresAt = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
+        Assert.Equal("+OK", redis.Ask("SET", $"{_key}/token", "v", "PXAT", $"{expiresAt}"));
 
         foreach (var node in cluster.InSync())
         {
@@ -330,6 +333,12 @@ public sealed class MapClientTests(UsualFormation usual)
 
         Assert.Null(await cache.GetAsync(_key));
         Assert.NotNull(await cache.GetAsync($"{_key}/long"));
+        // A TTL that restarted would be late by the seconds that a restart takes.
+        var expiry = long.Parse(
+            redis.Ask("PEXPIRETIME", $"{_key}/token")[1..],
+            System.Globalization.CultureInfo.InvariantCulture
+        );
+        Assert.InRange(expiry - expiresAt, -1000, 1000);
     }
 
     [Fact]

@@ -16,8 +16,7 @@ public sealed class MemoryTests
         foreach (var node in formation.Nodes)
             formation.Kill(node.Name);
 
-        foreach (var node in formation.Nodes)
-            await formation.StartNode(node.Name);
+        await formation.StartNodes(formation.Nodes.Select(node => node.Name));
 
         var after = await formation.Until(
             Entry,

@@ -64,6 +64,7 @@ public sealed class PartialNodeTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Suite", "Full")]
     public async Task Watches_and_blocked_clients_miss_nothing_while_replicas_move(int copies)
     {
         await using var formation = await Start(copies);

@@ -8,6 +8,7 @@ namespace Failover.EndToEnd;
 public sealed class RestoreTests
 {
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task Each_restore_of_a_backup_issues_larger_tokens_than_the_formation_before()
     {
         await using var first = await LocalFormation.Start("--nodes", "1", "--partitions", "2");

@@ -8,7 +8,7 @@ public sealed class StartOptionsTests
     [Fact]
     public async Task A_formation_can_start_without_the_demo_keys()
     {
-        await using var formation = await LocalFormation.Start("--empty");
+        await using var formation = await LocalFormation.Start("--empty", "--nodes", "1");
 
         Assert.Equal("", (await formation.Run("keys")).Succeeded().Output);
     }

@@ -105,10 +105,14 @@ public sealed class LocalFormation : IAsyncDisposable
     /// <summary>Gracefully, as an operator does.</summary>
     public async Task StopNode(string node) => (await Run("stop", node)).Succeeded();
 
-    public async Task StartNode(string node)
+    public Task StartNode(string node) => StartNodes(node);
+
+    /// <summary>Starts them at the same time.</summary>
+    public async Task StartNodes(params IEnumerable<string> nodes)
     {
-        (await Run("start", node)).Succeeded();
+        var results = await Task.WhenAll(nodes.Select(node => Run("start", node)));
         RememberPids();
+        Array.ForEach(results, result => result.Succeeded());
     }
 
     /// <summary>The <c>/cluster</c> document as a node tells it; null while the node does not answer.</summary>
@@ -151,12 +155,14 @@ public sealed class LocalFormation : IAsyncDisposable
     /// <summary>Its picture once all nodes run and are in sync, also if some were stopped before.</summary>
     public async Task<JsonElement> Whole(TimeSpan patience)
     {
+        List<string> stopped = [];
         foreach (var node in Nodes)
         {
             if (await ClusterFrom(node.Name) is null)
-                await StartNode(node.Name);
+                stopped.Add(node.Name);
         }
 
+        await StartNodes(stopped);
         return await Until(
             "monitor1",
             c => c.AllAreMembers() && c.InSync().Length == 2 && c.Serves(),

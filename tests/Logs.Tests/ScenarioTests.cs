@@ -61,6 +61,7 @@ public abstract class ScenarioTests(Pipeline pipeline)
 
 /// <summary>Nothing but files.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class OneMachineTests(OneMachine pipeline) : ScenarioTests(pipeline), IClassFixture<OneMachine>;
 
 /// <summary>Kafka's protocol between gateway and consumer, and PostgreSQL behind it where it is installed.</summary>

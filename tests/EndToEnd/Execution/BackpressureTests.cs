@@ -11,6 +11,7 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
     [Theory]
     [InlineData(false, 8, 120, 500_000)]
     [InlineData(true, 1, 420_000, 1000)]
+    [Trait("Suite", "Full")]
     public async Task Clients_may_send_a_whole_pipeline_before_they_read(
         bool atPrimary,
         int clients,

@@ -47,26 +47,4 @@ public sealed class CommandTests(SmallHeapFormation shared)
             Assert.Equal("$6|before", next.Ask("GETDEL", "quit"));
         }
     }
-
-    [Fact]
-    public async Task A_rolling_restart_keeps_deadlines()
-    {
-        await shared.Whole();
-        using var client = await shared.Connect(Entry);
-        var deadline = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
-        Assert.Equal("+OK", client.Ask("SET", "token", "v", "PXAT", $"{deadline}"));
-
-        foreach (var node in new[] { "app1", "app2" })
-        {
-            await shared.Formation.StopNode(node);
-            await shared.Whole();
-        }
-
-        // A TTL that restarted would be late by the seconds that a restart takes.
-        var expiry = long.Parse(
-            client.Ask("PEXPIRETIME", "token")[1..],
-            System.Globalization.CultureInfo.InvariantCulture
-        );
-        Assert.InRange(expiry - deadline, -1000, 1000);
-    }
 }

@@ -11,6 +11,7 @@ public sealed class MembershipTests
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(90);
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task Every_original_node_is_replaced_under_load_and_the_formation_restarts_without_them()
     {
         await using var formation = await Start("--set", "failover.replication.concurrent-moves=1");
@@ -55,6 +56,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task When_the_zone_with_the_Monitor_falls_silent_every_partition_serves_and_gets_its_copies_back()
     {
         await using var formation = await Start(
@@ -122,6 +124,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_new_machine_needs_only_its_name_a_members_address_and_the_secret()
     {
         const string Secret = "failover.secret=0123456789abcdef";

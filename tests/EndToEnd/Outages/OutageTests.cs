@@ -77,6 +77,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_cut_data_connection_is_reported_although_heartbeats_arrive()
     {
         await using var formation = await LocalFormation.Start(
@@ -122,6 +123,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_full_store_is_reported_on_every_node_and_passes_the_probes()
     {
         await using var formation = await LocalFormation.Start();

@@ -18,11 +18,16 @@ public sealed class RecoveryTests
     }
 
     [Theory]
-    [InlineData(Damage.HalfTheLog, "recovery-wait")]
     [InlineData(Damage.BitInLastEntry, "recovery-wait")]
-    [InlineData(Damage.BitInTheMiddle, "data-lost")]
     [InlineData(Damage.BitInSnapshot, "data-lost")]
     [InlineData(Damage.OlderCopy, "recovery-wait")]
+    [Trait("Suite", "Full")]
+    public Task Other_kinds_of_damage_lose_nothing_either(Damage damage, string cause) =>
+        A_damaged_standby_waits_for_the_intact_primary_and_nothing_is_lost(damage, cause);
+
+    [Theory]
+    [InlineData(Damage.HalfTheLog, "recovery-wait")]
+    [InlineData(Damage.BitInTheMiddle, "data-lost")]
     public async Task A_damaged_standby_waits_for_the_intact_primary_and_nothing_is_lost(Damage damage, string cause)
     {
         // A replica has no snapshot before its first checkpoint.
@@ -45,6 +50,7 @@ public sealed class RecoveryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Suite", "Full")]
     public async Task After_the_wait_the_missing_writes_go_to_a_tail_file_with_an_alarm_on_every_node(bool isCutShort)
     {
         var seconds = isCutShort ? 3600 : 3;
@@ -84,6 +90,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task Two_empty_voters_do_not_promote_an_outdated_copy_until_an_operator_restores_their_votes()
     {
         await using var formation = await LocalFormation.Start();
@@ -117,8 +124,7 @@ public sealed class RecoveryTests
                 Path.Combine(formation.DataOf(node), file),
                 overwrite: true
             );
-        foreach (var node in formation.Nodes)
-            await formation.StartNode(node.Name);
+        await formation.StartNodes(formation.Nodes.Select(node => node.Name));
         await formation.Roles();
         Assert.Contains("old", (await formation.Get(Entry, "/kv-store/v1/kv/k")).Body, StringComparison.Ordinal);
     }
@@ -157,8 +163,7 @@ public sealed class RecoveryTests
         Assert.Equal((primary, standby), await formation.Roles());
         await formation.CutPower(Entry, primary, standby);
         Inflict(damage, data);
-        await formation.StartNode(Entry);
-        await formation.StartNode(standby);
+        await formation.StartNodes(Entry, standby);
         return (primary, standby);
     }
 

@@ -6,6 +6,7 @@ using StackExchange.Redis;
 namespace Failover.EndToEnd.Traces;
 
 [Trait("Tier", "Slow")]
+[Trait("Suite", "Full")]
 public sealed class TraceTests
 {
     private const string Trace = "0af7651916cd43dd8448eb211c80319c";
