@@ -3,10 +3,7 @@ using Failover.Formation;
 namespace Failover.Bench.Failover;
 
 /// <summary>The <c>failover</c> command of any commit.</summary>
-/// <remarks>
-/// Each is built once from the repository's own history, in a folder of its own below the user's cache: <c>~/.cache/failover.actors</c>,
-/// which can be deleted at any time.
-/// </remarks>
+/// <remarks><c>build/old-release</c> builds each once from the repository's history, and caches it.</remarks>
 internal static class Release
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
@@ -18,43 +15,22 @@ internal static class Release
     {
         if (File.Exists(commit))
             return Path.GetFullPath(commit);
-        var here = AppContext.BaseDirectory;
-        var root = await Git(here, "rev-parse", "--show-toplevel");
+        var root = await CommandLine.Run(
+            "git",
+            ["-C", AppContext.BaseDirectory, "rev-parse", "--show-toplevel"],
+            Patience
+        );
         if (root.ExitCode != 0)
             throw new InvalidOperationException(
                 $"commit {commit} is built from the repository's history, and this is no clone of it: {root.Error.Trim()}"
             );
-        var found = await Git(here, "rev-parse", "--verify", "--quiet", $"{commit}^{{commit}}");
-        if (found.ExitCode != 0)
-            throw new InvalidOperationException(
-                $"commit {commit} is not in this clone; if that is a shallow one, `git fetch --unshallow` brings it"
-            );
-        var folder = Path.Combine(Cache, found.Output.Trim());
-        var client = Path.Combine(folder, "src", "Client");
-        var built = Path.Combine(folder, "built");
-        if (!File.Exists(built))
-        {
-            Console.Error.WriteLine($"building {commit} in {folder}, once …");
-            if (Directory.Exists(folder))
-                Directory.Delete(folder, recursive: true);
-            // With its history a release knows its version. Forced: the folder may have been deleted since.
-            string[] add = ["worktree", "add", "--quiet", "--force", "--detach", folder, found.Output.Trim()];
-            (await Git(here, add)).Succeeded();
-            // No server stays behind, which would take a processor from the nodes.
-            string[] options =
-            [
-                "-c",
-                "Release",
-                "-v",
-                "quiet",
-                "-nodeReuse:false",
-                "-p:UseSharedCompilation=false",
-                "-p:RunAnalyzers=false",
-            ];
-            (await CommandLine.Run("dotnet", ["build", client, .. options], Patience)).Succeeded();
-            await File.WriteAllTextAsync(built, "");
-        }
-
+        // No build server stays behind, which would take a processor from the nodes.
+        var built = await CommandLine.Run(
+            Path.Combine(root.Output.Trim(), "build", "old-release"),
+            [commit, "-nodeReuse:false", "-p:UseSharedCompilation=false"],
+            Patience
+        );
+        var client = Path.Combine(built.Succeeded().Output.Trim(), "src", "Client");
         return Directory
             .EnumerateFiles(Path.Combine(client, "bin", "Release"), "failover.dll", SearchOption.AllDirectories)
             .First();
@@ -71,15 +47,4 @@ internal static class Release
         options.RemoveRange(at, 2);
         return value;
     }
-
-    private static string Cache =>
-        Path.Combine(
-            Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } cache
-                ? cache
-                : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"),
-            "failover.actors"
-        );
-
-    private static Task<CommandResult> Git(string directory, params string[] arguments) =>
-        CommandLine.Run("git", ["-C", directory, .. arguments], Patience);
 }
