@@ -41,6 +41,7 @@ public sealed record ServerFailovers(
             for (var round = 0; round < rounds; round++)
                 gaps.Add(await RunRound(servers, added));
             last = (await servers.BothInSync()).Primary;
+            await AwaitWrite(servers, added, last, Stopwatch.GetTimestamp());
         }
         finally
         {
@@ -78,16 +79,10 @@ public sealed record ServerFailovers(
     {
         var (primary, standby) = await servers.BothInSync();
         await Task.Delay(TimeSpan.FromSeconds(1));
+        await AwaitWrite(servers, added, primary, Stopwatch.GetTimestamp());
         var lostAt = Stopwatch.GetTimestamp();
         servers.Kill(primary);
-        Added? next;
-        while ((next = added.FirstOrDefault(a => a.Node == standby && a.At > lostAt)) is null)
-        {
-            if (Stopwatch.GetElapsedTime(lostAt) > Timeout)
-                throw new TimeoutException($"{standby} took no write after {primary} was killed\n{servers.Logs}");
-            await Task.Delay(Pause);
-        }
-
+        var next = await AwaitWrite(servers, added, standby, lostAt);
         await servers.BringBack(primary);
 
         (_, standby) = await servers.BothInSync();
@@ -99,5 +94,23 @@ public sealed record ServerFailovers(
 
         await servers.Stall((await servers.BothInSync()).Primary);
         return Stopwatch.GetElapsedTime(lostAt, next.At);
+    }
+
+    /// <summary>Every primary must acknowledge a write, or its term would be missing from <see cref="WriterChanges"/>.</summary>
+    private static async Task<Added> AwaitWrite(
+        HandledServers servers,
+        ConcurrentQueue<Added> added,
+        string node,
+        long since
+    )
+    {
+        while (true)
+        {
+            if (added.FirstOrDefault(a => a.Node == node && a.At > since) is { } write)
+                return write;
+            if (Stopwatch.GetElapsedTime(since) > Timeout)
+                throw new TimeoutException($"{node} accepts no write as primary\n{servers.Logs}");
+            await Task.Delay(Pause);
+        }
     }
 }
