@@ -13,8 +13,7 @@ internal sealed partial class World
     private bool _monitorAbsent;
 
     public TimeSpan SlowDisk(Machine machine) =>
-        (_healed ? TimeSpan.Zero : Scenario.SyncTime)
-        + TimeSpan.FromMilliseconds(_slowDisks.Contains(machine) ? 100 * Random.Unit() : 0);
+        Scenario.SyncTime + TimeSpan.FromMilliseconds(_slowDisks.Contains(machine) ? 100 * Random.Unit() : 0);
 
     /// <summary>Whether a connection to the machine's process is refused, rightly or not; null: nobody says anything.</summary>
     public bool? Refuses(Machine from, Machine to) =>

@@ -19,7 +19,7 @@ internal static class Profiles
         new("lost-majority", "All voters but one lose their disks", LostMajority),
         new("long-lease", "The voters restart or are replaced while the primary holds a long lease", LongLease),
         new("mixed-settings", "Each process starts with its own settings, and runs a primary service", MixedSettings),
-        new("slow-disks", "Every sync takes 60 to 500 ms until the faults stop", SlowDisks),
+        new("slow-disks", "Every sync takes 60 to 500 ms, also after the faults stop", SlowDisks),
         new("damaged-disk", "One disk loses synced entries, also during a promotion", DamagedDisk) { Weight = 2 },
         new("data-loss", "An operator accepts the loss of acknowledged writes, and their only copy returns", DataLoss),
         new("membership", "Nodes are added, removed, replaced and lost, and replicas move", Membership) { Weight = 2 },

@@ -51,7 +51,7 @@ internal sealed record Scenario
     /// <summary>Some nodes begin with the release before this one, and are upgraded one after the other.</summary>
     public bool IsUpgrade { get; init; }
 
-    /// <summary>Added to every sync of every disk until the faults stop.</summary>
+    /// <summary>Added to every sync of every disk, also after the faults stop.</summary>
     public TimeSpan SyncTime { get; init; }
 
     /// <summary>Adds a <see cref="Simulation.Clients.StaleReader"/>.</summary>
