@@ -1,3 +1,5 @@
+using Failover.Simulation.Nodes;
+
 namespace Failover.Simulation;
 
 /// <summary>Wall clock faults, and the conditions that limit the replicated clock's accuracy.</summary>
@@ -16,11 +18,14 @@ internal sealed partial class World
     private TimeSpan _hangs;
 
     /// <summary>By 10 ms to four months, in either direction, or back to the true time.</summary>
-    private void SetWallClock()
-    {
-        AWallClockWasWrong = true;
-        Machines[Scenario.BadClock].WallError = TimeSpan.FromMilliseconds(
-            Math.Pow(10, ExecutionRandom.Between(1, 10)) * ExecutionRandom.Pick([-1, -1, 0, 1, 1])
+    private void SetWallClock() =>
+        SetWallClock(
+            Machines[Scenario.BadClock],
+            TimeSpan.FromMilliseconds(
+                Math.Pow(10, ExecutionRandom.Between(1, 10)) * ExecutionRandom.Pick([-1, -1, 0, 1, 1])
+            )
         );
-    }
+
+    public void SetWallClock(Machine machine, TimeSpan error) =>
+        (AWallClockWasWrong, machine.WallError) = (true, error);
 }

@@ -125,9 +125,7 @@ internal sealed partial class World
                 acting?.StartMonitor();
                 break;
             case FaultKind.MonitorMoves:
-                StopMonitors();
-                acting?.StartMonitor();
-                _monitorHost = acting is null ? null : machine;
+                MoveMonitor(acting?.Machine);
                 break;
             case FaultKind.Switchover:
                 NodeId? to = fault.For.Ticks % 2 == 0 ? null : Random.Pick(Machines).Name;
@@ -191,7 +189,7 @@ internal sealed partial class World
         After(downFor, () => StartProcess(machine));
     }
 
-    private void Crash(Machine machine)
+    public void Crash(Machine machine)
     {
         if (machine.Process is null)
             return;
@@ -230,7 +228,7 @@ internal sealed partial class World
             Deliver(other, other.Run, Latency(dead, other) + RandomDelay(), p => p.OnConnectionClosed(dead, run));
     }
 
-    private void Wipe(Machine machine)
+    public void Wipe(Machine machine)
     {
         for (var p = 0; p < machine.Logs.Length; p++)
             machine.Logs[p] = NewLog();
@@ -250,7 +248,7 @@ internal sealed partial class World
 
     private SimulatedLog NewLog() => new(new DataId(Random.Guid()));
 
-    private void StartProcess(Machine machine)
+    public void StartProcess(Machine machine)
     {
         if (machine.Process is not null || machine.IsSwitchedOff || _lost.Contains(machine))
             return;
@@ -327,7 +325,7 @@ internal sealed partial class World
         );
     }
 
-    private void Reset(Machine machine, TimeSpan duration)
+    public void Reset(Machine machine, TimeSpan duration)
     {
         if (!_refusing.Add(machine))
             return;
@@ -356,6 +354,14 @@ internal sealed partial class World
     }
 
     private IEnumerable<Machine> Others(Machine machine) => Machines.Where(m => m != machine);
+
+    /// <param name="host">Null: the Monitor runs nowhere until the next node starts.</param>
+    public void MoveMonitor(Machine? host)
+    {
+        StopMonitors();
+        host?.Process!.StartMonitor();
+        _monitorHost = host;
+    }
 
     private void StopMonitors()
     {

@@ -13,6 +13,9 @@ internal sealed partial class World
     /// <summary>Extra loss while a storm goes on.</summary>
     public double StormLoss { get; set; }
 
+    /// <summary>Null unless a scripted scenario drives the run.</summary>
+    public Scripted.MessageRules? Rules { get; set; }
+
     public bool IsCut(Machine from, Machine to) => _cut[from.Index, to.Index];
 
     public void Cut(Machine from, Machine to, bool cut) => _cut[from.Index, to.Index] = cut;

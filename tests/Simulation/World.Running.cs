@@ -34,6 +34,12 @@ internal sealed partial class World
         RunUntil(Scenario.FaultsFor);
         foreach (var fault in Triggers.Waiting)
             Coverage.Faults.Skip($"{fault.Kind}: its trigger never fired");
+        Finish();
+    }
+
+    /// <summary>Ends the faults, and runs the final checks.</summary>
+    public void Finish()
+    {
         if (_majorityIsLost)
             _clients.ForEach(client => client.Stop());
         else

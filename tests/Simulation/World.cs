@@ -137,7 +137,12 @@ internal sealed partial class World
     private TimeSpan Later(TimeSpan at) => at > Now ? at : Now;
 
     /// <summary>Lets time pass until <paramref name="end"/>, or until <paramref name="done"/> says so.</summary>
-    public bool RunUntil(TimeSpan end, Func<bool>? done = null)
+    public bool RunUntil(TimeSpan end, Func<bool>? done = null) => RunUntil(end, done, TimeSpan.FromMilliseconds(20));
+
+    /// <summary>Evaluates <paramref name="done"/> first, and after every event.</summary>
+    public bool StepUntil(TimeSpan end, Func<bool> done) => done() || RunUntil(end, done, TimeSpan.Zero);
+
+    private bool RunUntil(TimeSpan end, Func<bool>? done, TimeSpan lookEvery)
     {
         var lookAgain = Now;
         while (_queue.TryPeek(out var next, out var when) && when.Ticks <= end.Ticks)
@@ -154,7 +159,7 @@ internal sealed partial class World
                 continue;
             if (done())
                 return true;
-            lookAgain = Now + TimeSpan.FromMilliseconds(20);
+            lookAgain = Now + lookEvery;
         }
 
         Now = end;

@@ -128,7 +128,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         Service?.Look();
     }
 
-    public void Tell(VoterInput input) => _voter.Tell(input);
+    public void Tell(VoterInput input)
+    {
+        if (_world.Rules?.Intercept(_machine, input, _voter.Tell) != true)
+            _voter.Tell(input);
+    }
 
     public void Tell(DoorInput input) => _door.Tell(input);
 

@@ -133,6 +133,12 @@ internal sealed class ReplicaDriver : IReplicaHost
 
     public void Tell(ReplicaInput input)
     {
+        if (_world.Rules?.Intercept(_machine, input, Deliver) != true)
+            Deliver(input);
+    }
+
+    private void Deliver(ReplicaInput input)
+    {
         if (_process.ReplicaOf(Id) != this)
             return;
         if (_world.Logs)
