@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Failover.Simulation.Scenarios;
+using Failover.Simulation.Scripted;
 using Failover.Simulation.Sites;
 
 namespace Failover.Simulation.Searching;
@@ -13,6 +14,7 @@ internal sealed class CommandLine
 
           --seeds N --from SEED  Search N consecutive seeds (the default command: 1000 seeds from 1)
           --replay SEED          Print every step of one seed
+          --scenario NAME        Print every step of a scripted scenario; --from SEED varies its delays
           --mutants              Report how often each profile catches each mutant in --seeds N (default 20)
           --catches N            With --mutants: stop a profile after N catches (default 3)
           --profiles, --help     Print this text and the profiles
@@ -26,6 +28,7 @@ internal sealed class CommandLine
     private readonly List<string> _profileNames = [];
     private readonly List<string> _mutants = [];
     private string? _command;
+    private string? _scenario;
     private ulong _from = 1;
     private int? _seeds;
     private int _catches = 3;
@@ -100,6 +103,10 @@ internal sealed class CommandLine
                 case "--replay":
                     (_command, _from) = (option, Seed());
                     break;
+                case "--scenario":
+                    (_command, _scenario) = (option, Value());
+                    RequireKnown("scenario", [_scenario], [.. ScriptedScenario.All.Keys]);
+                    break;
                 case "--profile":
                     _profileNames.Add(Value());
                     break;
@@ -148,6 +155,10 @@ internal sealed class CommandLine
                 return 0;
             case "--replay":
                 return Replay(Profile.Of(_from, profiles), mutant, output);
+            case "--scenario":
+                var violation = ScriptedScenario.All[_scenario!].Run(_from, mutant, output.WriteLine);
+                output.WriteLine(violation?.Message ?? "no violation");
+                return violation is null ? 0 : 1;
             default:
                 // The limits suit the whole cycle. A single profile may skip a check by design.
                 var enforcesLimits = _profileNames is [];

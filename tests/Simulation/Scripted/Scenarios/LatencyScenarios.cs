@@ -1,3 +1,4 @@
+using Failover.Simulation.Scenarios;
 using static Failover.Simulation.Scripted.Cluster;
 using static Failover.Simulation.Scripted.ScriptedScenario;
 
@@ -52,6 +53,40 @@ internal static class LatencyScenarios
         {
             Before = Distant,
         };
+
+    public static ScriptedScenario The_primary_dies_while_every_sync_takes_500_ms =>
+        new(SlowDisks, c => SurvivesWithSlowDisks(c, lost: c.A, survivor: c.B));
+
+    public static ScriptedScenario The_standby_dies_while_every_sync_takes_500_ms =>
+        new(SlowDisks, c => SurvivesWithSlowDisks(c, lost: c.B, survivor: c.A));
+
+    public static ScriptedScenario Voters_sync_a_decision_for_500_ms_while_the_primary_serves =>
+        new(
+            SlowDisks,
+            c =>
+            {
+                var view = c.View;
+                var outcome = Propose(c.Monitor, new Change.SetPaused(true));
+                c.Until(() =>
+                {
+                    var lease = c.A.Process!.Board.LeaseOf(default).Current;
+                    Expect(lease.HeldUntil > c.A.Clock, "a lease grant never waits for a disk");
+                    return outcome() is not null;
+                });
+                c.Write();
+                Expect(outcome() is ProposalOutcome.Done && c.View == view, "timeouts follow slow disks");
+            }
+        );
+
+    private static Scenario SlowDisks => ThreeNodes with { SyncTime = Ms(500) };
+
+    private static void SurvivesWithSlowDisks(Cluster c, Nodes.Machine lost, Nodes.Machine survivor)
+    {
+        c.Crash(lost);
+        c.Within(Ms(5_000), "timeouts follow slow disks", () => c.Serves(survivor) && !c.IsInSync(lost));
+        var write = c.BeginWrite(survivor);
+        c.Within(Ms(2_000), "timeouts follow slow disks", () => write.Succeeded);
+    }
 
     private static void Distant(Cluster c) => c.Messages.Delay(Ms(150), m => m.IsRemote);
 }
