@@ -11,6 +11,9 @@ internal sealed record MutantRow(string Name, string Promise, string Mistake, st
 {
     /// <summary>Only the simulation of two sites reaches the bug.</summary>
     public bool TwoSites { get; init; }
+
+    /// <summary>A scripted scenario that shows the bug's effect on a formation, and the simulator's check that must then fail.</summary>
+    public (string Name, string Check)? Scenario { get; init; }
 }
 
 /// <summary>Every mutant.</summary>
@@ -53,7 +56,8 @@ internal static class MutantTable
         new("ignore-grant", Promise: "1 (reads), 2",
             "a voter deposes a primary whose lease it has granted",
             "No successor is accepted while the old primary may serve",
-            "Core.Views.AcceptorLeaseTests.A_granted_lease_refuses_the_deposing_state_until_it_runs_out"),
+            "Core.Views.AcceptorLeaseTests.A_granted_lease_refuses_the_deposing_state_until_it_runs_out")
+            { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
         new("own-lease-terms", Promise: "1 (reads), 5",
             "a voter sizes a grant by its own settings",
             "A grant follows the claim's terms",
@@ -61,7 +65,8 @@ internal static class MutantTable
         new("forget-lease-limit", Promise: "1 (reads), 5",
             "a restarted voter ignores the limits in the register",
             "A restarted voter waits out the longest lease that it may have granted",
-            "Core.Leases.LeaseTermsTests.A_restarted_voter_honours_a_limit_that_it_never_stored"),
+            "Core.Leases.LeaseTermsTests.A_restarted_voter_honours_a_limit_that_it_never_stored")
+            { Scenario = ("Restarted_voters_honor_a_long_lease", "no answer after deposition") },
         new("fixed-lease", Promise: "progress",
             "a primary ignores the round trip when it sizes its lease",
             "A lease outlasts the round trip that renews it",
@@ -69,11 +74,13 @@ internal static class MutantTable
         new("stale-read", Promise: "1 (reads)",
             "a primary answers reads without its lease",
             "Nothing is served without a lease",
-            "Core.Replication.LeaseGatingTests.A_read_waits_from_the_instant_the_lease_runs_out_until_it_is_renewed"),
+            "Core.Replication.LeaseGatingTests.A_read_waits_from_the_instant_the_lease_runs_out_until_it_is_renewed")
+            { Scenario = ("An_isolated_primary_stops_reading_before_it_is_deposed", "no answer after deposition") },
         new("shortcut-without-lease", Promise: "1 (reads)",
             "the fast read path ignores the lease",
             "Nothing is served without a lease",
-            "Core.Execution.PreconditionTests.The_fast_read_path_closes_when_the_lease_expires"),
+            "Core.Execution.PreconditionTests.The_fast_read_path_closes_when_the_lease_expires")
+            { Scenario = ("An_isolated_primary_stops_reading_before_it_is_deposed", "no answer after deposition") },
         new("own-stop-timeout", Promise: "5",
             "a new primary waits only for its own stop timeout",
             "A successor waits for the former primary's stop timeout",
@@ -83,7 +90,8 @@ internal static class MutantTable
         new("no-fencing", Promise: "2",
             "a replica accepts messages from an older epoch",
             "Messages from an older epoch are rejected",
-            "Core.Replication.FencingTests.An_older_primary_is_told_so_and_its_entries_are_not_taken"),
+            "Core.Replication.FencingTests.An_older_primary_is_told_so_and_its_entries_are_not_taken")
+            { Scenario = ("An_entry_of_a_deposed_primary_arrives_after_the_next_barrier", "in sync means holding all") },
         new("ack-before-standby", Promise: "1",
             "the primary does not wait for its in-sync standbys",
             "An entry commits only when every required replica holds it",
@@ -125,19 +133,23 @@ internal static class MutantTable
         new("promote-any-run", Promise: "1, 4",
             "a process leads on a promotion that was meant for its predecessor",
             "A promotion applies only to the process whose log was compared",
-            "Core.Replication.RecoveryTests.A_promotion_holds_only_for_the_process_that_it_names"),
+            "Core.Replication.RecoveryTests.A_promotion_holds_only_for_the_process_that_it_names")
+            { Scenario = ("The_target_of_a_switchover_restarts_with_a_shorter_log", "committed prefixes agree") },
         new("promote-uncompared", Promise: "1, 4",
             "a restarted replica is promoted although another has come in sync since the decision",
             "A restarted replica is promoted only if it was compared with every in-sync replica",
-            "Monitor.Policy.RecoveryTests.The_promotion_is_refused_if_a_replica_that_was_not_compared_is_in_sync"),
+            "Monitor.Policy.RecoveryTests.The_promotion_is_refused_if_a_replica_that_was_not_compared_is_in_sync")
+            { Scenario = ("A_primary_restarts_with_a_shorter_log_after_adding_a_standby", "committed prefixes agree") },
         new("discard-contradicted", Promise: "7",
             "entries that a primary contradicts go to no tail file",
             "Contradicted entries are preserved",
-            "Core.Replication.RecoveryTests.Entries_cut_by_an_unclean_promotion_are_set_aside_first"),
+            "Core.Replication.RecoveryTests.Entries_cut_by_an_unclean_promotion_are_set_aside_first")
+            { Scenario = ("A_forced_primary_replaces_an_entry_whose_commit_is_unknown", "nothing is thrown away") },
         new("trust-commit-mark", Promise: "7",
             "only entries that are known to be committed go to a tail file",
             "After an unclean promotion, every contradicted entry is preserved",
-            "Core.Replication.LostEntriesTests.An_entry_beyond_the_commit_mark_is_preserved_if_the_new_primary_may_have_lost_it"),
+            "Core.Replication.LostEntriesTests.An_entry_beyond_the_commit_mark_is_preserved_if_the_new_primary_may_have_lost_it")
+            { Scenario = ("A_forced_primary_replaces_an_entry_whose_commit_is_unknown", "nothing is thrown away") },
         new("keep-versions", Promise: "2",
             "a restore raises the epochs but not the versions",
             "Versions after a restore exceed all earlier ones",
@@ -187,7 +199,8 @@ internal static class MutantTable
         new("keep-deposed-script", Promise: "1, 2",
             "a deposed primary keeps its slow script",
             "A slow script ends with the epoch that started it",
-            "Core.Execution.PreconditionTests.A_slow_script_of_an_earlier_epoch_neither_delays_nor_overwrites_a_write"),
+            "Core.Execution.PreconditionTests.A_slow_script_of_an_earlier_epoch_neither_delays_nor_overwrites_a_write")
+            { Scenario = ("A_slow_script_outlasts_two_switchovers", "a script ends with its epoch") },
 
         // Expiry and clocks
         new("expire-early", Promise: "11",
@@ -209,23 +222,28 @@ internal static class MutantTable
         new("freeze-in-outage", Promise: "11",
             "the clock stands still during a full outage",
             "An outage counts towards a TTL",
-            "Core.Execution.ClockTests.A_full_outage_counts_only_as_far_as_the_wall_clocks_agree"),
+            "Core.Execution.ClockTests.A_full_outage_counts_only_as_far_as_the_wall_clocks_agree")
+            { Scenario = ("Time_passes_during_a_full_outage", "no key outlives its deadline") },
         new("keep-old-clock", Promise: "11",
             "a follower keeps the clock of an earlier primary that is ahead",
             "A follower adopts the clock of each new primary",
-            "Core.Execution.ReplicatedClockTests.A_follower_sets_its_clock_back_only_for_a_new_primary"),
+            "Core.Execution.ReplicatedClockTests.A_follower_sets_its_clock_back_only_for_a_new_primary")
+            { Scenario = ("A_follower_whose_clock_is_ahead_of_the_new_primary_takes_over", "no key expires early") },
         new("trust-own-wall-clock", Promise: "5, 11",
             "a node ignores the other nodes' wall clocks",
             "One wrong wall clock expires no key early",
-            "Core.Voting.WallClockAgreementTests.One_wrong_clock_is_outvoted_or_widens_the_bounds"),
+            "Core.Voting.WallClockAgreementTests.One_wrong_clock_is_outvoted_or_widens_the_bounds")
+            { Scenario = ("One_of_two_wall_clocks_is_ahead_after_an_outage", "no key expires early") },
         new("stamp-earliest-wall", Promise: "5, 11",
             "the logged wall time is the lower bound",
             "An outage is never overestimated",
-            "Core.Execution.ClockTests.A_wall_clock_that_was_behind_before_an_outage_does_not_lengthen_it"),
+            "Core.Execution.ClockTests.A_wall_clock_that_was_behind_before_an_outage_does_not_lengthen_it")
+            { Scenario = ("One_of_two_wall_clocks_is_behind_before_an_outage", "no key expires early") },
         new("bridge-latest-wall", Promise: "5, 11",
             "an outage is measured with the upper bound of the wall time",
             "An outage is never overestimated",
-            "Core.Execution.ClockTests.A_full_outage_counts_only_as_far_as_the_wall_clocks_agree"),
+            "Core.Execution.ClockTests.A_full_outage_counts_only_as_far_as_the_wall_clocks_agree")
+            { Scenario = ("One_of_two_wall_clocks_is_ahead_after_an_outage", "no key expires early") },
 
         // Admission and upgrades
         new("meet-anyone", Promise: "2, 9",
@@ -249,11 +267,13 @@ internal static class MutantTable
         new("drop-early", Promise: "1",
             "a move drops the old replica before the new one is in sync",
             "A move never reduces the number of copies",
-            "Monitor.Policy.RemovalTests.A_replica_is_dropped_only_when_its_replacement_is_in_sync"),
+            "Monitor.Policy.RemovalTests.A_replica_is_dropped_only_when_its_replacement_is_in_sync")
+            { Scenario = ("The_new_replica_of_a_move_fails_before_the_old_one_is_dropped", "a move keeps the copies") },
         new("place-unchecked", Promise: "1",
             "the register drops a replica although its replacements have left the in-sync set",
             "A move never reduces the number of copies",
-            "Monitor.Policy.PlacementTests.A_drop_is_void_once_a_replica_that_justified_it_has_left_the_in_sync_set"),
+            "Monitor.Policy.PlacementTests.A_drop_is_void_once_a_replica_that_justified_it_has_left_the_in_sync_set")
+            { Scenario = ("The_new_replica_of_a_move_fails_before_the_old_one_is_dropped", "a move keeps the copies") },
         new("add-unplaced", Promise: "1",
             "a replica comes in sync on a node that was told to delete it",
             "Only a placed replica joins the in-sync set",
@@ -261,7 +281,8 @@ internal static class MutantTable
         new("retire-without-tail", Promise: "4",
             "a moved replica is deleted although it may have the only copy of a write",
             "Entries that may have been acknowledged are never destroyed",
-            "Core.Replication.PlacementTests.Its_entries_are_kept_if_a_primary_was_forced_since_it_last_followed_one"),
+            "Core.Replication.PlacementTests.Its_entries_are_kept_if_a_primary_was_forced_since_it_last_followed_one")
+            { Scenario = ("A_former_primary_returns_after_its_copy_was_rebuilt_elsewhere", "nothing is thrown away") },
         new("remove-voter-early", Promise: "progress",
             "a node counts as removed while it still votes",
             "A member is removed only after it has stopped voting",
