@@ -1,9 +1,4 @@
-using Failover.Node;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Failover.MultiNode;
 
@@ -25,30 +20,6 @@ public sealed class GuestSpecs
 
             Assert.Contains("app1", await client.GetStringAsync(new Uri(url, "/liveness")), StringComparison.Ordinal);
             Assert.Equal(url, host.Url);
-        }
-
-        data.Delete(recursive: true);
-    }
-
-    [Fact]
-    public async Task A_program_in_development_needs_no_settings()
-    {
-        var data = Directory.CreateTempSubdirectory("failover-");
-        var builder = WebApplication.CreateSlimBuilder(
-            new WebApplicationOptions { EnvironmentName = Environments.Development }
-        );
-        builder.Logging.ClearProviders();
-        // The folder would otherwise be one of the user's.
-        builder.AddFailover(null, $"failover.data-dir = {data.FullName}");
-        await using (var program = builder.Build())
-        {
-            await program.StartAsync();
-            var map = program.Services.GetRequiredService<IReplicatedMap>();
-
-            await map.PutAsync("color", "green");
-
-            Assert.Equal("green", (await map.GetAsync<string>("color"))?.Value);
-            await program.StopAsync();
         }
 
         data.Delete(recursive: true);

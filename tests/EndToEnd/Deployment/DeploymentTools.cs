@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Failover.EndToEnd.Deployment;
 
-/// <summary>Helm, Kubernetes and Compose, where <c>.ci/run</c> installs them.</summary>
+/// <summary>Helm, Kubernetes and Compose, where <c>.ci/full</c> installs them.</summary>
 internal static class DeploymentTools
 {
     public static string Bin { get; } =
@@ -32,6 +32,6 @@ public sealed class DeploymentFactAttribute : FactAttribute
     public DeploymentFactAttribute()
     {
         if (!Directory.Exists(DeploymentTools.Bin))
-            Skip = $"NOT RUN: there is no {DeploymentTools.Bin}; see install_kubernetes in .ci/run";
+            Skip = $"NOT RUN: there is no {DeploymentTools.Bin}; see install_tools in .ci/full";
     }
 }

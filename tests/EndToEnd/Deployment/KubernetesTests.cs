@@ -24,6 +24,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
     {
         const string apply = "kubectl apply --validate=strict -o name";
         var released = await server.Run($"git show ae7d4e1:deploy/containers/kubernetes.yaml | {apply} -f -");
+        await server.Run($"git show 72c2bce:deploy/containers/kubernetes.yaml | {apply} -f -");
 
         var current = await server.Run($"{apply} -f deploy/containers/kubernetes.yaml");
 
