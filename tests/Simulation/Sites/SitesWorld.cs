@@ -171,6 +171,9 @@ internal sealed partial class SitesWorld
     /// <param name="inject">Returns null if it has injected the fault; otherwise the reason.</param>
     private void PlanFault(string kind, TimeSpan at, Func<SiteMachine, string?> inject)
     {
+        // An operator's command leaves nothing to heal, so it can wait for the last crashes and cuts to end.
+        var isCommand = kind is nameof(SiteFault.HandOver) or nameof(SiteFault.TakeOver);
+        var deadline = SitesScenario.FaultsEnd + (isCommand ? TimeSpan.FromSeconds(9) : TimeSpan.Zero);
         Coverage.Faults.Plan();
         At(at, Attempt);
 
@@ -179,7 +182,7 @@ internal sealed partial class SitesWorld
             var site = Random.Pick(Sites);
             if (inject(site) is not { } reason)
                 Log($"FAULT {kind} ({site.Name})");
-            else if (Now + Patience < SitesScenario.FaultsEnd)
+            else if (Now + Patience < deadline)
                 At(Patience, Attempt);
             else
                 Coverage.Faults.Skip($"{kind}: {reason}");
