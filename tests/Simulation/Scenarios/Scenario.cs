@@ -95,8 +95,4 @@ internal sealed record Scenario
     public int MostVoters { get; init; } = int.MaxValue;
 
     public int Nodes => DataNodes + MonitorNodes;
-
-    /// <summary>The scenario that a search through all profiles runs for this seed.</summary>
-    public static Scenario FromSeed(ulong seed) =>
-        ((FormationProfile)Searching.Profile.Of(seed, Profiles.All)).Draw(seed);
 }
