@@ -7,6 +7,7 @@ results=$PWD/TestResults/$(basename "$0")
 tools=${XDG_DATA_HOME:-$HOME/.local/share}/failover
 selected=("$@")
 known=()
+idle_pid=
 mapfile -t releases < <(grep -v '^#' build/releases.txt)
 
 [ $# -gt 0 ] || rm -rf "$results"
@@ -35,6 +36,27 @@ background_step() {
     echo "== $1 (at $SECONDS s, in the background)"
     : >"$results/$1.log"
     { record "$@"; announce "$1"; } &
+}
+
+# A step that only computes, on the CPU time that the following steps leave unused. Such steps run in order, and `wait` joins them.
+idle_step() {
+    is_selected "$1" || return 0
+    echo "== $1 (at $SECONDS s, at idle priority)"
+    : >"$results/$1.log"
+    {
+        [ -z "$idle_pid" ] || tail -f -s 0.2 --pid "$idle_pid" /dev/null
+        record "$1" at_idle_priority "${@:2}"
+        cat "$results/$1.log"
+        announce "$1"
+    } &
+    idle_pid=$!
+}
+
+# Linux may share the CPU equally among sessions, whatever the priority of their processes. So the command gets a session
+# of its own, with the lowest share.
+at_idle_priority() {
+    export -f program build_releases
+    setsid --wait chrt --idle 0 bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; "$@"' bash "$@"
 }
 
 is_selected() {
@@ -77,18 +99,21 @@ test_tier() {
 
 # The Debug build of the solution includes the Release build of the command, which the process tests run.
 build_solution() {
-    dotnet tool restore && dotnet build -v quiet "$@"
+    # The compiler does not run long enough to repay profiling itself.
+    dotnet tool restore && DOTNET_TieredPGO=0 dotnet build -v quiet "$@"
 }
 
-# Runs while the compiler server is still warm, and then stops it: it goes on optimizing itself for a minute, on a processor
-# that the next step needs.
 build_releases() {
     local release code=0
     for release; do
         build/old-release "$release" || code=1
     done
-    dotnet build-server shutdown
     return $code
+}
+
+# The compiler server goes on optimizing itself for a minute after a build, on a processor that the next step needs.
+stop_compiler() {
+    dotnet build-server shutdown >/dev/null
 }
 
 # Runs a program of the solution's build.
