@@ -1,4 +1,5 @@
 using Failover.Simulation.Scenarios;
+using Failover.Simulation.Scripted;
 using Failover.Simulation.Searching;
 
 namespace Failover.Simulation.Tests;
@@ -7,27 +8,11 @@ namespace Failover.Simulation.Tests;
 internal static class Plain
 {
     public static Scenario Scenario { get; } =
-        new()
+        ScriptedScenario.ThreeNodes with
         {
             Seed = 1,
-            DataNodes = 2,
-            MonitorNodes = 1,
-            Partitions = 1,
-            Durable = true,
             Clients = 4,
             FaultsFor = TimeSpan.FromSeconds(4),
-            Loss = 0,
-            Duplication = 0,
-            Ordered = true,
-            MaxDelay = TimeSpan.FromMilliseconds(1),
-            Stragglers = 0,
-            ClockSkew = 0,
-            RetainedEntries = 1_000,
-            BatchEntries = 4_096,
-            DiskLatency = TimeSpan.FromMilliseconds(1),
-            MinInSync = 1,
-            OneStaysDead = false,
-            Faults = [],
         };
 
     public static Fault Fault(int atMs, FaultKind kind, Aim aim = Aim.Primary, int forMs = 500) =>

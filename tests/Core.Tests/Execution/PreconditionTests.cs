@@ -2,7 +2,7 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Execution;
 
-/// <summary>What must hold before a primary executes a request.</summary>
+/// <summary>The conditions under which a primary executes a request.</summary>
 public sealed class PreconditionTests : ExecutionStories
 {
     [Fact]

@@ -2,7 +2,7 @@ using static System.FormattableString;
 
 namespace Failover.Simulation.Checks;
 
-/// <summary>What one or more runs set out to do, and how much of it they skipped.</summary>
+/// <summary>The planned and the skipped faults and checks of one or more runs.</summary>
 internal sealed class Coverage
 {
     /// <summary>One for each run that searches for a linearization.</summary>

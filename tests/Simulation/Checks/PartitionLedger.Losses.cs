@@ -8,7 +8,7 @@ internal sealed partial class PartitionLedger
     /// <summary>Acknowledged entries that a promotion has lost.</summary>
     private readonly HashSet<Position> _orphans = [];
 
-    /// <summary>The nodes that were replaced by an empty duplicate, as seen by whoever decided a promotion.</summary>
+    /// <summary>The nodes that were replaced by an empty duplicate, as seen by the node that decided a promotion.</summary>
     private readonly HashSet<(Epoch Ended, NodeId Target, NodeId Replaced)> _replaced = [];
 
     /// <summary>Each spans from the commit of the first entry that a promotion lost to that promotion.</summary>
