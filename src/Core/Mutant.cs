@@ -27,6 +27,7 @@ internal static class Mutant
     public static bool TrustCommitMark => Is("trust-commit-mark");
     public static bool OwnLeaseTerms => Is("own-lease-terms");
     public static bool ForgetLeaseLimit => Is("forget-lease-limit");
+    public static bool KeepDeletedLimits => Is("keep-deleted-limits");
     public static bool FixedLease => Is("fixed-lease");
     public static bool TrustRestartedDisk => Is("trust-restarted-disk");
     public static bool ConfirmEarly => Is("confirm-early");

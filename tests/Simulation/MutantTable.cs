@@ -67,6 +67,11 @@ internal static class MutantTable
             "A restarted voter waits out the longest lease that it may have granted",
             "Core.Leases.LeaseTermsTests.A_restarted_voter_honours_a_limit_that_it_never_stored")
             { Scenario = ("Restarted_voters_honor_a_long_lease", "no answer after deposition") },
+        new("keep-deleted-limits", Promise: "1 (reads), 5",
+            "a node that is removed and added again relies on limits that the register has deleted",
+            "A node uses only the time limits that the register records",
+            "Core.Leases.LeaseTermsTests.A_limit_that_the_register_has_deleted_is_unusable_until_it_is_recorded_again")
+            { Scenario = ("A_removed_node_restarts_and_is_added_again", "the register records every limit in use") },
         new("fixed-lease", Promise: "progress",
             "a primary ignores the round trip when it sizes its lease",
             "A lease outlasts the round trip that renews it",

@@ -21,6 +21,9 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
     /// <returns>The limits to propose now, if any. <see cref="Ended"/> must follow.</returns>
     public NodeLimits? Review(NodeLimits needed, NodeLimits current, Instant now)
     {
+        // Removing a member deletes its record, and none is stored until it is added again.
+        if (!current.Covers(Usable) && !Mutant.KeepDeletedLimits)
+            Usable = default;
         _peak = _peak.AtLeast(needed);
         if (_proposed is not null)
             return null;

@@ -143,6 +143,8 @@ public sealed partial class Voter
         var current = _state.Limits.GetValueOrDefault(_options.Self);
         var isLong = reliance > LeaseTerms.UnrecordedReliance && _board.Partitions.Any();
         var needed = _options.Application with { Reliance = isLong ? reliance : TimeSpan.Zero };
+        if (_state.StageOf(_options.Self) == MemberStage.Removed && !Mutant.KeepDeletedLimits)
+            needed = default;
         _limits ??= new LimitRecorder(current, _now);
         if (_limits.Review(needed, current, _now) is { } limits)
             Propose(Recording, new Change.RecordLimits(_options.Self, limits), default, ReadPatience);

@@ -53,5 +53,14 @@ public sealed class LeaseTermsTests
         Assert.Equal(Relies(0), recorder.Usable);
     }
 
+    [Fact]
+    public void A_limit_that_the_register_has_deleted_is_unusable_until_it_is_recorded_again()
+    {
+        var recorder = new LimitRecorder(Relies(600), At(0));
+
+        Assert.Equal(Relies(600), recorder.Review(Relies(400), current: default, At(10)));
+        Assert.Equal(default, recorder.Usable);
+    }
+
     private static NodeLimits Relies(int milliseconds) => new(Ms(milliseconds), default, default);
 }

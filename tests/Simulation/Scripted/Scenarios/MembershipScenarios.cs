@@ -110,6 +110,37 @@ internal static class MembershipScenarios
             }
         );
 
+    /// <summary>Without its record, a successor would not wait for its service to stop. Only mixed settings run a service.</summary>
+    public static ScriptedScenario A_removed_node_restarts_and_is_added_again =>
+        new(
+            FiveNodes with
+            {
+                MixesSettings = true,
+            },
+            c =>
+            {
+                var profile = c.A.Process!.Profile;
+                c.Commit(c.B, new Change.ChangeMembers(null, c.A.Name));
+                c.Until(() => c.State.StageOf(c.A.Name) == MemberStage.Removed);
+                c.RunFor(Ms(200));
+                c.A.IsSwitchedOff = false;
+
+                // With slow heartbeats it would record all its limits again, for the sake of its long lease.
+                do c.Restart(c.A);
+                while (c.A.Process!.Settings.Lease.Interval > Ms(100));
+                c.Until(() => c.A.Process!.State?.Version == c.State.Version);
+                c.RunFor(Ms(3_000));
+
+                c.Commit(c.B, new Change.ChangeMembers((c.A.Name, profile), null));
+                c.Until(() => c.IsInSync(c.A) && !c.A.Process!.Board.LimitsArePending);
+                var needed = Nodes.ServiceDriver.LimitsOf(c.A.Process!.Settings);
+                Expect(
+                    c.State.Limits.GetValueOrDefault(c.A.Name).Covers(needed),
+                    "the register records every limit in use"
+                );
+            }
+        );
+
     private static void ChangeVoters(Cluster c, Change change)
     {
         c.Commit(c.A, change);
