@@ -100,6 +100,8 @@ public sealed partial class Proposer(ProposerOptions options)
                 OnAnswered(answered.From, answered.Message, now, effects);
                 break;
             case ProposerInput.Learned learned:
+                if (_phase == Phase.BackingOff && learned.State.Version > _version)
+                    OnRivalFinished(now);
                 OnLearned(learned.State);
                 break;
             case ProposerInput.DeadlineReached:
@@ -223,13 +225,16 @@ public sealed partial class Proposer(ProposerOptions options)
         _phase = Phase.BackingOff;
         _recheck = false;
         _lostRounds++;
-        var place = 1 + Math.Max(0, _electorate.Voters.IndexOf(options.Self));
-        _deadline =
-            now
-            + (options.BackOff * (place * Math.Min(_lostRounds, 8)))
-            + (Allowance * (1 + (place * Math.Min(_lostRounds, 4))))
-            + (PhaseDelay(now) * (1 + place));
+        _deadline = now + Stagger + (PhaseDelay(now) * (1 + Place));
     }
+
+    /// <summary>Drops the part of the back-off that leaves the rival time for its syncs. With slow disks, the register would idle for seconds.</summary>
+    private void OnRivalFinished(Instant now) => _deadline = Instant.Earliest(_deadline, now + Stagger);
+
+    private int Place => 1 + Math.Max(0, _electorate.Voters.IndexOf(options.Self));
+
+    private TimeSpan Stagger =>
+        (options.BackOff * (Place * Math.Min(_lostRounds, 8))) + (Allowance * (1 + (Place * Math.Min(_lostRounds, 4))));
 
     private void OnDeadline(Instant now, ICollection<ProposerEffect> effects)
     {

@@ -83,6 +83,20 @@ public sealed class ProposerLatencyTests : ProposerStories
         Assert.InRange(NextDeadline!.Value - Now, Ms(120), Ms(240));
     }
 
+    [Fact]
+    public void A_proposer_that_has_lost_stops_waiting_for_the_disks_once_its_rival_has_committed()
+    {
+        Propose(Pause);
+        After(90);
+        Promised(round: 1);
+        Conflicts(A, 1, promised: 2);
+        Assert.True(NextDeadline - Now > Ms(160));
+
+        Step(new ProposerInput.Learned(Current with { Version = Current.Version + 1 }));
+
+        Assert.True(NextDeadline - Now < Ms(80));
+    }
+
     private ImmutableArray<ProposerEffect> Promised(long round, params HeldLease[] leases)
     {
         Promises(A, round, Current, 3, leases);
