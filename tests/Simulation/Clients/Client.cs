@@ -13,7 +13,9 @@ namespace Failover.Simulation.Clients;
 internal sealed partial class Client(World world, int number, SeededRandom random)
 {
     private const int Keys = 3;
-    private readonly TimeSpan _patience = TimeSpan.FromSeconds(2) + (world.Scenario.Latency * 8);
+
+    /// <summary>An attempt that is abandoned sooner could never succeed. A write may wait for the batch in flight, and then for its own.</summary>
+    private readonly TimeSpan _writeTakes = (world.Scenario.Latency * 4) + (world.Scenario.SyncTime * 2);
 
     private readonly string _name = $"client{number}";
     private readonly bool _hasSession = random.Below(5) != 0;
@@ -35,6 +37,8 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         public Position Since { get; init; }
         public bool MayHaveHappened { get; set; }
     }
+
+    private TimeSpan Patience => TimeSpan.FromSeconds(2) + (_writeTakes * 2);
 
     /// <summary>Under how many names it asks, at most.</summary>
     public int Names => _hasSession ? 1 : 1_000;
@@ -123,7 +127,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
     {
         if (Stopped)
             return;
-        if (world.Now - request.AskedAt > _patience)
+        if (world.Now - request.AskedAt > Patience)
         {
             GiveUp(request);
             return;
@@ -134,7 +138,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         request.MayHaveHappened |= request.Command is not null;
         world.SendFromClient(to, process => Arrive(process, request, attempt));
         world.After(
-            TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + (world.Scenario.Latency * 4),
+            TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + _writeTakes,
             () =>
             {
                 if (attempt == _attempt)
@@ -155,7 +159,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
                 );
             process.Tell(
                 new RouterInput.Submitted(
-                    new ClientErrand(request.Partition, request.Command, request.Key, _patience, End)
+                    new ClientErrand(request.Partition, request.Command, request.Key, Patience, End)
                 )
             );
             return;
