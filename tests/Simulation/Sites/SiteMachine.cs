@@ -38,6 +38,9 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     private StatusBoard _board = null!;
     private ChangeRecorder? _changes;
     private bool _isCopying;
+
+    /// <summary>The last step has released the lease, and the effects that precede the release are still being performed.</summary>
+    private bool _isReleasePending;
     private long _ids;
 
     public string Name => name;
@@ -69,7 +72,8 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     /// <summary>Whether an acknowledgement may leave this site now.</summary>
     public bool MayAcknowledge =>
         IsUp
-        && Replica is { Role: ReplicaRole.Primary or ReplicaRole.Draining, Released: false, View.Follows: false }
+        && Replica is { Role: ReplicaRole.Primary or ReplicaRole.Draining, View.Follows: false }
+        && (!Replica.Released || _isReleasePending)
         && _board.LeaseOf(P0).Current is { HeldUntil: { } until } lease
         && lease.Epoch == Replica.Epoch
         && until > Now;
@@ -278,6 +282,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     public void Stepped(List<ReplicaEffect> effects)
     {
+        _isReleasePending = effects.Exists(effect => effect is ReplicaEffect.ReleaseLease);
         Replica.InspectedApplied.Clear();
         _changes?.EndStep();
         if (Replica.InspectedMap.Time > 0 && (IsOlderRelease || Other.IsOlderRelease))
@@ -295,6 +300,9 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             case ReplicaEffect.Answer answer:
                 if (_requests.Remove(answer.Token, out var answered))
                     answered(answer.Outcome);
+                break;
+            case ReplicaEffect.ReleaseLease:
+                _isReleasePending = false;
                 break;
             case ReplicaEffect.Serving when Replica.View is { Follows: false }:
                 world.Promotions++;

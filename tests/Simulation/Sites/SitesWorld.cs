@@ -270,7 +270,7 @@ internal sealed partial class SitesWorld
         if (outcome is not RequestOutcome.Written { Result: CommandResult.Stored stored } written)
             return;
         if (!site.MayAcknowledge)
-            throw new Violation("only the active site acknowledges", $"{site.Name} at {Now}");
+            throw new Violation("only the active site acknowledges", $"{site} at {Now}");
         var term = SiteState.TermOf(written.Epoch);
         if (term < _newestTerm)
             throw new Violation("an older term is silent", $"{site.Name} in term {term} after {_newestTerm}");
