@@ -53,6 +53,9 @@ public sealed partial class Replica
                 follower.Removing = false;
             if (follower.Admission == Admission.Awaited && !IsPlaced(follower))
                 follower.Admission = Admission.None;
+            // A retried proposal to add it can commit after its removal, and no timeout applies to a replica whose data is gone.
+            if (follower is { InSync: true, Progress: Progress.Superseded })
+                Remove(follower, $"{follower.Id.Node} lost its data", effects);
         }
 
         foreach (var gone in _followers.Values.Where(IsObsolete).ToArray())

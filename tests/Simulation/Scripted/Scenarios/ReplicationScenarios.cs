@@ -96,6 +96,36 @@ internal static class ReplicationScenarios
             }
         );
 
+    /// <summary>The proposal to add it times out, and its retry commits after the proposal to remove it.</summary>
+    public static ScriptedScenario A_replica_is_added_after_its_node_has_lost_the_data =>
+        new(
+            ThreeNodes,
+            c =>
+            {
+                c.CrashStandby(c.B);
+                var lost = new ReplicaId(c.B.Name, c.B.Logs[0].Data);
+                var prepares = c.Messages.Hold(m => m.From == c.A && m.Body is RegisterMessage.Prepare);
+                var timeouts = c.Messages.Record(m =>
+                    m.Body is ReplicaInput.ProposalEnded { Change: Change.AddInSync }
+                );
+                c.Restart(c.B);
+                c.Until(() => prepares.HasMatched);
+
+                c.Crash(c.B);
+                c.World.Wipe(c.B);
+                var attaches = c.Messages.Record(m => m.Body is ReplicaMessage.Attach attach && attach.From != lost);
+                c.Restart(c.B);
+                c.Until(() => attaches.HasMatched);
+                c.Crash(c.B);
+                c.Until(() => timeouts.HasMatched);
+                prepares.Drop();
+                c.Until(() => c.View.Contains(lost));
+
+                var write = c.BeginWrite(c.A);
+                c.Within(Ms(5_000), "a replica without its data leaves the in-sync set", () => write.Succeeded);
+            }
+        );
+
     public static ScriptedScenario Every_acknowledgement_of_a_catch_up_arrives_twice =>
         new(
             ThreeNodes with
