@@ -44,10 +44,13 @@ public sealed partial class Voter
     /// replica that can take over. The delay keeps this read out of the way of an ordinary failover.
     /// </summary>
     private bool HasAbandonedState =>
-        _acceptor.State.State?.Version > _state?.Version
-        && _peers.TryGetValue(_acceptor.State.AcceptedAt.Proposer, out var proposer)
-        && proposer.Told is { Assessment.IsDown: true }
-        && !(_now - proposer.Health.LastHeartbeat < ReadPatience / 2);
+        _acceptor.State.State?.Version > _state?.Version && HasFailed(_acceptor.State.AcceptedAt.Proposer);
+
+    /// <summary>A peer that was removed from the formation is forgotten soon after it exits.</summary>
+    private bool HasFailed(NodeId proposer) =>
+        _peers.TryGetValue(proposer, out var peer)
+            ? peer.Told is { Assessment.IsDown: true } && !(_now - peer.Health.LastHeartbeat < ReadPatience / 2)
+            : proposer != _options.Self;
 
     private void Send(NodeId to, RegisterMessage message)
     {

@@ -141,6 +141,27 @@ internal static class MembershipScenarios
             }
         );
 
+    /// <summary>The voters forget it, and must still find out what became of its last proposal.</summary>
+    public static ScriptedScenario A_removed_node_exits_before_announcing_its_last_decision =>
+        new(
+            FiveNodes,
+            c =>
+            {
+                c.Commit(c.A, new Change.ChangeMembers(null, c.C.Name));
+                c.Until(() => c.State.StageOf(c.C.Name) == MemberStage.Removed);
+                c.RunFor(Ms(200));
+                c.C.IsSwitchedOff = false;
+                c.Restart(c.C);
+                c.Until(() => c.C.Process!.State?.Version == c.State.Version);
+
+                c.Messages.Hold(m => m.To == c.C && m.Body is RegisterMessage.Accepted);
+                Propose(c.C, new Change.SetPaused(true));
+                c.Until(() => c.State.Paused);
+                c.Crash(c.C);
+                c.Within(Ms(30_000), "every decision becomes known", () => c.A.Process!.State!.Paused);
+            }
+        );
+
     private static void ChangeVoters(Cluster c, Change change)
     {
         c.Commit(c.A, change);
