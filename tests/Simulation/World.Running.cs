@@ -107,7 +107,18 @@ internal sealed partial class World
         var start = Now;
         var acknowledged = _clients.ConvertAll(c => c.Acknowledged);
         var end = Now + _recovery + (Scenario.Latency * 200);
-        if (!RunUntil(end, () => IsWell() && _clients.Zip(acknowledged).All(c => c.First.Acknowledged > c.Second)))
+        IEnumerable<Client> Served() => _clients.Where((client, i) => client.Acknowledged > acknowledged[i]);
+        bool HasProgressed()
+        {
+            // In a session table that is too small, a fast client can evict a slow one before each of its requests.
+            if (Scenario.SessionCapacity < Names && Now > start + ((end - start) / 2))
+                Served().ToList().ForEach(client => client.IsPaused = true);
+            return IsWell() && Served().Count() == _clients.Count;
+        }
+
+        var hasProgressed = RunUntil(end, HasProgressed);
+        _clients.ForEach(client => client.IsPaused = false);
+        if (!hasProgressed)
             throw new Violation(
                 "progress after healing",
                 $"not well after {(end - start).TotalSeconds:0} s: {WhatIsWrong()}; {Votes}"

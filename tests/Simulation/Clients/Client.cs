@@ -45,6 +45,9 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
 
     public int Acknowledged { get; private set; }
 
+    /// <summary>It begins no new request meanwhile.</summary>
+    public bool IsPaused { get; set; }
+
     private bool Stopped { get; set; }
 
     /// <summary>Asks nothing more. Requests under way may still happen.</summary>
@@ -62,6 +65,12 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
     {
         if (Stopped)
             return;
+        if (IsPaused)
+        {
+            world.After(_thinks, AskNext);
+            return;
+        }
+
         var partition = new PartitionId(random.Below(world.Scenario.Partitions));
         var key = KeyOf(partition, random.Below(Keys));
         _lastRequest++;
