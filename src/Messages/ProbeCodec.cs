@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -193,6 +194,7 @@ public static class ProbeCodec
             WasStopped = report.WasStopped,
             NoVotes = report.HasNoVotes,
             SyncTicks = report.SyncTime.Ticks,
+            DataLimit = report.DataLimit,
             Profile = MemberCodec.ToWire(report.Profile),
             InCluster = report.HasCluster,
             Settings = { report.Settings },
@@ -215,6 +217,10 @@ public static class ProbeCodec
                 WriteTicks = figures.WriteTime.Ticks,
                 Data = figures.Data,
                 MaxData = figures.MaxData,
+                MemoryKib =
+                {
+                    (figures.Memory ?? []).SelectMany(share => new[] { share.Used >> 10, share.Limit >> 10 }),
+                },
             };
         foreach (var replica in report.Replicas)
             wire.Replicas.Add(ToWire(replica));
@@ -237,6 +243,7 @@ public static class ProbeCodec
             WasStopped = wire.WasStopped,
             HasNoVotes = wire.NoVotes,
             SyncTime = new TimeSpan(wire.SyncTicks),
+            DataLimit = wire.DataLimit,
             Profile = MemberCodec.FromWire(wire.Profile),
             HasCluster = wire.InCluster,
             Settings = wire.Settings.ToImmutableSortedDictionary(),
@@ -247,8 +254,22 @@ public static class ProbeCodec
                 : null,
             Figures = wire.Figures is { } figures
                 ? new NodeFigures(figures.Writes, new TimeSpan(figures.WriteTicks), figures.Data, figures.MaxData)
+                {
+                    Memory = SharesOf(figures.MemoryKib),
+                }
                 : null,
         };
+
+    /// <summary>Shares that a later release has added are ignored.</summary>
+    private static MemoryShare[]? SharesOf(Google.Protobuf.Collections.RepeatedField<long> kib) =>
+        kib.Count == 0
+            ? null
+            :
+            [
+                .. Enum.GetValues<MemoryUse>()
+                    .Take(kib.Count / 2)
+                    .Select((use, i) => new MemoryShare(use, kib[2 * i] << 10, kib[(2 * i) + 1] << 10)),
+            ];
 
     private static ReplicaReportPb ToWire(ReplicaReport report)
     {
@@ -264,6 +285,7 @@ public static class ProbeCodec
             IdleTicks = report.Idle.Ticks,
             Unconfirmed = report.IsUnconfirmed,
             Obstacle = (int)report.Obstacle,
+            Size = report.Size,
         };
         if (report.Trouble is { } trouble)
             wire.Trouble = trouble;
@@ -285,5 +307,6 @@ public static class ProbeCodec
         {
             IsUnconfirmed = wire.Unconfirmed,
             Obstacle = (Obstacle)wire.Obstacle,
+            Size = wire.Size,
         };
 }

@@ -48,6 +48,7 @@ internal static class ReplicaCodec
                     Epochs = { CommandCodec.ToWire(m.Epochs) },
                     Last = CommandCodec.ToWire(m.Last),
                     TakesParts = m.TakesParts,
+                    TakesSessionParts = m.TakesSessionParts,
                     Run = m.Run.Value,
                 };
                 break;
@@ -144,6 +145,7 @@ internal static class ReplicaCodec
             )
             {
                 TakesParts = wire.Attach.TakesParts,
+                TakesSessionParts = wire.Attach.TakesSessionParts,
                 Run = new(wire.Attach.Run),
             },
             ReplicaEnvelopePb.MessageOneofCase.Fenced => new ReplicaMessage.Fenced(

@@ -12,7 +12,7 @@ using var asked = new CancellationTokenSource();
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
 
-// Exit codes: 0 stopped as asked, or left the cluster as it was told · 1 could not run · 2 bad usage or settings.
+// Exit codes: 0 stopped as asked, or left the cluster as it was told · 1 could not run · 2 bad usage or settings · 3 too little memory.
 try
 {
     var commandLine = CommandLine.Parse(args);
@@ -36,6 +36,11 @@ catch (SettingsException wrong)
 {
     Console.Error.WriteLine($"error: {wrong.Message}");
     return 2;
+}
+catch (InsufficientMemoryException small)
+{
+    Console.Error.WriteLine($"error: {small.Message}");
+    return 3;
 }
 catch (OperationCanceledException)
 {

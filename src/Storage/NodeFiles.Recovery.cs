@@ -1,3 +1,4 @@
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 
 namespace Failover.Storage;
@@ -62,58 +63,50 @@ internal sealed partial class NodeFiles
     {
         var catalog = OpenCatalog(disk, layout);
         var slots = catalog.Entries.ToDictionary(e => e.Partition, e => new Slot(e));
-        var replays = new Dictionary<DataId, (Slot Slot, ReplicaReplay Replay)>();
-        var damaged = new List<(Slot Slot, StorageProblem Problem)>();
-        foreach (var slot in slots.Values.Where(s => s.Entry.Kind == ReplicaKind.Shared))
-        {
-            try
-            {
-                var replay = ReadBase(disk, layout, slot.Entry);
-                replays[slot.Entry.Id] = (slot, replay);
-                slot.Bytes = replay.Bytes;
-                slot.SnapshotBytes = slot.Entry.Snapshot > 0 ? disk.LengthOf(layout.Snapshot(slot.Entry)) : 0;
-            }
-            catch (CorruptFileException damage)
-            {
-                damaged.Add((slot, damage.Problem));
-            }
-        }
-
+        CatalogEntry[] shared = [.. catalog.Entries.Where(e => e.Kind == ReplicaKind.Shared)];
+        var progress = options.Loading;
+        progress?.Expect(
+            disk.List(layout.Store, SnapshotFile.Extension)
+                .Concat(disk.List(layout.Store, LogSegment.Extension))
+                .Sum(disk.LengthOf)
+        );
+        var replay = new SharedReplay(
+            shared,
+            (entry, memory) => ReadBase(disk, layout, entry, memory, progress),
+            progress
+        );
         var log = new LogReader(disk, layout.Store, FileFormat.Newest, catalog.Log, catalog.FirstSegment);
-        log.Recover(Replay);
+        log.Recover(replay.Read);
         if ((log.Segments.LastOrDefault()?.FirstFrame ?? 0) < catalog.LastSegment)
             throw new CorruptFileException(LogSegment.PathIn(layout.Store, catalog.LastSegment), 0, "is missing");
         if (catalog.Entries.Any(e => e.FirstFrame > log.NextFrame + 1))
             throw new CorruptFileException(layout.Store, 0, $"frame {log.NextFrame} and later ones are missing");
 
         var files = new NodeFiles(disk, layout, options, log, slots);
-        foreach (var (slot, replay) in replays.Values)
+        foreach (var replica in replay.Finish())
         {
-            slot.Found = replay.Result();
-            // The last frame was damaged after a snapshot had covered it. Its number is used again.
-            files._mustSave |= slot.Entry.FirstFrame > log.NextFrame;
-            slot.Entry = slot.Entry with { FirstFrame = Math.Min(slot.Entry.FirstFrame, log.NextFrame) };
+            if (replica.Damage is { } problem)
+                files.SetAside(replica.Entry, catalog.FirstSegment, problem);
+            else if (replica.Replay is { } read)
+                files.Adopt(slots[replica.Entry.Partition], read, replica.Frames);
         }
-        foreach (var (slot, problem) in damaged)
-            files.SetAside(slot.Entry, catalog.FirstSegment, problem);
-        return files;
 
-        void Replay(LogSection section)
+        return files;
+    }
+
+    private void Adopt(Slot slot, ReplicaReplay replay, (long First, long Last)? frames)
+    {
+        (slot.Found, slot.Bytes) = (replay.Result(), replay.Bytes);
+        slot.SnapshotBytes = slot.Entry.Snapshot > 0 ? _disk.LengthOf(_layout.Snapshot(slot.Entry)) : 0;
+        if (frames is var (first, last))
         {
-            if (!replays.TryGetValue(section.Replica, out var replica) || section.Frame < replica.Slot.Entry.FirstFrame)
-                return;
-            try
-            {
-                // A copy, or a few entries of each replica would keep every segment in memory.
-                replica.Replay.Read(section with { Records = section.Records.ToArray() });
-                replica.Slot.Wrote(section.Frame, section.Records.Length);
-            }
-            catch (CorruptFileException damage)
-            {
-                replays.Remove(section.Replica);
-                damaged.Add((replica.Slot, damage.Problem));
-            }
+            slot.Wrote(first, bytes: 0);
+            slot.Wrote(last, bytes: 0);
         }
+
+        // The last frame was damaged after a snapshot had covered it. Its number is used again.
+        _mustSave |= slot.Entry.FirstFrame > _log.NextFrame;
+        slot.Entry = slot.Entry with { FirstFrame = Math.Min(slot.Entry.FirstFrame, _log.NextFrame) };
     }
 
     private static Catalog OpenCatalog(IDisk disk, StoreLayout layout)
@@ -131,17 +124,23 @@ internal sealed partial class NodeFiles
     }
 
     /// <summary>Reads what the replica's sections of the shared log continue.</summary>
-    private static ReplicaReplay ReadBase(IDisk disk, StoreLayout layout, CatalogEntry entry)
+    private static ReplicaReplay ReadBase(
+        IDisk disk,
+        StoreLayout layout,
+        CatalogEntry entry,
+        MemoryAccount? memory = null,
+        LoadProgress? progress = null
+    )
     {
         try
         {
             if (entry.PrivateEnd > 0)
                 return PartitionFiles.Read(disk, layout.Retired(entry), entry.PrivateEnd);
             if (entry.Snapshot == 0)
-                return new ReplicaReplay(entry.Id, Snapshot.Empty);
-            var file = SnapshotFile.Read(disk, layout.Snapshot(entry));
+                return new ReplicaReplay(entry.Id, Snapshot.Empty, memory);
+            var file = SnapshotFile.Read(disk, layout.Snapshot(entry), progress);
             return file.Data == entry.Id
-                ? new ReplicaReplay(entry.Id, file.Snapshot)
+                ? new ReplicaReplay(entry.Id, file.Snapshot, memory)
                 : throw new CorruptFileException(layout.Snapshot(entry), 0, "belongs to another replica");
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)

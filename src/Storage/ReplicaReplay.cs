@@ -1,11 +1,15 @@
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
 /// <summary>Rebuilds one replica from its snapshot and its sections of a log.</summary>
-internal sealed class ReplicaReplay(DataId data, Snapshot snapshot)
+internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccount? memory = null)
 {
-    private readonly Replay _replay = new(snapshot, ReplicaOptions.UsualSessionCapacity);
+    private readonly Replay _replay = new(snapshot, ReplicaOptions.UsualSessionCapacity) { Memory = memory };
+
+    /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>
+    private readonly Position _start = snapshot.At;
 
     /// <summary>The length of all records read.</summary>
     public long Bytes { get; private set; }
@@ -30,7 +34,7 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot)
             var entry = TakeEntry(path, ref rest);
             section.Segment.Contains(entry.Sequence);
             // An entry of an older epoch was truncated before the snapshot was taken; the mark follows later.
-            if (entry.Sequence <= snapshot.At.Sequence || entry.Position.Epoch < snapshot.At.Epoch)
+            if (entry.Sequence <= _start.Sequence || entry.Position.Epoch < _start.Epoch)
                 continue;
             var expected = _replay.Last.Sequence + 1;
             if (entry.Sequence != expected)

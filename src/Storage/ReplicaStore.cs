@@ -50,6 +50,9 @@ internal sealed class ReplicaStore(NodeStore node, StoreSession session, Recover
         node.Enqueue(new(session, ImmutableCollectionsMarshal.AsArray(entries)!, Tail, committed));
     }
 
+    /// <summary>Releases the memory of committed entries, which the next append would do otherwise.</summary>
+    public void Commit(long sequence) => _tail.Commit(sequence);
+
     /// <summary>Discards the entries after <paramref name="sequence"/>.</summary>
     /// <exception cref="ArgumentOutOfRangeException">Some of them are committed.</exception>
     public void TruncateAfter(long sequence)

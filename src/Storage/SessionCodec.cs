@@ -10,6 +10,7 @@ internal static class SessionCodec
     public static void Write(BinaryWriter writer, ImmutableArray<SessionRecord> sessions, Action flush)
     {
         var scratch = new PackedBuffer();
+        sessions = ForgottenSessions.Expand(sessions, ReplicaOptions.UsualSessionCapacity);
         writer.Write(sessions.Length);
         foreach (var session in sessions)
         {
@@ -36,13 +37,15 @@ internal static class SessionCodec
         using var reader = new BinaryReader(new MemoryStream(bytes));
         return
         [
-            .. reader.ReadList(r => new SessionRecord(
-                r.ReadText(),
-                r.Read7BitEncodedInt64(),
-                r.ReadPosition(),
-                [.. r.ReadList(ReadAnswer)],
-                r.ReadPosition()
-            )),
+            .. ForgottenSessions.Collapse(
+                reader.ReadList(r => new SessionRecord(
+                    r.ReadText(),
+                    r.Read7BitEncodedInt64(),
+                    r.ReadPosition(),
+                    [.. r.ReadList(ReadAnswer)],
+                    r.ReadPosition()
+                ))
+            ),
         ];
 
         SessionAnswer ReadAnswer(BinaryReader from)
@@ -51,6 +54,9 @@ internal static class SessionCodec
             var rest = new PackedReader(bytes.AsMemory((int)from.BaseStream.Position));
             var result = ResultCodec.Read(ref rest);
             from.BaseStream.Position += rest.At;
+            // A slice would keep all sessions of the file alive.
+            if (result is CommandResult.Reply reply)
+                result = new CommandResult.Reply(new Bytes(reply.Bytes.Span.ToArray()));
             return new SessionAnswer(request, fingerprint, result);
         }
     }

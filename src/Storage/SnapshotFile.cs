@@ -87,7 +87,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
 
     /// <exception cref="CorruptFileException">The checksum does not match.</exception>
     /// <exception cref="UnknownFormatException">A later release wrote it.</exception>
-    public static SnapshotFile Read(IDisk disk, string path)
+    public static SnapshotFile Read(IDisk disk, string path, LoadProgress? progress = null)
     {
         using var file = new BufferedStream(disk.OpenRead(path), ChunkBytes);
         using var reader = new BinaryReader(file);
@@ -103,7 +103,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
                         .ReadList(r => r.ReadPosition())
                         .Select(start => new EpochStart(start.Epoch, start.Sequence)),
                 ],
-                isLegacy ? Format3Codec.ReadMap(reader) : ReadMap(reader),
+                isLegacy ? Format3Codec.ReadMap(reader) : ReadMap(reader, progress),
                 SessionCodec.Read(reader.ReadExactly(file.Length - file.Position))
             );
             return new SnapshotFile(data, firstFrame, snapshot);
@@ -149,7 +149,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         writer.Write(0);
     }
 
-    private static StoredMap ReadMap(BinaryReader reader)
+    private static StoredMap ReadMap(BinaryReader reader, LoadProgress? progress)
     {
         var (map, buffer) = (new StoredMap(), new PackedBuffer());
         while (reader.ReadInt32() is > 0 and var length)
@@ -157,6 +157,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
             var chunk = buffer.GetMemory(length)[..length];
             reader.BaseStream.ReadExactly(chunk.Span);
             MapCodec.Load(map, chunk);
+            progress?.Advance(length);
         }
         return map;
     }

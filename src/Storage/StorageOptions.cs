@@ -7,4 +7,8 @@ namespace Failover.Storage;
 /// A replica that needs more than this much of the shared log is checkpointed, so that old segments can be deleted.
 /// Replicas with large snapshots may need more: see <see cref="NodeFiles.TakeLaggards"/>.
 /// </param>
-internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupBytes = 1 << 20, long LogBytes = 128 << 20);
+internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupBytes = 1 << 20, long LogBytes = 128 << 20)
+{
+    /// <summary>Follows the recovery at start-up, and limits its memory.</summary>
+    public LoadProgress? Loading { get; init; }
+}

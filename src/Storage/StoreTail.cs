@@ -31,8 +31,10 @@ internal sealed class StoreTail
             before = entry.Position;
         }
         _entries.AddRange(entries.AsSpan());
-        DropThrough(Math.Min(committed, before.Sequence));
+        Commit(committed);
     }
+
+    public void Commit(long sequence) => DropThrough(Math.Min(sequence, Position.Sequence));
 
     /// <returns>Whether any entry follows <paramref name="sequence"/>.</returns>
     public bool TruncateAfter(long sequence)
@@ -67,5 +69,7 @@ internal sealed class StoreTail
         var count = (int)(sequence - _floor.Sequence);
         _floor = _entries[count - 1].Position;
         _entries.RemoveRange(0, count);
+        if (_entries.Count == 0 && _entries.Capacity > 256)
+            _entries.Capacity = 0;
     }
 }

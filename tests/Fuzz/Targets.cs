@@ -97,7 +97,10 @@ internal static class Targets
     public static StoredMap Execute(byte[] payload, bool isWellFormed)
     {
         var executor = new RedisExecutor(
-            new(KeyBytes: 256, ValueBytes: RequestLimit, BodyBytes: 1 << 16, MemoryBytes: 32 << 20)
+            new(KeyBytes: 256, ValueBytes: RequestLimit, BodyBytes: 1 << 16, Memory: new(new(32 << 20)))
+            {
+                ScriptTime = TimeSpan.FromSeconds(1),
+            }
         );
         var (map, keys, outcome) = (new StoredMap(), new Keyspace(), UnitOutcome.Done);
         for (var reader = new PackedReader(payload); !reader.IsAtEnd && (isWellFormed || outcome == UnitOutcome.Done); )

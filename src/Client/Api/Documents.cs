@@ -50,7 +50,8 @@ internal sealed record NodeDocument(
     bool Maintenance,
     string? Version,
     IReadOnlyList<ReplicaDocument> Replicas,
-    double? RoundTripMs = null
+    double? RoundTripMs = null,
+    IReadOnlyList<MemoryDocument>? Memory = null
 )
 {
     [JsonIgnore]
@@ -65,6 +66,8 @@ internal sealed record ReplicaDocument(
     PositionDocument? Position,
     long? Lag
 );
+
+internal sealed record MemoryDocument(string Share, long UsedBytes, long LimitBytes);
 
 internal sealed record PositionDocument(long Epoch, long Sequence);
 

@@ -18,12 +18,19 @@ internal static class ViewCommands
         var key = Symbols.Option<string?>("--key", "KEY", "print a key and each change to it as JSON lines");
         var prefix = Symbols.Option<string?>("--prefix", "TEXT", "like --key, for all keys with this prefix");
         var after = Symbols.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
+        var memory = Symbols.Flag("--memory", "show each node's memory budget and its use instead");
         var status = remote.View(
             "status",
             "Show each node's roles, reported and assigned state, epoch, position, lag and last heartbeat",
             "/cluster",
             documents => documents.ClusterDocument,
-            (cluster, _) => surroundings.Console.Write(StatusView.Of(cluster, surroundings.Console.Profile.Width))
+            (cluster, parsed) =>
+                surroundings.Console.Write(
+                    parsed.GetValue(memory)
+                        ? MemoryView.Of(cluster)
+                        : StatusView.Of(cluster, surroundings.Console.Profile.Width)
+                ),
+            memory
         );
         status.Aliases.Add("stat");
         return

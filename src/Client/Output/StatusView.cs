@@ -90,6 +90,7 @@ internal static class StatusView
                 ? ["protocol level 0 until `failover upgrade`"]
             : Array.Empty<string>(),
             .. roundTrips is [] ? Array.Empty<string>() : [$"round trip to {string.Join(", ", roundTrips)}"],
+            .. MemoryView.Summary(cluster),
             .. cluster.Paused ? ["automatic failover PAUSED"] : Array.Empty<string>(),
         ];
         return string.Join(" · ", parts);

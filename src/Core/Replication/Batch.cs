@@ -1,4 +1,5 @@
 using Failover.Core.Execution;
+using Failover.Core.Memory;
 using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
@@ -12,14 +13,27 @@ internal sealed class Batch
     /// <summary>A larger reply is not replicated: a retry learns only that the request may have been executed.</summary>
     private const int MaxLoggedReplyBytes = 2 << 20;
 
-    private readonly EntryWriter _writer = new();
+    [ThreadStatic]
+    private static Batch? _spare;
+
     private readonly PackedBuffer _replies = new();
     private Position _next;
     private long _wallOffset;
 
+    /// <summary>A replica supplies its own, because entries that share memory must leave the log together.</summary>
+    public EntryWriter Writer { get; set; } = new();
+
     public Keyspace Keys { get; } = new();
     public List<LogEntry> Entries { get; } = [];
     public long Bytes { get; private set; }
+
+    /// <summary>All replicas on a thread take turns with one batch, so that its buffers do not multiply with the partitions.</summary>
+    public static Batch Rent()
+    {
+        var batch = _spare ?? new();
+        _spare = null;
+        return batch;
+    }
 
     public void Open(StoredMap committed, long time, Position first, long wallOffset)
     {
@@ -32,7 +46,7 @@ internal sealed class Batch
     /// <param name="map">The committed map, or a copy of it.</param>
     public void Open(ReplicaContext context, StoredMap map, long time)
     {
-        var (clock, now, maxBytes) = (context.Data.Clock, context.Now, context.Options.MaxMapBytes);
+        var (clock, now) = (context.Data.Clock, context.Now);
         var current = clock.Read(map, now);
         Open(
             map,
@@ -41,7 +55,14 @@ internal sealed class Batch
             clock.WallOffset(map, current, now)
         );
         Keys.UnixOffset = clock.UnixOffset(map, current, now);
-        (Keys.MaxBytes, Keys.IsFull) = (maxBytes, map.Size >= maxBytes);
+        Keys.IsAbandoned = false;
+    }
+
+    /// <summary>Ends a <see cref="Rent"/>, and releases the map and the requests.</summary>
+    public void Return()
+    {
+        Open(StoredMap.Empty, 0, default, 0);
+        (Keys.Capacity, _spare) = (Capacity.Unlimited, this);
     }
 
     /// <returns>Null if the request must run on a worker thread.</returns>
@@ -55,8 +76,9 @@ internal sealed class Batch
         var result = MapCommands.Execute(command, Keys);
         if (Keys.Overflows)
         {
+            var refusal = new RequestOutcome.Refused(RefusalKind.Full, Keys.OverflowReason);
             Keys.Rollback(start);
-            return new RequestOutcome.Refused(RefusalKind.Full, Keys.FullReason);
+            return refusal;
         }
 
         if (!command.IsRead)
@@ -69,7 +91,7 @@ internal sealed class Batch
     {
         if (Entries.Count == 0 && _wallOffset != Keys.Committed.WallOffset)
             Keys.SetWallOffset(_wallOffset);
-        var entry = _writer.Write(
+        var entry = Writer.Write(
             _next,
             new Command.Effects(Keys.Now, Keys.Effects, result, fingerprint, continues),
             session
@@ -139,7 +161,7 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
     {
         var detached = new DetachedRequest(request, new Batch());
         detached.Batch.Open(context, context.Data.Map.Snapshot(), time);
-        detached.Batch.Keys.IsAbandoned = isAbandoned;
+        (detached.Batch.Keys.IsAbandoned, detached.Batch.Keys.Capacity) = (isAbandoned, context.Memory.Capacity);
         context.Emit(new ReplicaEffect.RunDetached(detached));
         return detached;
     }

@@ -308,16 +308,20 @@ public static class EntryCodec
 internal sealed class EntryWriter
 {
     /// <summary>The garbage collector would treat larger ones as if they stayed for ever.</summary>
-    private const int Piece = 32 * 1024;
+    public const int MaxPieceBytes = 32 * 1024;
 
     private byte[] _piece = [];
     private int _filled;
 
+    public int PieceBytes { get; set; } = MaxPieceBytes;
+
     public LogEntry Write(Position position, Command command, SessionStamp? session)
     {
         var most = MostOf(command, session);
+        if (most > PieceBytes)
+            return new LogEntry(position, command, session);
         if (_piece.Length - _filled < most)
-            (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(Math.Max(Piece, most)), 0);
+            (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(PieceBytes), 0);
         var length = Encode(_piece.AsSpan(_filled), position, command, session);
         _filled += length;
         return new LogEntry(position, _piece.AsMemory(_filled - length, length));

@@ -12,7 +12,6 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
 {
     private readonly ReplicaData _data = context.Data;
     private readonly PendingRequests _requests = primary.Requests;
-    private readonly Batch _batch = new();
 
     /// <summary>Executes a read without a step, if it needs no waiting.</summary>
     /// <returns>Null if it must be submitted as an input.</returns>
@@ -103,10 +102,12 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
 
     private RequestOutcome? Execute(Command read, long time, out bool dependsOnTime)
     {
-        _batch.Open(context, _data.Entries, time);
+        var batch = Batch.Rent();
+        batch.Open(context, _data.Entries, time);
         context.Executor?.BeginTurn();
-        var outcome = _batch.Run(read, session: null, context.Executor);
-        dependsOnTime = _batch.Keys.DependsOnTime;
+        var outcome = batch.Run(read, session: null, context.Executor);
+        dependsOnTime = batch.Keys.DependsOnTime;
+        batch.Return();
         return outcome;
     }
 }

@@ -68,7 +68,7 @@ internal sealed class PrimaryState
     public Obstacle Obstacle =>
         _context.Role != ReplicaRole.Primary || _context.View.Follows ? Obstacle.None
         : !HasEnoughInSync ? Obstacle.TooFewInSync
-        : _data.Map.Size >= _context.Options.MaxMapBytes ? Obstacle.Full
+        : _context.Memory.Capacity.IsFull ? Obstacle.Full
         : Obstacle.None;
 
     public Instant? StallsAt => _stall?.Since + _context.Timeouts.Stall;

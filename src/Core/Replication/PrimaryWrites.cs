@@ -9,7 +9,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
 
     private readonly ReplicaData _data = context.Data;
     private readonly PendingRequests _requests = primary.Requests;
-    private readonly Batch _batch = new();
+    private readonly EntryWriter _writer = new();
     private readonly CommandLogger _commands = new(context, primary);
     private readonly AbandonedRequests _abandoned = new();
 
@@ -117,7 +117,10 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         return true;
     }
 
-    /// <summary>The result of a slow request is discarded if it has expired or was abandoned meanwhile. The request stays queued.</summary>
+    /// <summary>
+    /// The result of a slow request is discarded if it has expired or was abandoned meanwhile, or if other partitions have
+    /// taken the memory that it needs. The request stays queued.
+    /// </summary>
     private DetachedRequest? TakeDetached()
     {
         if (Detached is not var (detached, _))
@@ -125,6 +128,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         Detached = null;
         var isOutdated =
             _requests.IsExpired(detached.Request)
+            || !context.Memory.Capacity.Admits(detached.Batch.Keys.BatchGrowth)
             || _abandoned.Contains(detached.Request) != detached.Batch.Keys.IsAbandoned;
         return isOutdated && !Mutant.KeepLateScript ? null : detached;
     }
@@ -141,11 +145,9 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             var reason = $"{context.View.InSync.Length} replicas are in sync, min-in-sync is {options.MinInSync}";
             context.Refuse(write.Token, RefusalKind.NotEnoughReplicas, reason);
         }
-        else if (!context.LogsEffects && write.Command.AddsData && _data.Map.Size >= options.MaxMapBytes)
+        else if (!context.LogsEffects && write.Command.AddsData && context.Memory.Capacity is { IsFull: true } full)
         {
-            var reason =
-                $"the data uses {_data.Map.Size >> 20} MiB of memory; the limit is {options.MaxMapBytes >> 20} MiB";
-            context.Refuse(write.Token, RefusalKind.Full, reason);
+            context.Refuse(write.Token, RefusalKind.Full, full.Reason);
         }
         else
         {
@@ -167,33 +169,36 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         if (map.Time == 0 && !clock.IsSynchronized)
             clock.Lead(context.Epoch, map, context.Now);
         var time = clock.Read(map, context.Now);
-        _batch.Open(context, map, time);
-        var slow = ExecuteQueued();
+        var batch = Batch.Rent();
+        batch.Open(context, map, time);
+        _writer.PieceBytes = (int)Math.Min(EntryWriter.MaxPieceBytes, context.Memory.RetainedLogBytes / 4);
+        (batch.Writer, batch.Keys.Capacity) = (_writer, context.Memory.Capacity);
+        var slow = ExecuteQueued(batch);
         while (_duplicates.TryDequeue(out var duplicate))
             _requests.Writes.Enqueue(duplicate);
 
         // A slow request runs once the log is committed. Expiries wait for it, or a steady stream of them would starve it.
-        if (slow is not null && (_batch.Entries.Count == 0 || Mutant.DetachEarly))
+        if (slow is not null && (batch.Entries.Count == 0 || Mutant.DetachEarly))
         {
             Detached = (DetachedRequest.Start(context, slow, time, _abandoned.Contains(slow)), false);
         }
         else
         {
             if (expires)
-                DeleteExpired(_batch);
-            if (needsStamp && _batch.Entries.Count == 0)
-                _batch.Log(CommandResult.None.Instance);
+                DeleteExpired(batch);
+            if (needsStamp && batch.Entries.Count == 0)
+                batch.Log(CommandResult.None.Instance);
         }
 
-        Append(_batch);
-        _batch.Keys.Open(StoredMap.Empty, 0);
+        Append(batch);
+        batch.Return();
+        _inBatch.Clear();
     }
 
     /// <returns>The request that ended the batch because it is too slow for the event loop.</returns>
-    private ReplicaInput.Write? ExecuteQueued()
+    private ReplicaInput.Write? ExecuteQueued(Batch batch)
     {
         var (executor, options, queue) = (context.Executor, context.Options, _requests.Writes);
-        _inBatch.Clear();
         executor?.BeginTurn();
         while (MayExecute && queue.TryPeek(out var write))
         {
@@ -214,17 +219,17 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
                 }
             }
 
-            var first = _batch.Entries.Count;
-            _batch.Keys.IsAbandoned = _abandoned.Contains(write);
+            var first = batch.Entries.Count;
+            batch.Keys.IsAbandoned = _abandoned.Contains(write);
             var outcome = known is null
-                ? _batch.Run(write.Command, write.Session, executor)
+                ? batch.Run(write.Command, write.Session, executor)
                 : new RequestOutcome.Written(known, context.Epoch);
             if (outcome is null)
                 return write;
-            HoldReply(queue.Dequeue(), outcome, _batch, first);
+            HoldReply(queue.Dequeue(), outcome, batch, first);
             if (
-                _batch.Entries.Count >= options.BatchEntries
-                || _batch.Bytes >= options.BatchBytes
+                batch.Entries.Count >= options.BatchEntries
+                || batch.Bytes >= options.BatchBytes
                 || executor?.IsTurnOver == true
             )
                 break;
@@ -257,6 +262,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         if (batch.Entries.Count > 0)
         {
             context.Append([.. batch.Entries]);
+            context.Memory.OnAppended(batch.Keys.BatchGrowth.Total);
             primary.Replicator.SendToAll();
         }
 

@@ -1,3 +1,4 @@
+using Failover.Core.Memory;
 using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
@@ -10,12 +11,18 @@ public sealed class Replay(Snapshot from, int sessionCapacity)
 {
     /// <summary>For replicas that lack a little, and for another site.</summary>
     private const int KeptEntries = 50_000;
-    private const long KeptBytes = 8 << 20;
+    private const long MaxKeptBytes = 16 << 20;
 
     private readonly ReplicatedLog _log = new(from.At, from.Epochs);
     private readonly ReplicatedMap _map = new(from.Entries, now: null);
     private readonly SessionTable _sessions = new(sessionCapacity, from.Sessions);
+
+    /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>
+    private readonly long _first = from.At.Sequence;
     private long _commit = from.At.Sequence;
+
+    /// <summary>Limits the entries and sessions that are kept, together with those of the node's other replicas.</summary>
+    internal MemoryAccount? Memory { get; init; }
 
     /// <summary>The last entry read.</summary>
     public Position Last => _log.Last;
@@ -49,7 +56,7 @@ public sealed class Replay(Snapshot from, int sessionCapacity)
     /// <returns>False if something committed would have to go.</returns>
     public bool TruncateAfter(long sequence)
     {
-        var last = Math.Max(sequence, from.At.Sequence);
+        var last = Math.Max(sequence, _first);
         if (last < _commit)
             return false;
         if (last < _log.Last.Sequence)
@@ -62,7 +69,14 @@ public sealed class Replay(Snapshot from, int sessionCapacity)
     {
         while (_commit < sequence)
             _sessions.Apply(_log[++_commit], _map);
-        if (_commit > _log.Start.Sequence + (2 * KeptEntries) || _log.Bytes > 2 * KeptBytes)
-            _log.DropThrough(Math.Max((_log.Start.Sequence + _commit) / 2, _commit - KeptEntries));
+        if (_commit > _log.Start.Sequence + (2 * KeptEntries))
+            _log.DropThrough(_commit - KeptEntries);
+        _log.Shrink(Math.Min(MaxKeptBytes, Memory?.AllowanceOf(MemoryUse.Log) ?? long.MaxValue), _commit);
+        if (Memory is null)
+            return;
+        if (_map.Entries.Time > 0)
+            _sessions.Trim(Memory.AllowanceOf(MemoryUse.Sessions));
+        Memory.Set(MemoryUse.Log, _log.Bytes);
+        Memory.Set(MemoryUse.Sessions, _sessions.Size);
     }
 }

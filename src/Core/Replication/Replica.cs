@@ -46,6 +46,7 @@ public sealed class Replica
         _handover = new Handover(_context);
         _sites = new SiteReplication(_context);
         _roles = new ReplicaRoles(_context, _handover, _sites);
+        Memory.Report(default);
     }
 
     public ReplicaRole Role => _context.Role;
@@ -93,6 +94,7 @@ public sealed class Replica
     internal ReplicaTimeouts Timeouts => _context.Timeouts;
 
     internal ReplicaData Data => _data;
+    internal ReplicaMemory Memory => _context.Memory;
 
     internal PrimaryState? Primary => _roles.Primary;
 
@@ -149,6 +151,7 @@ public sealed class Replica
         new(_context.Options.Partition, Self, Role, Epoch, Last, Commit, Released, Trouble, now)
         {
             IsUnconfirmed = IsUnconfirmed,
+            Size = Size,
             Obstacle = Primary?.Obstacle ?? Obstacle.None,
             StallsAt = Primary?.StallsAt,
         };
@@ -166,10 +169,6 @@ public sealed class Replica
     internal RequestOutcome? TryRead(Command read, Instant now) =>
         Primary?.Reads.TryRead(read, _leaseSlot.Current, now);
 
-    /// <summary>Changes its share of the node's memory.</summary>
-    internal void LimitMemory(long mapBytes, long logBytes) =>
-        _context.Options = _context.Options with { MaxMapBytes = mapBytes, RetainedBytes = logBytes };
-
     public void Step(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects)
     {
         _context.BeginStep(now, effects);
@@ -177,6 +176,10 @@ public sealed class Replica
         Handle(input);
         if (Primary is { } primary)
             FinishStep(primary);
+
+        // A write is only queued.
+        if (input is not ReplicaInput.Write)
+            Memory.Report(Primary?.Replicator.SnapshotBytes ?? (_roles.Standby?.SnapshotBytes ?? 0, 0));
 
         Invariant.Holds(Commit <= Last.Sequence);
         Invariant.Holds(Commit >= _data.Log.Start.Sequence);
@@ -353,6 +356,7 @@ public sealed class Replica
 
     private void OnDeadline()
     {
+        Memory.TrimIdle(Primary?.Followers.UnneededThrough() ?? long.MaxValue);
         if (Primary is { } primary)
         {
             primary.OnDeadline();

@@ -12,10 +12,11 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data)
     private ICollection<ReplicaEffect> _effects = [];
     private View? _view;
 
-    public ReplicaOptions Options { get; set; } = options;
+    public ReplicaOptions Options => options;
 
     public ReplicaTimeouts Timeouts { get; } = new(options);
 
+    public ReplicaMemory Memory => field ??= new(this);
     public ReplicaData Data => data;
 
     public ReplicatedLog Log => data.Log;
@@ -136,7 +137,7 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data)
     {
         var drivesClock = Role is ReplicaRole.Primary or ReplicaRole.Draining;
         data.Apply(Math.Min(through, data.Commit + Options.ApplyAtOnce), drivesClock, applied);
-        data.Compact(unneededThrough, Options.RetainedEntries, Options.RetainedBytes);
+        Memory.Trim(unneededThrough);
         if (data.Commit < through)
             ScheduleFlush();
     }

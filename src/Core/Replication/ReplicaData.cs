@@ -146,8 +146,7 @@ internal sealed partial class ReplicaData
         var droppable = Math.Min(Commit - retainedEntries, unneeded);
         if (droppable > Log.Start.Sequence + retainedEntries)
             Log.DropThrough(droppable);
-        else if (Log.Bytes > 2 * retainedBytes)
-            Log.DropThrough(Math.Min((Log.Start.Sequence + Commit) / 2, unneeded));
+        Log.Shrink(2 * retainedBytes, Commit, unneeded);
     }
 
     /// <returns>The last sequence whose key was prefetched.</returns>

@@ -53,6 +53,9 @@ public abstract record ReplicaMessage(Epoch Epoch)
         /// <summary>It reads <see cref="Part"/>; the first releases do not.</summary>
         public bool TakesParts { get; init; } = true;
 
+        /// <summary>It reads sessions from any <see cref="SnapshotPart"/>; 0.3.0 reads only those of the last one.</summary>
+        internal bool TakesSessionParts { get; init; } = true;
+
         /// <summary>The sender's process.</summary>
         internal Incarnation Run { get; init; }
 
@@ -73,7 +76,7 @@ public abstract record ReplicaMessage(Epoch Epoch)
     /// <summary>One part of the primary's map, for a replica whose log shares too little with the primary's.</summary>
     /// <param name="At">The position that the whole snapshot stands for.</param>
     /// <param name="Index">Parts count from 0.</param>
-    /// <param name="Final">The last part; it brings epochs and sessions along.</param>
+    /// <param name="Final">The last part, which has the epochs. The sessions follow the map, and end here.</param>
     public sealed record SnapshotPart(
         Epoch Epoch,
         Position At,

@@ -1,3 +1,5 @@
+using Failover.Core.Memory;
+
 namespace Failover.Core.Replication;
 
 public sealed record ReplicaOptions
@@ -54,6 +56,9 @@ public sealed record ReplicaOptions
 
     /// <summary>How much memory the map may take, roughly. From then on the primary refuses what would add to it.</summary>
     public long MaxMapBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Its part of the node's memory, which replaces <see cref="MaxMapBytes"/> and lowers <see cref="RetainedBytes"/>.</summary>
+    internal MemoryAccount? Memory { get; init; }
 
     /// <summary>Committed entries kept in memory for replicas that fall behind; older ones are replaced by the map itself.</summary>
     public int RetainedEntries { get; init; } = 50_000;

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Failover.Core.Replication;
 
 /// <summary>
@@ -134,14 +136,39 @@ internal sealed class ReplicatedLog
         }
 
         _dropped = keep;
-        if (_dropped > 4_096 && _dropped > _entries.Count / 2)
+        if (_dropped > _entries.Count / 2)
         {
             _entries.RemoveRange(0, _dropped);
             _dropped = 0;
+            if (_entries.Capacity > 64 + (8 * _entries.Count))
+                _entries.Capacity = 2 * _entries.Count;
         }
 
         if (_epochs.Count > EpochsKept)
             _epochs.RemoveRange(0, _epochs.Count - EpochsKept);
+    }
+
+    /// <summary>Drops the older half of the committed entries until the log fits.</summary>
+    /// <param name="unneededThrough">Later entries stay regardless.</param>
+    public void Shrink(long maxBytes, long commit, long unneededThrough = long.MaxValue)
+    {
+        var start = Start.Sequence;
+        while (_bytes > maxBytes && Start.Sequence < Math.Min(commit, unneededThrough))
+            DropThrough(Math.Clamp((Start.Sequence + commit) / 2, Start.Sequence + 1, unneededThrough));
+        if (Start.Sequence != start)
+            ReleaseMessage(maxBytes);
+    }
+
+    /// <summary>The oldest entries may be the rest of a large message, and would keep all of it alive.</summary>
+    private void ReleaseMessage(long maxBytes)
+    {
+        if (Count == 0 || ArrayOf(_entries[_dropped]) is not { } message || message.Length <= maxBytes)
+            return;
+        for (var i = _dropped; i < _entries.Count && _bytes <= maxBytes && ArrayOf(_entries[i]) == message; i++)
+            _entries[i] = new LogEntry(_entries[i].Position, _entries[i].Record.ToArray());
+
+        static byte[]? ArrayOf(LogEntry entry) =>
+            MemoryMarshal.TryGetArray(entry.Record, out var slice) ? slice.Array : null;
     }
 
     /// <summary>Holds nothing but what a snapshot stands for.</summary>

@@ -26,6 +26,22 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         }
     }
 
+    /// <summary>The size of the largest snapshot that is being sent, and of all parts in flight.</summary>
+    public (long Map, long Parts) SnapshotBytes
+    {
+        get
+        {
+            var (map, parts) = (0L, 0L);
+            foreach (var follower in followers)
+            {
+                if (follower.Snapshot is { } snapshot)
+                    (map, parts) = (Math.Max(map, snapshot.Size), parts + snapshot.CurrentBytes);
+            }
+
+            return (map, parts);
+        }
+    }
+
     private Instant Now => context.Now;
 
     public void SendToAll(bool confirm = false)
@@ -80,7 +96,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
 
         // The chunks that an earlier process received are gone.
         follower.Chunks = null;
-        follower.AcceptsChunks = attach.TakesParts;
+        (follower.AcceptsChunks, follower.AcceptsSessionParts) = (attach.TakesParts, attach.TakesSessionParts);
 
         // A delayed message from a replica whose data is gone.
         if (follower.Progress == Progress.Superseded)
@@ -214,7 +230,19 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
 
     private void SendSnapshot(Follower follower)
     {
-        var snapshot = follower.Snapshot ??= new(context.Epoch, _data.TakeSnapshot(), context.Options.BatchBytes);
+        // It keeps attaching until its turn comes. Commits must not wait for that.
+        if (follower is { Snapshot: null, Counts: false, IsAwaited: false } && !context.Memory.MayStartSnapshot)
+        {
+            follower.SentAt = Now;
+            return;
+        }
+
+        var snapshot = follower.Snapshot ??= new(
+            context.Epoch,
+            _data.TakeSnapshot(),
+            context.Options,
+            follower.AcceptsSessionParts
+        );
         context.Send(follower.Id.Node, snapshot.Current);
         follower.BytesInFlight = snapshot.CurrentBytes;
         follower.Await(Progress.Snapshot, snapshot.At.Sequence, Now);

@@ -3,18 +3,26 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The answers that clients may still ask for again. Replicated with the data: it changes only by applying entries,
-/// in log order, so every replica's table is the same.
+/// The results that clients may still ask for again. Applying entries in log order gives every replica the same table, except
+/// that each may <see cref="Trim"/> its own.
 /// </summary>
 /// <remarks>
-/// A forgotten client's request is not carried out again. A request that was carried out stands behind its
-/// <see cref="SessionStamp.Since"/>, and everything that was forgotten stands before the oldest session that is left: a
-/// request from before that may be a forgotten one and is refused, one from after it cannot be.
+/// A forgotten request is never executed again. An executed request's entry follows its <see cref="SessionStamp.Since"/>, and
+/// every evicted session was last used at or before <see cref="Forgotten"/>. So a request from before that position may be a
+/// forgotten one and is refused, and a later one is new.
 /// </remarks>
 internal sealed class SessionTable
 {
     /// <summary>Beyond this the oldest replies are dropped, and their retries learn only that they may have been executed.</summary>
     private const int MaxReplyBytes = 8 << 20;
+
+    /// <summary>The objects of a session and of an answer, with the spare capacity of their collections.</summary>
+    private const int SessionBytes = 400;
+    private const int AnswerBytes = 96;
+
+    /// <summary>The most recently used sessions and their newest answers stay whatever the limit: their requests are in flight.</summary>
+    private const int MinSessions = 8;
+    private const int MinAnswers = 256;
 
     private readonly int _capacity;
     private readonly Dictionary<Bytes, Session> _sessions = [];
@@ -23,9 +31,13 @@ internal sealed class SessionTable
     private readonly LinkedList<Bytes> _byLastUse = [];
 
     private long _replyBytes;
+    private long _overhead;
+
+    /// <summary>The last use of the newest session that <see cref="Trim"/> has evicted.</summary>
+    private Position _trimmed;
 
     /// <summary>The newest request's reply, while further entries may extend it.</summary>
-    private readonly PackedBuffer _openReply = new();
+    private readonly PackedBuffer _openReply = new(maxRetainedBytes: 4096);
     private long? _openRequest;
 
     public SessionTable(int capacity, ImmutableArray<SessionRecord> recovered)
@@ -33,6 +45,12 @@ internal sealed class SessionTable
         _capacity = capacity;
         foreach (var record in recovered.OrderBy(r => r.LastUsed))
         {
+            if (ForgottenSessions.IsMarker(record))
+            {
+                _trimmed = record.LastUsed;
+                continue;
+            }
+
             var session = new Session(_byLastUse.AddLast(record.Client))
             {
                 CompletedBelow = record.CompletedBelow,
@@ -41,7 +59,7 @@ internal sealed class SessionTable
             };
             foreach (var answer in record.Answers)
                 Store(session, answer);
-            _sessions.Add(record.Client, session);
+            Add(session);
         }
     }
 
@@ -57,6 +75,9 @@ internal sealed class SessionTable
         /// <summary>Few, and nearly always added at the end and dropped at the front: a tree would allocate for each.</summary>
         public readonly SortedList<long, SessionAnswer> Answers = [];
     }
+
+    /// <summary>Approximate memory use.</summary>
+    public long Size => _overhead + _replyBytes + _openReply.Length;
 
     /// <summary>Carries an entry out, unless its request was carried out before: then it only gets the first answer again.</summary>
     public CommandResult Apply(LogEntry entry, ReplicatedMap map)
@@ -116,14 +137,30 @@ internal sealed class SessionTable
         CloseReply();
         var session = Use(stamp.Client, position);
         Store(session, new SessionAnswer(stamp.Request, fingerprint, result));
-        if (stamp.CompletedBelow <= session.CompletedBelow)
+        Complete(session, stamp.CompletedBelow);
+    }
+
+    /// <summary>Forgets what a retry is least likely to need, until a quarter of the limit is free.</summary>
+    /// <remarks>Only for a log of effects, where the primary alone deduplicates. Forgetting then refuses a retry, and never repeats it.</remarks>
+    public void Trim(long maxBytes)
+    {
+        if (Size <= maxBytes)
             return;
-        session.CompletedBelow = stamp.CompletedBelow;
-        while (session.Answers.Count > 0 && session.Answers.GetKeyAtIndex(0) < session.CompletedBelow)
+        CloseReply();
+        var target = maxBytes / 4 * 3;
+        foreach (var client in _byLastUse.SkipLast(MinSessions).TakeWhile(_ => Size > target))
+            KeepNewest(_sessions[client], 1);
+        DropReplies(least: 1024, maxReplyBytes: target - _overhead);
+        while (Size > target && _sessions.Count > MinSessions)
         {
-            _replyBytes -= SizeOf(session.Answers.GetValueAtIndex(0));
-            session.Answers.RemoveAt(0);
+            _trimmed = _sessions[_byLastUse.First!.Value].LastUsed;
+            DropLeastRecent();
         }
+
+        foreach (var client in _byLastUse.TakeWhile(_ => Size > target))
+            KeepNewest(_sessions[client], MinAnswers);
+        if (_sessions.Capacity > 4 * _sessions.Count)
+            _sessions.TrimExcess();
     }
 
     public ImmutableArray<SessionRecord> Snapshot()
@@ -131,6 +168,9 @@ internal sealed class SessionTable
         CloseReply();
         return
         [
+            .. _sessions.Count < _capacity && _trimmed != Position.Zero
+                ? [ForgottenSessions.Marker(_trimmed)]
+                : ImmutableArray<SessionRecord>.Empty,
             .. _byLastUse.Select(client =>
             {
                 var session = _sessions[client];
@@ -145,9 +185,8 @@ internal sealed class SessionTable
         ];
     }
 
-    /// <summary>All that was ever dropped was last used before this: it is older than the oldest one that is left.</summary>
-    private Position Forgotten =>
-        _sessions.Count < _capacity ? Position.Zero : _sessions[_byLastUse.First!.Value].LastUsed;
+    /// <summary>No evicted session was used after this position. A full table evicts only sessions older than those it has.</summary>
+    private Position Forgotten => _sessions.Count < _capacity ? _trimmed : _sessions[_byLastUse.First!.Value].LastUsed;
 
     private static bool MayBeForgotten(SessionStamp stamp, Position floor) =>
         stamp.Since < floor && !Mutant.ForgetEviction;
@@ -167,7 +206,7 @@ internal sealed class SessionTable
             // An entry's is a part of something larger, which need not stay.
             client = new Bytes(client.Span.ToArray());
             session = new Session(_byLastUse.AddLast(client)) { Floor = floor };
-            _sessions.Add(client, session);
+            Add(session);
         }
 
         session.LastUsed = position;
@@ -178,8 +217,53 @@ internal sealed class SessionTable
 
     private void Store(Session session, SessionAnswer answer)
     {
+        _overhead -= (long)session.Answers.Count * AnswerBytes;
         session.Answers[answer.Request] = answer;
+        _overhead += (long)session.Answers.Count * AnswerBytes;
         _replyBytes += SizeOf(answer);
+    }
+
+    private void Add(Session session)
+    {
+        _sessions.Add(session.Place.Value, session);
+        _overhead += SessionBytes + session.Place.Value.Length;
+    }
+
+    private void Complete(Session session, long below)
+    {
+        if (below <= session.CompletedBelow)
+            return;
+        session.CompletedBelow = below;
+        while (session.Answers.Count > 0 && session.Answers.GetKeyAtIndex(0) < below)
+        {
+            (_replyBytes, _overhead) = (
+                _replyBytes - SizeOf(session.Answers.GetValueAtIndex(0)),
+                _overhead - AnswerBytes
+            );
+            session.Answers.RemoveAt(0);
+        }
+    }
+
+    private void KeepNewest(Session session, int answers)
+    {
+        var all = session.Answers;
+        if (all.Count <= answers)
+            return;
+
+        // Removing them one by one from the front would take quadratic time.
+        var kept = all.Values.Skip(all.Count - answers).ToArray();
+        DropAnswers(session);
+        session.CompletedBelow = Math.Max(session.CompletedBelow, kept[0].Request);
+        all.Capacity = answers;
+        foreach (var answer in kept)
+            Store(session, answer);
+    }
+
+    private void DropAnswers(Session session)
+    {
+        _replyBytes -= session.Answers.Values.Sum(answer => (long)SizeOf(answer));
+        _overhead -= (long)session.Answers.Count * AnswerBytes;
+        session.Answers.Clear();
     }
 
     private void Replace(Session session, int index, CommandResult result)
@@ -222,23 +306,28 @@ internal sealed class SessionTable
     {
         CloseReply();
         // Large ones first, so that a few bulk requests do not cost all other clients their retries.
-        foreach (var least in (int[])[1024, 1])
+        DropReplies(least: 1024, MaxReplyBytes / 4 * 3);
+        DropReplies(least: 1, MaxReplyBytes / 4 * 3);
+    }
+
+    private void DropReplies(int least, long maxReplyBytes)
+    {
+        foreach (var session in _byLastUse.Select(client => _sessions[client]))
         {
-            foreach (var session in _byLastUse.Select(client => _sessions[client]))
+            for (var i = 0; i < session.Answers.Count && _replyBytes > maxReplyBytes; i++)
             {
-                for (var i = 0; i < session.Answers.Count && _replyBytes > MaxReplyBytes / 4 * 3; i++)
-                {
-                    if (SizeOf(session.Answers.GetValueAtIndex(i)) >= least)
-                        Replace(session, i, CommandResult.SessionExpired.Instance);
-                }
+                if (SizeOf(session.Answers.GetValueAtIndex(i)) >= least)
+                    Replace(session, i, CommandResult.SessionExpired.Instance);
             }
         }
     }
 
     private void DropLeastRecent()
     {
-        _replyBytes -= _sessions[_byLastUse.First!.Value].Answers.Values.Sum(SizeOf);
-        _sessions.Remove(_byLastUse.First!.Value);
+        var client = _byLastUse.First!.Value;
+        DropAnswers(_sessions[client]);
+        _overhead -= SessionBytes + client.Length;
+        _sessions.Remove(client);
         _byLastUse.RemoveFirst();
     }
 }

@@ -19,12 +19,8 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
     private IncomingSnapshot? _snapshot;
     private IncomingChunks? _chunks;
 
-    private sealed class IncomingSnapshot(Position at)
-    {
-        public Position At => at;
-        public int NextIndex { get; set; }
-        public ReplicatedMap Map { get; } = new(StoredMap.Empty, null);
-    }
+    /// <summary>The size of the snapshot that it is receiving.</summary>
+    public long SnapshotBytes => _snapshot?.Size ?? 0;
 
     /// <summary>When to ask the primary again to bring this replica up to date. Each of its messages postpones that.</summary>
     public Instant? AttachAgainAt { get; private set; }
@@ -226,15 +222,14 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
         var isNext = part.Index == incoming.NextIndex;
         if (isNext)
         {
-            incoming.Map.Load(part.Entries);
-            MapCodec.Load(incoming.Map.Entries, part.Chunk.Memory);
-            incoming.NextIndex++;
+            incoming.Add(part);
+            context.Memory.RequireRoomForSnapshot(incoming.Size);
         }
 
         SendToPrimary(new ReplicaMessage.SnapshotAck(context.Epoch, Self, part.At, part.Index));
         if (!isNext || !part.Final)
             return;
-        var snapshot = new Snapshot(part.At, part.Epochs, incoming.Map.Snapshot(), part.Sessions);
+        var snapshot = incoming.Complete(part.Epochs);
         DivergedEntries.SetAside(context, snapshot);
         Restore(snapshot);
         AcknowledgeStored();

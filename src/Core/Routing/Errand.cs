@@ -93,13 +93,18 @@ public abstract record RoutedAnswer
     /// <summary>A map as it came. Putting it together takes the longer the larger it is, and is the asker's work.</summary>
     public sealed record Map(IReadOnlyList<ImmutableArray<KeyValuePair<Bytes, StoredValue>>> Parts) : RoutedAnswer
     {
-        internal IReadOnlyList<Bytes> Chunks { get; init; } = [];
+        internal Bytes[] Chunks { get; init; } = [];
 
+        /// <summary>Call it once: it releases each chunk, so that the map is not held twice.</summary>
         internal StoredMap Join()
         {
             var map = StoredMap.Empty.With(Parts.SelectMany(part => part));
-            foreach (var chunk in Chunks)
+            foreach (ref var chunk in Chunks.AsSpan())
+            {
                 MapCodec.Load(map, chunk.Memory);
+                chunk = default;
+            }
+
             return map;
         }
     }

@@ -190,15 +190,14 @@ public sealed class Router(
 
         errand.Asked = asked with { At = now };
         errand.Parts.Add(part);
-        if (part.IsLast)
-            End(
-                errand,
-                new RoutedAnswer.Map([.. errand.Parts.Select(p => p.Entries)])
-                {
-                    Chunks = [.. errand.Parts.Select(p => p.Chunk)],
-                },
-                effects
-            );
+        if (!part.IsLast)
+            return;
+        var map = new RoutedAnswer.Map([.. errand.Parts.Select(p => p.Entries)])
+        {
+            Chunks = [.. errand.Parts.Select(p => p.Chunk)],
+        };
+        errand.Parts.Clear();
+        End(errand, map, effects);
     }
 
     private void OnAnswered(RouterInput.Answered answered, Instant now, ICollection<RouterEffect> effects)

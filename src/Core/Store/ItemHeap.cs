@@ -20,6 +20,7 @@ internal sealed class ItemHeap
     private const int HeaderBytes = 24;
     private const int PageBits = 6;
     private const int PageMask = (1 << PageBits) - 1;
+    private const int DescriptorBytes = 40;
 
     private (Segment[] Segments, object? Owner)[] _pages = [];
 
@@ -53,6 +54,19 @@ internal sealed class ItemHeap
         public bool IsFreed { get; set; }
         public readonly int Length => HeaderBytes + KeyLength + ValueLength;
     }
+
+    public GarbageTolerance Tolerance { get; set; } = GarbageTolerance.Default;
+
+    /// <summary>The bytes of freed records in segments that are still in use.</summary>
+    public long Garbage => _garbage;
+
+    /// <summary>The size of the segment table, which does not shrink.</summary>
+    public long TableBytes => (long)_highest * DescriptorBytes;
+
+    /// <summary>Small for a small table, because a node may have thousands, each with a segment that is partly filled.</summary>
+    private int NextSegmentBytes => (int)Math.Clamp(Math.Max(_live + _garbage, Slack * 4) / 32, 256, SegmentBytes);
+
+    private long Slack => Math.Min(Tolerance.Slack, (4 * _live) + (2 * SegmentBytes));
 
     public ItemHeap Copy()
     {
@@ -142,9 +156,9 @@ internal sealed class ItemHeap
     /// <returns>The addresses of its records that may be live.</returns>
     public List<ItemAddress>? NextToCompact()
     {
-        if (_garbage <= (_live / 2) + Math.Min(4 << 20, (4 * _live) + (2 * SegmentBytes)))
+        if (_garbage <= (_live * Tolerance.Ratio) + Math.Max(Slack, 2 * NextSegmentBytes))
             return null;
-        var (victim, least) = (0, 2.0 / 3);
+        var (victim, least) = (0, 1 / (1 + Tolerance.Ratio));
         for (var tries = Math.Min(_highest, 128); tries > 0; tries--)
         {
             _hand = _hand < _highest ? _hand + 1 : 1;
@@ -180,7 +194,7 @@ internal sealed class ItemHeap
     private int TailFor(int length)
     {
         if (_tail == 0 || Get(_tail).Used + length > Get(_tail).Data?.Length)
-            _tail = Open(Math.Max(length, (int)Math.Clamp(_live + _garbage, 256, SegmentBytes)), null);
+            _tail = Open(Math.Max(1, NextSegmentBytes / length) * length, null);
         return _tail;
     }
 

@@ -26,6 +26,14 @@ internal sealed partial class KeyTable
         }
     }
 
+    /// <summary>Where the items are. The addresses stay valid in a copy that nobody writes.</summary>
+    public IEnumerable<ItemAddress> Addresses =>
+        LeavesFrom(0).SelectMany(leaf => leaf.Slots).Where(slot => !slot.IsEmpty).Select(slot => slot.At);
+
+    public Item ItemAt(ItemAddress at) => _heap.Read(at);
+
+    public ReadOnlySpan<byte> KeyAt(ItemAddress at) => _heap.KeyAt(at);
+
     /// <summary>
     /// Loads the slots and records of these hashes into the CPU cache. The misses of a tight loop overlap, while those of
     /// consecutive lookups do not, and would dominate a pipeline.

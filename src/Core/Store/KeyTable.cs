@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Failover.Core.Store;
 
 /// <summary>
@@ -10,6 +12,8 @@ internal sealed partial class KeyTable
     private const int Bits = 4;
     private const int TopShift = 32 - Bits;
     private const int MaxSlots = 512;
+    private const int MaxMergedKeys = 128;
+    private const int MaxIdleTableBytes = 1024;
 
     /// <summary>A slot holds its deadline in units of about 0.1 s, rounded down.</summary>
     private const int CoarseShift = 20;
@@ -17,8 +21,10 @@ internal sealed partial class KeyTable
     private ItemHeap _heap = new();
     private object _owner = new();
     private Node _root;
+    private long _itemBytes;
+    private long _indexBytes;
 
-    public KeyTable() => _root = new Node { Owner = _owner };
+    public KeyTable() => Reset();
 
     private readonly record struct Slot(uint Hash, uint CoarseDeadline, ItemAddress At)
     {
@@ -33,19 +39,12 @@ internal sealed partial class KeyTable
         public int Count;
         public long Earliest = long.MaxValue;
 
+        public long Bytes => 80 + (Children is null ? 16L * Slots.Length : 8 << Bits);
+
         public void Add(Slot slot)
         {
             if (++Count * 4 > Slots.Length * 3)
-            {
-                var old = Slots;
-                Slots = new Slot[old.Length * 2];
-                foreach (var other in old)
-                {
-                    if (!other.IsEmpty)
-                        Place(other);
-                }
-            }
-
+                Resize(Slots.Length * 2);
             Place(slot);
         }
 
@@ -59,13 +58,24 @@ internal sealed partial class KeyTable
                 Place(moved);
             }
 
-            if (--Count == 0 && Slots.Length > 16)
-                Slots = new Slot[4];
+            if (--Count * 4 < Slots.Length && Slots.Length > 16)
+                Resize(Slots.Length / 2);
         }
 
         public int Home(uint hash) => (int)(hash ^ (hash >> 13)) & (Slots.Length - 1);
 
         public int Next(int index) => (index + 1) & (Slots.Length - 1);
+
+        private void Resize(int length)
+        {
+            var old = Slots;
+            Slots = new Slot[length];
+            foreach (var slot in old)
+            {
+                if (!slot.IsEmpty)
+                    Place(slot);
+            }
+        }
 
         private void Place(Slot slot)
         {
@@ -81,7 +91,13 @@ internal sealed partial class KeyTable
     /// <summary>The number of keys that have a deadline.</summary>
     public int Expiring { get; private set; }
 
-    public long Size { get; private set; }
+    /// <summary>The size of its items, and what the index takes beyond their estimate. It excludes <see cref="Garbage"/>.</summary>
+    public long Size =>
+        Count == 0 ? 0 : _itemBytes + _heap.TableBytes + Math.Max(0, _indexBytes - ((long)Item.IndexBytes * Count));
+
+    public long Garbage => _heap.Garbage;
+
+    public void Tolerate(GarbageTolerance tolerance) => _heap.Tolerance = tolerance;
 
     public KeyTable Copy()
     {
@@ -113,9 +129,11 @@ internal sealed partial class KeyTable
         }
         else
         {
+            _indexBytes -= leaf.Bytes;
             leaf.Add(slot);
             if (leaf.Count * 4 >= MaxSlots * 3 && shift >= 0)
                 Split(leaf, shift);
+            _indexBytes += leaf.Bytes;
         }
 
         return _heap.Read(slot.At);
@@ -126,14 +144,44 @@ internal sealed partial class KeyTable
     {
         Compact();
         var hash = Bytes.HashOf(key);
-        var leaf = OwnLeafOf(hash, long.MaxValue, out _);
+        var leaf = OwnLeafOf(hash, long.MaxValue, out var shift);
         if (IndexOf(leaf, hash, key) is not (>= 0 and var index))
             return default;
         var removed = Free(leaf.Slots[index].At);
+        _indexBytes -= leaf.Bytes;
         leaf.RemoveAt(index);
-        if (Count == 0 && _root.Children is not null)
-            (_root, _heap) = (new Node { Owner = _owner }, new ItemHeap());
+        _indexBytes += leaf.Bytes;
+        if (Count == 0 && (_root.Children is not null || _heap.TableBytes > MaxIdleTableBytes))
+            Reset();
+        else if (leaf.Count <= MaxMergedKeys >> Bits && shift < TopShift)
+            MergeSiblings(hash, shift);
         return removed;
+    }
+
+    [MemberNotNull(nameof(_root))]
+    private void Reset()
+    {
+        (_root, _heap) = (new Node { Owner = _owner }, new ItemHeap { Tolerance = _heap.Tolerance });
+        _indexBytes = _root.Bytes;
+    }
+
+    /// <summary>Turns the parent of an owned leaf back into a leaf, if few keys are left below it.</summary>
+    private void MergeSiblings(uint hash, int leafShift)
+    {
+        var parent = _root;
+        for (var shift = TopShift; shift > leafShift + Bits && parent.Children is { } level; shift -= Bits)
+            parent = level[ChildOf(hash, shift)];
+        if (
+            parent.Children is not { } children
+            || children.Sum(c => c.Children is null ? c.Count : MaxSlots) > MaxMergedKeys
+        )
+            return;
+
+        _indexBytes -= parent.Bytes + children.Sum(child => child.Bytes);
+        (parent.Children, parent.Slots) = (null, new Slot[4]);
+        foreach (var slot in children.SelectMany(child => child.Slots).Where(slot => !slot.IsEmpty))
+            parent.Add(slot);
+        _indexBytes += parent.Bytes;
     }
 
     private Item Free(ItemAddress at)
@@ -147,12 +195,12 @@ internal sealed partial class KeyTable
     private void Account(in Item item, int sign)
     {
         Count += sign;
-        Size += sign * item.Size;
+        _itemBytes += sign * item.Size;
         Expiring += item.Deadline == 0 ? 0 : sign;
     }
 
     /// <summary>Moves the live items of at most one segment.</summary>
-    private void Compact()
+    public void Compact()
     {
         if (_heap.NextToCompact() is not { } records)
             return;
@@ -235,6 +283,7 @@ internal sealed partial class KeyTable
         }
 
         (leaf.Children, leaf.Slots, leaf.Count) = (children, [], 0);
+        _indexBytes += children.Sum(child => child.Bytes);
     }
 
     private static int ChildOf(uint hash, int shift) => (int)(hash >> shift) & ((1 << Bits) - 1);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Failover.Core.Memory;
 
 namespace Failover.Core.Store;
 
@@ -16,7 +17,7 @@ internal sealed class Keyspace
     public readonly record struct Savepoint(
         int Changes,
         int EffectBytes,
-        long Growth,
+        Growth Growth,
         long Allocated,
         ImmutableDictionary<Bytes, Bytes> Scripts,
         StoreSettings Settings
@@ -33,19 +34,29 @@ internal sealed class Keyspace
     /// <summary>The version of the keys that the current entry writes.</summary>
     public long Version { get; set; }
 
-    /// <summary>The map has reached its memory limit.</summary>
-    public bool IsFull { get; set; }
+    /// <summary>The memory that was free when the batch began.</summary>
+    public Capacity Capacity { get; set; } = Capacity.Unlimited;
 
-    public long MaxBytes { get; set; }
+    /// <summary>Changes count as a consumer's, which may grow the data up to the hard limit.</summary>
+    public bool UsesReserve { get; set; }
 
     /// <summary>The client of the current request has disconnected. A command that consumes data must not execute.</summary>
     public bool IsAbandoned { get; set; }
 
-    public string FullReason =>
-        $"the data uses {Committed.Size >> 20} MiB of memory; the limit is {MaxBytes >> 20} MiB";
+    /// <summary>The growth of the batch's finished entries.</summary>
+    public Growth BatchGrowth { get; private set; }
 
-    /// <summary>The store is full and the current entry would grow it: it must be rolled back.</summary>
-    public bool Overflows => Growth > 0;
+    /// <summary>The memory that is free for the current entry.</summary>
+    public Capacity Remaining => Capacity.After(BatchGrowth.Total);
+
+    /// <summary>The current entry does not fit, and must be rolled back.</summary>
+    public bool Overflows => !Remaining.Admits(Growth);
+
+    public string OverflowReason =>
+        Remaining.IsFull ? Remaining.Reason : $"the write would add {Growth.Total >> 10} KiB, and {Remaining.Reason}";
+
+    /// <summary>The current entry's.</summary>
+    public Growth Growth { get; set; }
 
     /// <summary>Bytes of the values that the current entry's edits have created.</summary>
     public long Allocated { get; private set; }
@@ -63,9 +74,6 @@ internal sealed class Keyspace
     /// <summary>The keys that the batch has changed. A deleted key has no value.</summary>
     public IReadOnlyDictionary<Bytes, Item> Changed => _overlay;
 
-    /// <summary>Tracked only while the store is full.</summary>
-    private long Growth { get; set; }
-
     /// <summary>Begins a batch, and discards the previous one.</summary>
     public void Open(StoredMap committed, long now)
     {
@@ -79,14 +87,14 @@ internal sealed class Keyspace
         }
 
         (Committed, Scripts, Now, DependsOnTime) = (committed, committed.Scripts, now, false);
-        Settings = committed.Settings;
+        (Settings, BatchGrowth) = (committed.Settings, default);
     }
 
     public void NextEntry()
     {
         _undo.Clear();
         _effects.Clear();
-        (Growth, Allocated) = (0, 0);
+        (BatchGrowth, Growth, Allocated) = (BatchGrowth + Growth, default, 0);
     }
 
     public Savepoint Save() => new(_undo.Count, _effects.Length, Growth, Allocated, Scripts, Settings);
@@ -109,6 +117,23 @@ internal sealed class Keyspace
             to.Scripts,
             to.Settings
         );
+    }
+
+    /// <summary>
+    /// Gives up a savepoint inside another one, which needs only the first earlier value of each key. Otherwise a script that
+    /// changes a collection many times would keep every version of it.
+    /// </summary>
+    /// <param name="kept">The keys for which the enclosing savepoint has such a value. It is updated.</param>
+    public void Release(in Savepoint savepoint, HashSet<Bytes> kept)
+    {
+        var count = savepoint.Changes;
+        for (var i = count; i < _undo.Count; i++)
+        {
+            if (!_undo[i].WasInOverlay || kept.Add(_undo[i].Key))
+                _undo[count++] = _undo[i];
+        }
+
+        _undo.RemoveRange(count, _undo.Count - count);
     }
 
     /// <returns>The default if the key is absent or has expired.</returns>
@@ -205,7 +230,7 @@ internal sealed class Keyspace
         if (Scripts.ContainsKey(digest))
             return;
         Scripts = Scripts.Add(digest, source);
-        Growth += IsFull ? source.Length : 0;
+        Grow(source.Length);
         new Effect(EffectKind.AddScript, digest, Operand: source).WriteTo(_effects);
     }
 
@@ -230,11 +255,13 @@ internal sealed class Keyspace
             Edit(key, value.Type, operation, arguments);
     }
 
+    private void Grow(long bytes) => Growth += new Growth(bytes, UsesReserve ? 0 : bytes);
+
     private Item Change(in Effect effect, in Item before)
     {
         var after = effect.Result(before, Version);
-        if (IsFull)
-            Growth += after.Size - Lookup(effect.Key).Size;
+        var isOwnItem = effect.Kind is EffectKind.Replace or EffectKind.Edit or EffectKind.Deadline;
+        Grow(after.Size - (isOwnItem ? before : Lookup(effect.Key)).Size);
         var isNew = Settings.Notifies(KeyEvents.New) && after.Exists && !Find(effect.Key).Exists;
         ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_overlay, effect.Key, out var existed);
         _undo.Add((effect.Key, slot, existed));

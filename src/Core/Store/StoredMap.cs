@@ -44,6 +44,9 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     /// <summary>Loaded scripts, by digest.</summary>
     internal ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
 
+    /// <summary>The bytes of overwritten and deleted items that are still held. <see cref="Size"/> excludes them.</summary>
+    internal long Garbage => Sum(table => table.Garbage);
+
     /// <summary>Includes expired keys.</summary>
     internal IEnumerable<Item> Items => _databases.SelectMany(table => table?.Items ?? []);
 
@@ -135,6 +138,23 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     /// <inheritdoc cref="KeyTable.Remove"/>
     internal Item Remove(Bytes key) =>
         Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Remove(key.Span) : default;
+
+    /// <summary>The databases share the slack.</summary>
+    internal void Tolerate(GarbageTolerance tolerance)
+    {
+        foreach (var table in _databases)
+            table?.Tolerate(tolerance with { Slack = tolerance.Slack / _databases.Length });
+    }
+
+    /// <summary>Frees garbage beyond the tolerance as this many writes to each database would.</summary>
+    internal void Compact(int steps)
+    {
+        foreach (var table in _databases)
+        {
+            for (var i = 0; i < steps; i++)
+                table?.Compact();
+        }
+    }
 
     internal void AddScript(Bytes digest, Bytes source)
     {

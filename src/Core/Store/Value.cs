@@ -9,6 +9,9 @@ internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Co
 
     public long Size => Collection?.Size ?? Bytes.Length;
 
+    /// <summary>Whether it has its own memory, rather than a slice of one of the store's segments.</summary>
+    public bool IsLarge => Collection is not null || Bytes.Length > ItemHeap.MaxInlineBytes;
+
     /// <summary>The value as HTTP shows it.</summary>
     public Bytes ToJson() => Type.ToJson(this);
 }
@@ -18,12 +21,17 @@ internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Co
 internal readonly record struct Item(Bytes Key, Value Value, long Version, long Deadline)
 {
     /// <summary>The record header and an index slot at average load.</summary>
-    private const int Overhead = 56;
+    private const int Overhead = 24 + IndexBytes;
+
+    /// <summary>The objects around a value that is not stored inline.</summary>
+    private const int LargeOverhead = 96;
+
+    public const int IndexBytes = 32;
 
     public bool Exists => Value.Exists;
 
     /// <summary>Approximate memory use.</summary>
-    public long Size => Exists ? Overhead + Key.Length + Value.Size : 0;
+    public long Size => Exists ? Overhead + Key.Length + Value.Size + (Value.IsLarge ? LargeOverhead : 0) : 0;
 
     public bool IsExpiredAt(long time) => Deadline != 0 && Deadline < time;
 

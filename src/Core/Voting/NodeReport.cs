@@ -1,4 +1,5 @@
 using Failover.Core.Membership;
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 
 namespace Failover.Core.Voting;
@@ -46,6 +47,9 @@ public sealed record NodeReport(
 
     /// <summary>How long its disk takes to sync. Zero if it is fast or idle, and from a release that does not send it.</summary>
     internal TimeSpan SyncTime { get; init; }
+
+    /// <summary>The soft limit of all its replicas together, in bytes. Zero from a release that does not send it.</summary>
+    internal long DataLimit { get; init; }
 
     /// <summary>The settings that operators compare between nodes, by name. No decision depends on them.</summary>
     internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
@@ -119,9 +123,13 @@ internal enum Obstacle
 /// <summary>A node's counts since its start. People look at them, and no decision depends on them.</summary>
 /// <param name="Writes">Writes that it has acknowledged as primary.</param>
 /// <param name="WriteTime">How long they took, added up.</param>
-/// <param name="Data">Bytes of memory that its fullest partition takes.</param>
-/// <param name="MaxData">How many that one may take; 0: the node holds no data.</param>
-public sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, long MaxData);
+/// <param name="Data">Bytes of memory that its data takes. Releases up to 0.3.0 report their fullest partition.</param>
+/// <param name="MaxData">How many it may take; 0: the node holds no data.</param>
+public sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, long MaxData)
+{
+    /// <summary>Its memory budget; null from a release that has none.</summary>
+    internal IReadOnlyList<MemoryShare>? Memory { get; init; }
+}
 
 /// <param name="Epoch">The newest epoch the replica has heard of.</param>
 /// <param name="Last">Its last entry, committed or not.</param>
@@ -145,6 +153,9 @@ public sealed record ReplicaReport(
     internal bool IsUnconfirmed { get; init; }
 
     internal Obstacle Obstacle { get; init; }
+
+    /// <summary>The memory that its data takes, in bytes. Zero from a release that does not send it.</summary>
+    internal long Size { get; init; }
 
     /// <summary>
     /// Whether the sender claims the primary's lease with this report. One that hangs does not: the heartbeat of its node

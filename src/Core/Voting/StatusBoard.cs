@@ -25,6 +25,9 @@ public sealed record ReplicaStatus(
 
     internal Obstacle Obstacle { get; init; }
 
+    /// <inheritdoc cref="ReplicaReport.Size"/>
+    internal long Size { get; init; }
+
     /// <summary>When a primary counts as <see cref="Obstacle.Stalled"/> unless it commits; null while nothing waits.</summary>
     internal Instant? StallsAt { get; init; }
 
@@ -33,6 +36,7 @@ public sealed record ReplicaStatus(
         new(Partition, Replica, Role, Epoch, Last, Commit, Released, IdleAt(now), Trouble ?? ailment)
         {
             IsUnconfirmed = IsUnconfirmed,
+            Size = Size,
             Obstacle = now >= StallsAt ? Obstacle.Stalled : Obstacle,
         };
 
@@ -177,6 +181,9 @@ public sealed class StatusBoard(int partitions)
         get => _outages;
         set => _outages = value;
     }
+
+    /// <inheritdoc cref="NodeReport.DataLimit"/>
+    internal long DataLimit { get; init; }
 
     /// <inheritdoc cref="NodeReport.WasStopped"/>
     public bool WasStopped { get; init; }

@@ -269,6 +269,7 @@ public sealed partial class Voter
             IsStopping = _board.IsStopping,
             WasStopped = _board.WasStopped,
             Figures = _board.Figures,
+            DataLimit = _board.DataLimit,
             Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
             HasNoVotes = _acceptor.State.Forgetful || _votesLost,
             SyncTime = SyncTime,

@@ -11,12 +11,18 @@ namespace Failover.Monitor.Policy;
 /// </remarks>
 internal sealed class PlacementPlan
 {
+    private const string HowToMakeRoom = "add a data node, give the nodes more memory, or delete data";
+
     private readonly Roster _roster;
     private readonly FormationState _state;
     private readonly Func<NodeId, bool> _isLost;
     private readonly int _concurrentMoves;
     private readonly int _fewest;
     private readonly NodeId[] _targets;
+    private readonly NodeCapacities _capacities;
+
+    /// <summary>The size of each copy that is needed, and that no node has room for.</summary>
+    private readonly List<long> _unplaced = [];
 
     /// <summary>Replicas per node once all surplus ones are dropped.</summary>
     private readonly Dictionary<NodeId, int> _load = [];
@@ -29,7 +35,7 @@ internal sealed class PlacementPlan
     public PlacementPlan(Roster roster, Func<NodeId, bool> isLost, int concurrentMoves)
     {
         (_roster, _state, _isLost, _concurrentMoves) = (roster, roster.State, isLost, concurrentMoves);
-        _fewest = roster.FewestCopies;
+        (_fewest, _capacities) = (roster.FewestCopies, new NodeCapacities(roster));
         _targets = [.. roster.DataNodes.Where(roster.CanReceive)];
         _leads = _state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
 
@@ -70,6 +76,15 @@ internal sealed class PlacementPlan
     /// <summary>The partitions that have a replica to gain, to catch up or to drop, including those that wait for their turn.</summary>
     public HashSet<PartitionId> Moving { get; } = [];
 
+    /// <summary>What is missing for the copies that wait for memory; null if none does.</summary>
+    public string? Shortage =>
+        _unplaced is [_, ..]
+            ? $"no node has room for {_unplaced.Count} {(_unplaced.Count == 1 ? "copy" : "copies")} of partitions, with {Mebibytes(_unplaced.Sum())} MiB of data; {HowToMakeRoom}"
+        : _targets.Where(n => _state.StageOf(n) == MemberStage.Joining && _capacities.RoomOn(n) < 0).ToArray()
+            is [var small, ..]
+            ? $"{small} has room for {_roster.DataLimitOf(small) >> 20} MiB of data, which is {Mebibytes(-_capacities.RoomOn(small))} MiB too little; give it as much memory as the other data nodes"
+        : null;
+
     public bool IsReceiving(NodeId node) => _incoming.ContainsKey(node);
 
     /// <summary>The placement of a new formation.</summary>
@@ -108,6 +123,8 @@ internal sealed class PlacementPlan
     private static void Add(Dictionary<NodeId, int> counts, NodeId node, int amount) =>
         counts[node] = counts.GetValueOrDefault(node) + amount;
 
+    private static long Mebibytes(long bytes) => ((bytes - 1) >> 20) + 1;
+
     private int LoadOf(NodeId node) => _load.GetValueOrDefault(node);
 
     private bool IsSound(Row row, NodeId node) =>
@@ -122,6 +139,7 @@ internal sealed class PlacementPlan
         foreach (var node in row.Nodes)
         {
             Add(_load, node, 1);
+            _capacities.Place(row.Partition, node);
             if (row.View.On(node) is not null || !_roster.IsUp(node) || !_roster.Stays(node))
                 continue;
             Moving.Add(row.Partition);
@@ -194,12 +212,15 @@ internal sealed class PlacementPlan
             return false;
 
         var (to, from) = lacksCopy ? (BestTarget(row, row.Kept), null) : BestMove(row);
+        if (to is null && lacksCopy && _targets.Except(row.Nodes).Any())
+            _unplaced.Add(_capacities.SizeOf(row.Partition));
         if (to is not { } target)
             return false;
 
         // A move that must wait is counted all the same, so that the next partitions are not sent to the same node.
         Moving.Add(row.Partition);
         Add(_load, target, 1);
+        _capacities.Place(row.Partition, target);
         if (from is { } source)
             Add(_load, source, -1);
         if (_incoming.GetValueOrDefault(target) >= _concurrentMoves)
@@ -213,7 +234,7 @@ internal sealed class PlacementPlan
 
     private NodeId? BestTarget(Row row, IEnumerable<NodeId> beside) =>
         _targets
-            .Where(node => !row.Nodes.Contains(node))
+            .Where(node => !row.Nodes.Contains(node) && _capacities.Fits(row.Partition, node))
             .Select(node => (NodeId?)node)
             .MinBy(node => (Neighbors(beside, node!.Value), LoadOf(node.Value)));
 

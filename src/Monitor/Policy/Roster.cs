@@ -28,6 +28,16 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     public bool CanReceive(NodeId node) =>
         IsUp(node) && reportOf(node)!.Replicas.All(r => r.Role != ReplicaRole.Failed);
 
+    /// <inheritdoc cref="NodeReport.DataLimit"/>
+    public long DataLimitOf(NodeId node) => reportOf(node)?.DataLimit ?? 0;
+
+    /// <summary>The memory that the partition's largest live replica takes.</summary>
+    public long SizeOf(PartitionId partition) =>
+        state.Views[partition].InSync.Select(r => reportOf(r.Node)?.Of(partition)?.Size ?? 0).DefaultIfEmpty().Max();
+
+    /// <summary>What is missing to give every partition its copies on the live members; null if they have room.</summary>
+    public string? Shortage() => new PlacementPlan(this, isLost: node => !IsUp(node), concurrentMoves: 0).Shortage;
+
     public bool Stays(NodeId node) => state.Members.GetValueOrDefault(node) is not { Stays: false };
 
     public string ZoneOf(NodeId node) => state.Members.GetValueOrDefault(node)?.Zone ?? "";
@@ -101,6 +111,13 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
             ? $"only {string.Join(" and ", voters)} would vote, so the loss of one node would stop all writes; add a node first, or confirm with --yes"
             : null;
     }
+
+    /// <summary>Why the members cannot hold the data, judged on a state that has the change.</summary>
+    /// <remarks>A dead node may always be removed, and a node may be added to a formation that is short of memory: neither makes it worse.</remarks>
+    public string? WhyNoRoom(NodeId? added, NodeId? removed) =>
+        (removed is { } node && IsUp(node)) || (added is not null && state.Copies == 0)
+            ? new PlacementPlan(this, isLost: _ => false, concurrentMoves: 0).Shortage
+            : null;
 
     private bool HasLiveMajority(ImmutableArray<NodeId> voters) =>
         voters.Count(IsUp) >= FormationState.MajorityOf(voters.Length);

@@ -78,7 +78,16 @@ internal interface INodeService
     Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Like <see cref="ReadAll"/>, but unmerged, so that each map keeps its types and its clock.</summary>
-    Task<ServiceAnswer<StoredMap[]>> ReadPartitions(string replica, TimeSpan timeout, CancellationToken cancellation);
+    /// <param name="partitions">Null reads all.</param>
+    Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation,
+        PartitionId[]? partitions = null
+    );
+
+    /// <summary>The partitions, in groups that each fit into this node's memory for snapshots. Empty until it has joined.</summary>
+    IReadOnlyList<PartitionId[]> SnapshotGroups { get; }
 
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);

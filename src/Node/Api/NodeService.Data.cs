@@ -1,6 +1,7 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
+using Failover.Core.Views;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -144,20 +145,33 @@ internal sealed partial class NodeService
         return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
     }
 
+    public IReadOnlyList<PartitionId[]> SnapshotGroups => Hosting.MemoryWatch.SnapshotGroups(parts);
+
     public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        PartitionId[]? partitions = null
     )
     {
         (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
         if (unroutable is not null)
             return unroutable;
+        var local = replica == "primary" ? await FindLocalCopies(timeout).ConfigureAwait(false) : null;
+
         // Many partitions are small, and one round trip after the other would take seconds.
         List<StoredMap> maps = [];
-        foreach (var step in Enumerable.Range(0, Partitions).Chunk(Math.Max(1, Partitions / 16)))
+        var wanted = partitions ?? Enumerable.Range(0, Partitions).Select(i => new PartitionId(i));
+        foreach (var step in wanted.Chunk(Math.Max(1, Partitions / 16)))
         {
-            var reads = step.Select(i => ReadAll(new PartitionId(i), replica, timeout, cancellation));
+            var reads = step.Select(async partition =>
+                local is not null
+                && await local.CatchUp(partition, cancellation).ConfigureAwait(false)
+                && await CopyMap(partition, Self, timeout, cancellation).ConfigureAwait(false) is { Refusal: null } copy
+                && !ReferenceEquals(copy.Value, StoredMap.Empty)
+                    ? copy
+                    : await ReadAll(partition, replica, timeout, cancellation).ConfigureAwait(false)
+            );
             foreach (var part in await Task.WhenAll(reads).ConfigureAwait(false))
             {
                 if (part.Refusal is { } refusal)
@@ -168,6 +182,14 @@ internal sealed partial class NodeService
 
         return maps.ToArray();
     }
+
+    /// <returns>Null unless there is enough data on this node to be worth a round to the voters.</returns>
+    private async Task<LocalCopies?> FindLocalCopies(TimeSpan timeout) =>
+        parts.Memory.UsedBy(Core.Memory.MemoryUse.Data) > 1 << 20
+        && await ProposeChange(new Change.Confirm(), timeout.AtMost(parts.ReplicaPatience)).ConfigureAwait(false)
+            is { Outcome: ProposalOutcome.Done { State: { } state } }
+            ? new LocalCopies(parts, state)
+            : null;
 
     /// <summary>The one partition that all of a command's keys lie in; null if there are several.</summary>
     private PartitionId? PartitionOf(Command command)

@@ -52,13 +52,16 @@ internal sealed partial class NodeService
         }
 
         var change = new Change.ChangeMembers(added, asked.Remove) { By = asked.By };
-        if (
-            asked.Remove is { } leaving
-            && state.Members.GetValueOrDefault(leaving) is not { Stays: false }
-            && change.ApplyTo(state, new Signature(default, Self)) is ChangeResult.Next { State: var next }
-            && new Roster(next, parts.LiveReport).WhyNotRemove(leaving, asked.AllowFewVoters) is { } reason
-        )
-            return new Refusal(RefusalReason.Conflict, reason);
+        if (change.ApplyTo(state, new Signature(default, Self)) is ChangeResult.Next { State: var next })
+        {
+            var roster = new Roster(next, parts.LiveReport);
+            var reason =
+                asked.Remove is { } leaving && state.Members.GetValueOrDefault(leaving) is not { Stays: false }
+                    ? roster.WhyNotRemove(leaving, asked.AllowFewVoters)
+                    : null;
+            if ((reason ?? roster.WhyNoRoom(added?.Item1, asked.Remove)) is { } refusal)
+                return new Refusal(RefusalReason.Conflict, refusal);
+        }
 
         var message = asked switch
         {

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Configuration;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
+using Failover.Core.Memory;
 using Failover.Node.Hosting;
 
 namespace Failover.Node.Configuration;
@@ -59,6 +60,8 @@ internal sealed record NodeSettings
     /// <summary>Where questions over DNS are taken, on the host of HTTP; 0: nowhere.</summary>
     public required int DnsPort { get; init; }
     public bool HugePages { get; init; }
+    public required MemoryBudget Memory { get; init; }
+    public required TimeSpan ScriptTime { get; init; }
     public required ServiceSettings Service { get; init; }
 
     /// <summary>Null if there is no second site.</summary>
@@ -156,6 +159,8 @@ internal sealed record NodeSettings
                 Tls: failover.Bool("redis.tls"),
                 IsCluster: failover.Bool("redis.cluster")
             ),
+            Memory = ReadMemory(failover),
+            ScriptTime = failover.Duration("limits.script-time", "10 ms"),
             HugePages = failover.Bool("huge-pages"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
@@ -188,6 +193,19 @@ internal sealed record NodeSettings
             ?? throw new SettingsException(
                 $"failover.{key} is {host}, which other nodes cannot connect to: set akka.remote.dot-netty.tcp.public-hostname to this machine's IP address"
             );
+    }
+
+    private static MemoryBudget ReadMemory(SettingsReader failover)
+    {
+        var process = MemoryBudget.OfProcess;
+        if (failover.Text("limits.memory") == "auto")
+            return process;
+        var total = failover.Bytes("limits.memory", "64 MiB", "1 PiB");
+        Require(
+            total <= process.Total,
+            $"failover.limits.memory ({total >> 20} MiB) must not exceed the heap of this process ({process.Total >> 20} MiB)"
+        );
+        return new MemoryBudget(total);
     }
 
     private static int? ReadCopies(SettingsReader failover) =>

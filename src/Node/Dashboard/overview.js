@@ -30,6 +30,15 @@ function actionButtons(actionsOf) {
     h('button', { class: isDangerous ? 'danger' : null, onclick: () => execute(actionsOf(seen.cluster).find(action => action.name === name)) }, name));
 }
 
+function drawMemory(node) {
+  if (!node.memory || !isUp(node) || !node.roles.includes('data')) return null;
+  const mebibytes = bytes => count(Math.round(bytes / 2 ** 20));
+  const use = share => `${mebibytes(share.usedBytes)} of ${mebibytes(share.limitBytes)} MiB`;
+  return h('details', { class: 'memory' },
+    h('summary', {}, `Data: ${use(node.memory[0])}`),
+    h('dl', {}, node.memory.flatMap(share => [h('dt', {}, capitalized(share.share)), h('dd', {}, use(share))])));
+}
+
 function drawNode(node, cluster, history, now) {
   const { word, tone } = stateOf(node, cluster, history, now);
   const isSelf = node.node === cluster.self, isPrimary = isServingPrimary(node, cluster);
@@ -45,6 +54,7 @@ function drawNode(node, cluster, history, now) {
     h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: pageOf(node) }, node.node) : node.node, isPrimary ? h('mark', {}, 'Primary') : null),
     h('p', {}, word === 'primary' ? `Serving in epoch ${cluster.partitions[0].epoch}` : capitalized(word), node.slow ? ' · Slow' : '', node.maintenance ? ' · In maintenance' : ''),
     h('small', {}, facts.filter(Boolean).join(' · ')),
+    drawMemory(node),
     buttons.length ? h('details', {}, h('summary', {}, 'Actions'), h('div', { class: 'buttons' }, buttons)) : null);
 }
 

@@ -3,13 +3,16 @@ namespace Failover.Node.Feed;
 /// <summary>The state that a node's watchers share. Thread-safe.</summary>
 internal sealed class ChangeFeed
 {
+    private const long MaxBytes = 64 << 20;
+
     private volatile string?[] _faults = [];
 
-    public ChangeFeed(TimeProvider time, long? historyBytes = null)
+    /// <param name="maxBytes">Half is for the history, and half for its large values.</param>
+    public ChangeFeed(TimeProvider time, long maxBytes = MaxBytes)
     {
         Time = time;
-        var bytes = historyBytes ?? Math.Min(32L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64);
-        History = new(bytes, new LargeValues(bytes));
+        var half = Math.Min(MaxBytes, maxBytes) / 2;
+        History = new(half, new LargeValues(half));
         Listings = new(History);
     }
 

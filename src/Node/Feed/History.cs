@@ -28,6 +28,8 @@ internal sealed partial class History(long maxBytes, LargeValues large)
         public Signal? Signal { get; set; }
     }
 
+    public long Size => Volatile.Read(ref _closedBytes) + _current.Size + _large.Size;
+
     public PartitionFeed? this[int partition] => _partitions.ElementAtOrDefault(partition);
 
     /// <summary>Registers a replica that has applied its log through <paramref name="at"/>. Call it on the event loop.</summary>

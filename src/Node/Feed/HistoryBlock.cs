@@ -40,7 +40,7 @@ internal sealed class HistoryBlock(int capacity, LargeValues large)
     public int Readers { get; set; }
 
     public static int SizeOf(in Item item) =>
-        HeaderBytes + item.Key.Length + (LargeValues.IsLarge(item.Value) ? sizeof(long) : item.Value.Bytes.Length);
+        HeaderBytes + item.Key.Length + (item.Value.IsLarge ? sizeof(long) : item.Value.Bytes.Length);
 
     public bool TryAppend(int partition, ChangeKind kind, in Item item)
     {
@@ -51,7 +51,7 @@ internal sealed class HistoryBlock(int capacity, LargeValues large)
         var record = _bytes.AsSpan(Length, size);
         var key = item.Key.Span;
         var payload = record[(HeaderBytes + key.Length)..];
-        var isLarge = LargeValues.IsLarge(item.Value);
+        var isLarge = item.Value.IsLarge;
         MemoryMarshal.AsRef<Header>(record) = new Header
         {
             KeyLength = key.Length,

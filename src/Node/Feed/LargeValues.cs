@@ -10,12 +10,10 @@ namespace Failover.Node.Feed;
 /// </remarks>
 internal sealed class LargeValues(long maxBytes)
 {
-    private readonly Ring _documents = new(maxBytes);
-    private readonly Ring _sequences = new(maxBytes);
+    private readonly Ring _documents = new(maxBytes / 2);
+    private readonly Ring _sequences = new(maxBytes / 2);
 
-    /// <summary>Whether the value has its own memory, rather than a slice of one of the store's segments.</summary>
-    public static bool IsLarge(in Value value) =>
-        value.Collection is not null || value.Bytes.Length > ItemHeap.MaxInlineBytes;
+    public long Size => _documents.Size + _sequences.Size;
 
     /// <returns>The number for <see cref="Find"/>.</returns>
     public long Add(in Value value) => RingOf(value.Type).Add(value);
@@ -33,6 +31,8 @@ internal sealed class LargeValues(long maxBytes)
         private long _oldest;
         private long _next;
         private long _bytes;
+
+        public long Size => Volatile.Read(ref _bytes);
 
         public long Add(in Value value)
         {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
 using Failover.Node.Metrics;
@@ -29,12 +30,19 @@ internal sealed partial class FormationWatch(
     private readonly HashSet<Diagnosis> _logged = [];
     private OutageDetector? _detector;
     private Instant _lastOutageAt;
+    private bool _isShort;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         await Task.WhenAll(
             Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
+            Repeat(
+                "Comparing memory",
+                MemoryWatch.UpdateEvery,
+                () => MemoryWatch.UpdatePeerLimits(host.Actors.Parts),
+                stop.Token
+            ),
             Repeat("Updating alarms", UpdateAlarmsEvery, UpdateAlarms, stop.Token),
             Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
         );
@@ -140,17 +148,23 @@ internal sealed partial class FormationWatch(
     {
         var files = host.Actors.Tails.Kept;
         metrics.TailFiles(files.Count);
+        var shortage = MemoryWatch.Shortage(host.Actors.Parts);
+        if (shortage is not null && !_isShort)
+            LogShortage(shortage);
+        _isShort = shortage is not null;
         host.Actors.Parts.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
-            .. new[] { tokens.Problem, host.Actors.Secrets.Problem }.OfType<string>(),
+            .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage }.OfType<string>(),
         ];
     }
 
     private void Sample()
     {
         var node = host.Service;
-        node.Tell(metrics.Figures);
+        var memory = host.Actors.Memory;
+        memory.Set(MemoryUse.Watches, host.Actors.Parts.Feed.History.Size);
+        node.Tell(metrics.Sample(memory));
         hour.Look(node.Current, host.Actors.Parts.Knowledge.State?.Site is { IsActive: false }, time.GetUtcNow());
     }
 
@@ -165,4 +179,7 @@ internal sealed partial class FormationWatch(
 
     [LoggerMessage(4, LogLevel.Warning, "Refusing clients until a majority of the voters is reachable")]
     private partial void LogIsolated();
+
+    [LoggerMessage(5, LogLevel.Warning, "Replicas wait for memory: {Shortage}")]
+    private partial void LogShortage(string shortage);
 }

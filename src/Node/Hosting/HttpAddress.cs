@@ -134,6 +134,21 @@ internal sealed class HttpAddress
         _nodeEndpoints = [.. ApplicationPorts.EndpointsOf(server).Skip(earlier)];
     }
 
+    /// <summary>For the <see cref="LoadingListener"/>: only the HTTP port.</summary>
+    public void ListenWhileLoading(KestrelServerOptions server)
+    {
+        server.AddServerHeader = false;
+        server.Listen(
+            ListenHost.Resolve("http", _settings.Http.Host),
+            _settings.Http.Port,
+            listening =>
+            {
+                if (Certificate is not null)
+                    Secure(listening);
+            }
+        );
+    }
+
     /// <summary>Must run after all other configuration of the server, because the application's own endpoints take precedence.</summary>
     public void ListenOnApplicationPorts(KestrelServerOptions server) =>
         ApplicationPorts.Listen(server, _nodeEndpoints);

@@ -33,9 +33,7 @@ internal sealed partial class NodeActors
     private void HostFirstReplicas()
     {
         SetPartitions(_knowledge.Partitions ?? _settings.Partitions);
-        PartitionId[] first = [.. FirstReplicas(_board.Count)];
-        _share = MemoryShare.Among(Math.Max(1, first.Length));
-        foreach (var partition in first)
+        foreach (var partition in FirstReplicas(_board.Count).ToArray())
             Host(partition);
     }
 
@@ -82,15 +80,6 @@ internal sealed partial class NodeActors
         }
 
         return new(partition);
-    }
-
-    /// <summary>Memory is divided among the replicas that are here, so each node that is added raises the formation's capacity.</summary>
-    private void ShareMemory()
-    {
-        IActorRef[] replicas = [.. _replicas.OfType<IActorRef>()];
-        _share = MemoryShare.Among(Math.Max(1, replicas.Length));
-        foreach (var replica in replicas)
-            replica.Tell(_share);
     }
 
     private void Deliver(ReplicaEnvelope message)
@@ -142,7 +131,7 @@ internal sealed partial class NodeActors
     private partial void LogNotDeleted(PartitionId partition, string reason);
 
     /// <summary>An actor, so that a replica that cannot be opened ends the node, as it does at start-up.</summary>
-    private sealed class PartitionHost : ReceiveActor, IWithTimers
+    private sealed class PartitionHost : ReceiveActor
     {
         private readonly NodeActors _node;
 
@@ -161,7 +150,6 @@ internal sealed partial class NodeActors
                 node._deleting.Remove(m.Partition);
                 node._voter.Tell(new VoterInput.ReplicaDeleted(m.Partition));
             });
-            Receive<Share>(_ => node.ShareMemory());
             node._knowledge.PartitionsKnown.PipeTo(Self);
         }
 
@@ -169,18 +157,11 @@ internal sealed partial class NodeActors
 
         public sealed record Deleted(PartitionId Partition);
 
-        private sealed record Share;
-
-        /// <summary>Set by the base class.</summary>
-        public ITimerScheduler Timers { get; set; } = null!;
-
         private void Change<T>(Action<T> change) =>
             Receive<T>(message =>
             {
                 lock (_node._hosting)
                     change(message);
-                if (!Timers.IsTimerActive(nameof(Share)))
-                    Timers.StartSingleTimer(nameof(Share), new Share(), TimeSpan.FromMilliseconds(50));
             });
     }
 }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 using Failover.Core.Detection;
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -18,6 +20,7 @@ using Failover.Node.Replication;
 using Failover.Node.Routing;
 using Failover.Node.Services;
 using Failover.Node.Sites;
+using Failover.Redis.Commands;
 using Failover.Redis.Server;
 using Microsoft.Extensions.Logging;
 
@@ -42,7 +45,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly StatusBoard _board;
     private readonly PeerSights _sights = new();
     private readonly LogPositions _positions;
-    private readonly ChangeFeed _feed = new(TimeProvider.System);
+    private readonly ChangeFeed _feed;
     private readonly Knowledge _knowledge = new();
     private readonly LocalRoutes _local;
     private readonly PeerDirectory _directory;
@@ -62,7 +65,6 @@ internal sealed partial class NodeActors : IDisposable
     private readonly CancellationTokenSource _stopCopying = new();
     private readonly OtherSite? _otherSite;
     private readonly ConcurrentQueue<IActorRef> _applications = [];
-    private MemoryShare _share = MemoryShare.Among(1);
 
     /// <exception cref="StorageException">The node's files cannot be read.</exception>
     /// <exception cref="SettingsException">The probe's address or port cannot be had, or a program of the operator's.</exception>
@@ -73,7 +75,9 @@ internal sealed partial class NodeActors : IDisposable
         FailoverMetrics metrics,
         PrimaryServices services,
         ILoggerFactory loggers,
-        CertificateFile? httpCertificate = null
+        CertificateFile? httpCertificate = null,
+        NodeMemory? memory = null,
+        LoadProgress? loading = null
     )
     {
         _httpCertificate = httpCertificate;
@@ -82,14 +86,22 @@ internal sealed partial class NodeActors : IDisposable
         _disk = disk;
         _system = system;
         _metrics = metrics;
+        Memory = memory ?? new NodeMemory(settings.Memory);
+        RedisLimits = RedisConnections.LimitsOf(settings, Memory);
+        _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
         PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };
         _log = loggers.CreateLogger<NodeActors>();
-        _board = new StatusBoard(NodeSettings.MostPartitions) { Count = 0, WasStopped = disk.WasStopped };
+        _board = new StatusBoard(NodeSettings.MostPartitions)
+        {
+            Count = 0,
+            WasStopped = disk.WasStopped,
+            DataLimit = settings.Memory[MemoryUse.Data],
+        };
         _positions = new LogPositions(_board, _sights);
         _directory = new PeerDirectory(system);
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
-        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, _log);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading ?? new(settings.Memory), _log);
         FinishRecovery();
         _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
@@ -150,6 +162,8 @@ internal sealed partial class NodeActors : IDisposable
     public NodeObserver Observer { get; }
 
     public PubSub PubSub { get; }
+    public NodeMemory Memory { get; }
+    public RedisLimits RedisLimits { get; }
 
     public TailFiles Tails => _tails;
 
@@ -178,6 +192,7 @@ internal sealed partial class NodeActors : IDisposable
             IsDurable = _settings.Replication.Durable,
             BeginRecovery = BeginRecovery,
             Local = _local,
+            Memory = Memory,
         };
 
     private SiteService StartSite(SiteSettings site)
@@ -284,8 +299,7 @@ internal sealed partial class NodeActors : IDisposable
             MinInSync = replication.MinInSync,
             ReplicaTimeout = replication.ReplicaTimeout,
             SwitchoverTimeout = replication.SwitchoverTimeout,
-            MaxMapBytes = _share.MapBytes,
-            RetainedBytes = _share.LogBytes,
+            Memory = Memory.OpenAccount(),
         };
         var setup = new DataSetup(
             options,
@@ -300,7 +314,7 @@ internal sealed partial class NodeActors : IDisposable
         )
         {
             Local = _local,
-            Limits = RedisConnections.LimitsOf(_settings),
+            Limits = RedisLimits,
             PubSub = PubSub,
             SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
@@ -320,8 +334,9 @@ internal sealed partial class NodeActors : IDisposable
                 _clock.Now
             )
         );
+        var content = new StrongBox<Recovered?>(recovered);
         var actor = _system.ActorOf(
-            Props.Create(() => new DataActor(setup, store, recovered)).WithDispatcher(LoopDispatcher.Data),
+            Props.Create(() => new DataActor(setup, store, content)).WithDispatcher(LoopDispatcher.Data),
             $"replica-{partition}-{++_replicasStarted}"
         );
         attach(actor);

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
+using Failover.Core.Memory;
 using Failover.Node.Feed;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
@@ -18,6 +19,7 @@ internal sealed partial class NodeHost(
     NodeSettings settings,
     HttpAddress http,
     FailoverMetrics metrics,
+    NodeMemory memory,
     IServer server,
     IHostApplicationLifetime lifetime,
     IServiceProvider services,
@@ -66,7 +68,8 @@ internal sealed partial class NodeHost(
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
     /// <exception cref="StorageException">Its files cannot be read.</exception>
     /// <exception cref="SettingsException">An address or port of remoting or the heartbeats cannot be had.</exception>
-    public Task StartAsync(CancellationToken cancellationToken)
+    /// <exception cref="InsufficientMemoryException">The data does not fit into memory.</exception>
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
         if (settings.Upgrade is not ("automatic" or "manual"))
@@ -75,18 +78,31 @@ internal sealed partial class NodeHost(
             HugePages.Start();
         if (settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
-                new RedisExecutor(RedisConnections.LimitsOf(settings)) { IsDetached = true }.WarmUp,
+                new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
                 cancellationToken
             );
         _system = StartSystem();
         WarmUp.Run(_system);
-        _actors = new NodeActors(settings, _disk, _system, metrics, primaryServices, loggers, http.Certificate);
+        var loading = new LoadProgress(settings.Memory);
+        await using (new LoadingListener(settings, http, loading, TimeProvider.System, _log))
+            _actors = new NodeActors(
+                settings,
+                _disk,
+                _system,
+                metrics,
+                primaryServices,
+                loggers,
+                http.Certificate,
+                memory,
+                loading
+            );
         foreach (var actor in services.GetServices<PrimaryActorType>())
             _actors.StartProxy(actor);
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites, Isolation = Isolation };
         Redis = new RedisConnections(
             _service,
             settings,
+            _actors.RedisLimits,
             services.GetRequiredService<AccessTokens>(),
             NodeVersion.Text,
             _actors.PubSub,
@@ -105,7 +121,6 @@ internal sealed partial class NodeHost(
         CoordinatedShutdown
             .Get(_system)
             .AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "stop-serving", StopServing);
-        return Task.CompletedTask;
     }
 
     public async Task StartedAsync(CancellationToken cancellationToken)

@@ -20,11 +20,13 @@ internal sealed partial class ReplicaDisk : IDisposable
 
     /// <summary>Recovers all replicas on disk, and keeps each in memory until it is opened or deleted.</summary>
     /// <exception cref="StorageException">The files cannot be read.</exception>
+    /// <exception cref="InsufficientMemoryException">The data does not fit into memory.</exception>
     public ReplicaDisk(
         NodeSettings settings,
         NodeDirectory disk,
         FailoverMetrics metrics,
         LocalRoutes local,
+        LoadProgress loading,
         ILogger log
     )
     {
@@ -38,7 +40,16 @@ internal sealed partial class ReplicaDisk : IDisposable
             Synced = metrics.LogFsync,
             Reported = Deliver,
         };
-        _store = NodeStore.Open(disk.Root, new(LogBytes: 2 * settings.Replication.SnapshotAfter), callbacks);
+        try
+        {
+            var options = new StorageOptions(LogBytes: 2 * settings.Replication.SnapshotAfter) { Loading = loading };
+            _store = NodeStore.Open(disk.Root, options, callbacks);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new InsufficientMemoryException($"failover.data-dir = {disk.Root}: {loading.TooLarge}");
+        }
+
         if (_store.Damage is { } damage)
             LogDataLost(log, damage);
         if (_store.TailCut is { } cut)

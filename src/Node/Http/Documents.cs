@@ -63,7 +63,11 @@ internal sealed record NodeDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? RoundTripMs = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Zone = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Stage = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Slow = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Slow = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<MemoryDocument>? Memory = null);
+
+/// <summary>One share of a node's memory budget.</summary>
+internal sealed record MemoryDocument(string Share, long UsedBytes, long LimitBytes);
 
 internal sealed record PartitionDocument(int Partition, long Epoch, string? Primary, IReadOnlyList<string> InSync, bool Serving);
 

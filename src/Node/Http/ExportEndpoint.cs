@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Text.Json;
+using System.Text;
 
 namespace Failover.Node.Http;
 
@@ -7,9 +7,6 @@ namespace Failover.Node.Http;
 internal static class ExportEndpoint
 {
     private const int FlushBytes = 32 << 10;
-
-    /// <summary>Importing one part must not hold up the event loop.</summary>
-    private const int PartBytes = 32 << 10;
 
     public static void MapExport(this IEndpointRouteBuilder api) =>
         api.MapGet("/state/export", Get)
@@ -22,81 +19,75 @@ internal static class ExportEndpoint
     private static async Task Get(HttpContext context, bool? linked, NodeSettings settings, INodeService node)
     {
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
-        using var items = new SortedItems(
-            (await node.ReadPartitions("primary", timeout, context.RequestAborted)).OrProblem()
-        );
-        context.Response.ContentType = "application/x-ndjson; charset=utf-8";
-        var body = context.Response.BodyWriter;
-        await using var writer = new Utf8JsonWriter(body, Documents.Writing);
-        var rests = linked is true ? RestsOf(items) : null;
-
-        for (var index = 0; index < items.Count; index++)
+        var lastKeys = new Dictionary<string, Bytes>();
+        if (node.SnapshotGroups is not [_, _, ..] groups)
         {
-            var (item, map) = items[index];
-            using var parts = (
-                rests is null ? [item.Value.ToJson()] : item.Value.Type.ToJsonParts(item.Value, PartBytes)
-            ).GetEnumerator();
-            for (var (part, hasMore) = (1, parts.MoveNext()); hasMore; part++)
-            {
-                writer.WriteStartObject();
-                WriteItem(writer, item, parts.Current, map, isBackup: rests is not null);
-                hasMore = parts.MoveNext();
-                if (hasMore || part > 1)
-                    writer.WriteNumber("part", part);
-                if (rests is not null && (hasMore || index + 1 < items.Count))
-                {
-                    if (index == 0 && part == 1)
-                        writer.WriteBoolean("first", true);
-                    writer.WriteNumber("next", BackupLinks.To($"{(hasMore ? item : items[index + 1].Item).Key}"));
-                    if (!hasMore && rests.TryGetValue(index, out var rest))
-                        writer.WriteString("rest", rest);
-                }
-                writer.WriteEndObject();
-                writer.Flush();
-                writer.Reset();
-                body.Write("\n"u8);
-                if (body.UnflushedBytes >= FlushBytes)
-                    await body.FlushAsync(context.RequestAborted);
-            }
+            using var all = await Read(null);
+            await Write(context, all.Read(), linked is true ? lastKeys : null);
+            return;
         }
+
+        using var spool = new ExportSpool(settings.DataDirectory);
+        foreach (var group in groups)
+            await Spool(group);
+        await Write(context, spool.Merge(), linked is true ? lastKeys : null);
+
+        async Task<ExportLines> Read(PartitionId[]? partitions)
+        {
+            var maps = await node.ReadPartitions("primary", timeout, context.RequestAborted, partitions);
+            var lines = new ExportLines(maps.OrProblem(), isBackup: linked is true);
+            lines.FindLastKeys(lastKeys);
+            if (!context.Response.HasStarted)
+                context.Response.ContentType = "application/x-ndjson; charset=utf-8";
+            return lines;
+        }
+
+        // A method of its own, so that a group's maps are freed before the next one arrives.
+        async Task Spool(PartitionId[] partitions)
+        {
+            using var lines = await Read(partitions);
+            // The client waits only so long for the headers. A later failure aborts the response.
+            await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
+            spool.Add(lines.Read(), context.RequestAborted);
+        }
+    }
+
+    /// <param name="lastKeys">See <see cref="ExportLines.FindLastKeys"/>. Null writes no links.</param>
+    private static async Task Write(
+        HttpContext context,
+        IEnumerable<ExportLine> lines,
+        Dictionary<string, Bytes>? lastKeys
+    )
+    {
+        var body = context.Response.BodyWriter;
+        var (count, previous) = (0L, default(ExportLine));
+        foreach (var line in lines)
+        {
+            // An object stays open until the next key is known.
+            if (count > 0)
+                Encoding.UTF8.GetBytes($"{LinksOf(previous, line.Key, isFirst: count == 1, lastKeys)}}}\n", body);
+            body.Write(line.Json.Span[..^1]);
+            (count, previous) = (count + 1, line);
+            if (body.UnflushedBytes >= FlushBytes)
+                await body.FlushAsync(context.RequestAborted);
+        }
+
+        if (count > 0)
+            body.Write("}\n"u8);
         await body.FlushAsync(context.RequestAborted);
     }
 
-    private static void WriteItem(Utf8JsonWriter writer, in Item item, Bytes json, StoredMap map, bool isBackup)
+    private static string LinksOf(ExportLine line, Bytes next, bool isFirst, Dictionary<string, Bytes>? lastKeys)
     {
-        writer.WriteString("key", item.Key.ToString());
-        writer.WritePropertyName("value");
-        writer.WriteRawValue(json.Span, skipInputValidation: true);
-        writer.WriteNumber("version", item.Version);
-        if (isBackup && item.Value.Type != DataType.Json)
-            writer.WriteString("type", item.Value.Type.Name);
-        if (item.Deadline == 0)
-            return;
-        writer.WriteNumber("ttl", Math.Max(0.001, new TimeSpan(item.Deadline - map.Time).TotalSeconds));
-
-        // Until the partition's clock starts, it has only relative TTLs.
-        if (isBackup && map.Time > 0)
-            writer.WriteNumber(
-                "expiresAt",
-                (long)(((Int128)item.Deadline + map.WallOffset) / TimeSpan.TicksPerMillisecond)
-            );
-    }
-
-    /// <summary>For each of <see cref="BackupLinks.Groups"/>, the last item that is not in it.</summary>
-    private static Dictionary<int, string> RestsOf(SortedItems items)
-    {
-        Dictionary<int, string> rests = [];
-        foreach (var group in BackupLinks.Groups)
+        if (lastKeys is null)
+            return "";
+        var links = $"{(isFirst ? ",\"first\":true" : "")},\"next\":{BackupLinks.To($"{next}")}";
+        foreach (var group in line.IsLastPart ? BackupLinks.Groups : [])
         {
-            var index = items.Count - 1;
-            while (
-                index >= 0
-                && items[index].Item is var item
-                && BackupLinks.IsIn(group, $"{item.Key}", item.Deadline != 0)
-            )
-                index--;
-            rests.TryAdd(index, group);
+            if (lastKeys.TryGetValue(group, out var last) && last == line.Key)
+                return $"{links},\"rest\":\"{group}\"";
         }
-        return rests;
+
+        return links;
     }
 }

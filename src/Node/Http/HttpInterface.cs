@@ -1,3 +1,4 @@
+using Failover.Core.Memory;
 using Failover.Node.Metrics;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
@@ -35,7 +36,8 @@ internal static class HttpInterface
         services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>();
         services.AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
-        services.AddSingleton<LastHour>().AddSingleton<KeyStream>();
+        services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
+        services.AddSingleton(provider => new NodeMemory(provider.GetRequiredService<NodeSettings>().Memory));
         // With it the program adds figures of its own to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>

@@ -19,9 +19,17 @@ internal static class RequestBody
     )
     {
         MustBePlain(request);
-        while (true)
+        for (var isAdmitted = false; ; )
         {
             var read = await request.BodyReader.ReadAsync(request.HttpContext.RequestAborted);
+            if (!isAdmitted && Math.Max(request.ContentLength ?? 0, read.Buffer.Length) > LargeBodies.Unit)
+            {
+                request.BodyReader.AdvanceTo(read.Buffer.Start);
+                await request.HttpContext.RequestServices.GetRequiredService<LargeBodies>().Admit(request.HttpContext);
+                isAdmitted = true;
+                continue;
+            }
+
             if (!read.IsCompleted)
             {
                 request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);

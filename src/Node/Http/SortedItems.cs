@@ -3,35 +3,36 @@ using System.Runtime.InteropServices;
 namespace Failover.Node.Http;
 
 /// <summary>The unexpired items of several partitions, in key order.</summary>
-/// <remarks>The index is in native memory: a managed array of a million items would lengthen every garbage collection.</remarks>
+/// <remarks>
+/// The index takes 12 bytes for each item. It is in native memory, because a large managed array would cause a full garbage
+/// collection.
+/// </remarks>
 internal sealed unsafe class SortedItems : IDisposable
 {
-    private readonly StoredMap[] _maps;
+    private readonly (KeyTable Keys, StoredMap Map)[] _tables;
+    private Entry* _index;
 
-    /// <summary>A pointer to each record, followed by the records: a header and the key.</summary>
-    private nint* _index;
+    private readonly record struct Entry(int Table, ItemAddress At);
 
-    private readonly record struct Header(int KeyLength, int Map);
-
+    /// <param name="maps">Copies, which nobody writes.</param>
     public SortedItems(StoredMap[] maps)
     {
-        _maps = maps;
-        var bytes = 0L;
-        foreach (var item in maps.SelectMany(map => map.LiveItems))
-            (Count, bytes) = (Count + 1, bytes + sizeof(nint) + SizeOf(item));
-
-        _index = (nint*)NativeMemory.Alloc((nuint)bytes);
-        var record = (byte*)(_index + Count);
-        for (var (map, next) = (0, 0); map < maps.Length; map++)
+        _tables =
+        [
+            .. from map in maps
+            from keys in Enumerable.Range(0, KeyList.Databases).Select(map.Database).OfType<KeyTable>()
+            select (keys, map),
+        ];
+        var capacity = _tables.Sum(table => table.Keys.Count);
+        _index = (Entry*)NativeMemory.Alloc((nuint)capacity, (nuint)sizeof(Entry));
+        var entries = new Span<Entry>(_index, capacity);
+        foreach (var (number, (keys, map)) in _tables.Index())
         {
-            foreach (var item in maps[map].LiveItems)
-            {
-                *(Header*)record = new Header(item.Key.Length, map);
-                item.Key.Span.CopyTo(KeyAt(_index[next++] = (nint)record));
-                record += SizeOf(item);
-            }
+            foreach (var at in keys.Addresses.Where(at => !keys.ItemAt(at).IsExpiredAt(map.Time)))
+                entries[Count++] = new Entry(number, at);
         }
-        new Span<nint>(_index, Count).Sort(static (a, b) => KeyAt(a).SequenceCompareTo(KeyAt(b)));
+
+        entries[..Count].Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
     }
 
     public int Count { get; private set; }
@@ -41,9 +42,8 @@ internal sealed unsafe class SortedItems : IDisposable
     {
         get
         {
-            var record = new Span<nint>(_index, Count)[index];
-            var map = _maps[((Header*)record)->Map];
-            return (map.Database(KeyList.DatabaseOf(KeyAt(record)))!.Find(KeyAt(record)), map);
+            var (table, at) = new Span<Entry>(_index, Count)[index];
+            return (_tables[table].Keys.ItemAt(at), _tables[table].Map);
         }
     }
 
@@ -54,7 +54,5 @@ internal sealed unsafe class SortedItems : IDisposable
         Count = 0;
     }
 
-    private static int SizeOf(in Item item) => sizeof(Header) + ((item.Key.Length + 3) & ~3);
-
-    private static Span<byte> KeyAt(nint record) => new((Header*)record + 1, ((Header*)record)->KeyLength);
+    private ReadOnlySpan<byte> KeyOf(Entry entry) => _tables[entry.Table].Keys.KeyAt(entry.At);
 }

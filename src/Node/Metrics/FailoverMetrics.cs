@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Failover.Core.Application;
+using Failover.Core.Memory;
 using Failover.Core.Voting;
 using Failover.Node.Replication;
 using Prometheus;
@@ -94,10 +95,20 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     );
     private readonly Gauge _storeLimit = registry.Create.CreateGauge(
         "failover_store_limit_bytes",
-        "Memory limit of the store, at which this node, as primary, rejects writes that add data.",
+        "The node's memory limit for data, divided among its partitions in proportion to their sizes.",
         "partition"
     );
-    private readonly ConcurrentDictionary<PartitionId, (StoreMetrics Size, long Limit)> _stores = [];
+    private readonly ConcurrentDictionary<PartitionId, StoreMetrics> _stores = [];
+    private readonly Gauge _memoryUsed = registry.Create.CreateGauge(
+        "failover_memory_used_bytes",
+        "Memory in use, by share of this node's budget.",
+        "share"
+    );
+    private readonly Gauge _memoryLimit = registry.Create.CreateGauge(
+        "failover_memory_limit_bytes",
+        "Size of each share of this node's memory budget; they add up to its total.",
+        "share"
+    );
     private readonly Counter _healthChecks = registry.Create.CreateCounter(
         "failover_health_checks_total",
         "Application health checks on this node, by result (passed, failed); none without failover.health.command.",
@@ -179,29 +190,30 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     /// <param name="outcome"><c>committed</c>, <c>conflict</c> or <c>no-majority</c>.</param>
     public void RegisterRound(TimeSpan time, string outcome) => _rounds.WithLabels(outcome).Observe(time.TotalSeconds);
 
-    /// <summary>The figures that this node tells the others.</summary>
-    public NodeFigures Figures
+    /// <summary>Updates the memory gauges.</summary>
+    /// <returns>The figures that this node tells the others.</returns>
+    public NodeFigures Sample(NodeMemory memory)
     {
-        get
+        var shares = memory.Shares(GC.GetTotalMemory(forceFullCollection: false));
+        foreach (var share in shares)
         {
-            var (data, limit) = _stores
-                .Values.Select(store => (Data: store.Size.Bytes.Value, store.Limit))
-                .DefaultIfEmpty()
-                .MaxBy(store => store.Data / store.Limit);
-            var time = TimeSpan.FromSeconds(_writesDone?.Sum ?? 0);
-            return new NodeFigures(_writesDone?.Count ?? 0, time, (long)data, limit);
+            _memoryUsed.WithLabels(share.Name).Set(share.Used);
+            _memoryLimit.WithLabels(share.Name).Set(share.Limit);
         }
+
+        // The partitions share the limit. With these parts of it, each one's ratio of use is that of the node.
+        var limit = _stores.IsEmpty ? 0 : memory.Budget[MemoryUse.Data];
+        var weights = _stores.Select(store => (store.Key, Weight: store.Value.Bytes.Value + 1)).ToArray();
+        var total = weights.Sum(store => store.Weight);
+        foreach (var (partition, weight) in weights)
+            _storeLimit.WithLabels(partition.ToString()).Set(Math.Ceiling(limit * (weight / total)));
+
+        var time = TimeSpan.FromSeconds(_writesDone?.Sum ?? 0);
+        return new NodeFigures(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit) { Memory = shares };
     }
 
-    /// <param name="limit">See <see cref="Core.Replication.ReplicaOptions.MaxMapBytes"/>.</param>
-    public StoreMetrics Store(PartitionId partition, long limit)
-    {
-        var label = partition.ToString();
-        _storeLimit.WithLabels(label).Set(limit);
-        var size = new StoreMetrics(_storeEntries.WithLabels(label), _storeBytes.WithLabels(label));
-        _stores[partition] = (size, limit);
-        return size;
-    }
+    public StoreMetrics Store(PartitionId partition) =>
+        _stores[partition] = new(_storeEntries.WithLabels($"{partition}"), _storeBytes.WithLabels($"{partition}"));
 
     private static string Result(bool passed) => passed ? "passed" : "failed";
 

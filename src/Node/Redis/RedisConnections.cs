@@ -1,3 +1,4 @@
+using Failover.Core.Memory;
 using Failover.Redis.Commands;
 using Failover.Redis.Server;
 using Microsoft.AspNetCore.Connections;
@@ -16,6 +17,7 @@ internal sealed class RedisConnections
     public RedisConnections(
         INodeService node,
         NodeSettings settings,
+        RedisLimits limits,
         AccessTokens tokens,
         string version,
         PubSub pubSub,
@@ -23,7 +25,7 @@ internal sealed class RedisConnections
     )
     {
         var options = new RedisOptions(
-            LimitsOf(settings),
+            limits,
             settings.Node.Value,
             version,
             settings.Redis.Port,
@@ -50,13 +52,11 @@ internal sealed class RedisConnections
 
     public RedisServer Server { get; }
 
-    public static RedisLimits LimitsOf(NodeSettings settings) =>
-        new(
-            settings.Http.KeyBytes,
-            settings.Http.ValueBytes,
-            settings.Http.BodyBytes,
-            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes
-        );
+    public static RedisLimits LimitsOf(NodeSettings settings, NodeMemory memory) =>
+        new(settings.Http.KeyBytes, settings.Http.ValueBytes, settings.Http.BodyBytes, memory)
+        {
+            ScriptTime = settings.ScriptTime,
+        };
 
     /// <summary>Passes changes of liveness on to the clients. One thread calls it periodically.</summary>
     public void Refresh()

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Nodes;
@@ -28,17 +29,19 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private readonly IActorRef _self = Context.Self;
     private readonly WakeUp _wakeUp;
     private readonly PartitionFeed _feed;
-    private bool _checkpointing;
 
     /// <summary>How long the log was when the last snapshot could not be written.</summary>
     private long _checkpointFailedAt;
     private long _tokens;
 
-    public DataActor(DataSetup setup, ReplicaStore? store, Recovered recovered)
+    /// <param name="content">It is emptied: the actor's <see cref="Props"/> would keep the data of the start alive for ever.</param>
+    public DataActor(DataSetup setup, ReplicaStore? store, StrongBox<Recovered?> content)
     {
+        var recovered = content.Value ?? throw new InvalidOperationException("A replica is never restarted in place.");
+        content.Value = null;
         _setup = setup;
         _store = store;
-        _size = setup.Metrics.Store(setup.Options.Partition, setup.Options.MaxMapBytes);
+        _size = setup.Metrics.Store(setup.Options.Partition);
         _replica = new Replica(
             setup.Options,
             recovered.Snapshot,
@@ -74,7 +77,6 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplySent>(OnReplySent);
         Receive<CheckpointDue>(_ => TakeCheckpoint());
         Receive<CheckpointEnded>(OnCheckpointEnded);
-        Receive<MemoryShare>(OnMemoryShare);
         Receive<ListItems>(m =>
             Sender.Tell(PartitionListing.Of(_replica.Entries, Current().Time, _replica.LastApplied, m.Key))
         );
@@ -114,6 +116,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _sweep.At(null);
         _station.End();
         _size.Set(0, 0);
+        _setup.Options.Memory?.Dispose();
         _store?.Dispose();
     }
 
@@ -128,12 +131,6 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     {
         _replica.Now = Now;
         return _replica;
-    }
-
-    private void OnMemoryShare(MemoryShare share)
-    {
-        _replica.LimitMemory(share.MapBytes, share.LogBytes);
-        _setup.Metrics.Store(_setup.Options.Partition, share.MapBytes);
     }
 
     private RequestToken TokenFor(Request request) =>
@@ -172,6 +169,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         // It only waits for the others of its batch: what comes of it shows when that is flushed.
         if (input is ReplicaInput.Write)
             return;
+        _store?.Commit(_replica.Commit);
         if (_store?.LogBytesSinceSnapshot >= _checkpointFailedAt + CheckpointAfter)
             TakeCheckpoint();
         _size.Set(_replica.Count, _replica.Size);
@@ -336,9 +334,9 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void TakeCheckpoint()
     {
-        if (_store is null || _checkpointing)
+        if (_store is null || _replica.Memory.IsCheckpointing)
             return;
-        _checkpointing = true;
+        _replica.Memory.IsCheckpointing = true;
         _store
             .Checkpoint(_replica.TakeSnapshot())
             .PipeTo(_self, success: _ => new CheckpointEnded(null), failure: e => new CheckpointEnded(e));
@@ -346,7 +344,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void OnCheckpointEnded(CheckpointEnded ended)
     {
-        _checkpointing = false;
+        _replica.Memory.IsCheckpointing = false;
         _checkpointFailedAt = 0;
         if (ended.Failure is not { } failure)
             return;

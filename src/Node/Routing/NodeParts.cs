@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Memory;
 using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Node.Feed;
@@ -29,6 +30,8 @@ internal sealed record NodeParts(
 )
 {
     public LocalRoutes Local { get; init; } = new();
+
+    public NodeMemory Memory { get; init; } = new(MemoryBudget.OfProcess);
 
     /// <summary>The state on disk when this process started. It may not have been committed.</summary>
     public FormationState? Remembered { get; init; }

@@ -59,6 +59,7 @@ internal static class MembersPicture
             .. roster.DataNodes.Count() < roster.FewestCopies
                 ? [$"there are fewer than {roster.FewestCopies} data nodes"]
                 : (string[])[],
+            .. roster.Shortage() is { } shortage ? [shortage] : (string[])[],
         ];
         var moving = new PlacementPlan(roster, isLost: _ => false, concurrentMoves: 0).Moving.Count;
         return new MembersDocument(

@@ -25,12 +25,16 @@ internal enum Traits
     /// <summary>It may wait for data, except in a transaction or a script.</summary>
     Blocks = 64,
 
-    /// <summary>Consumers need it to empty a queue, so it may grow a full store by its bookkeeping.</summary>
+    /// <summary>Consumers need it to empty a queue, so its bookkeeping may use the reserve of a full store.</summary>
     Drains = 128,
 
     /// <summary>It hands data to one client, so it is not executed for a client that has disconnected.</summary>
     Consumes = 256,
-    Takes = WritesKey | Consumes,
+
+    /// <summary>It removes data or changes deadlines, so no memory limit refuses it.</summary>
+    Frees = 512,
+    Removes = WritesKey | Frees,
+    Takes = Removes | Consumes,
 }
 
 /// <param name="Arity">The number of words, including the name; negative for a minimum.</param>
@@ -59,21 +63,4 @@ internal sealed record CommandSpec(string Name, int Arity, Traits Traits = Trait
         (KeyAt == AfterStreams ? Words.IndexOf(request, "STREAMS"u8) + 1 : KeyAt) is var index && index < request.Length
             ? request[index]
             : default;
-}
-
-/// <param name="MemoryBytes">The node's memory, of which replies, scripts and client buffers get fixed shares.</param>
-internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyBytes, long MemoryBytes)
-{
-    public long ReplyBytes => Math.Min(512L << 20, MemoryBytes / 16);
-    public long ScriptBytes => Math.Min(256L << 20, MemoryBytes / 16);
-    public long ClientBytes => Math.Min(2L << 30, MemoryBytes / 8);
-
-    /// <summary>A key of one of the databases, as the map names it.</summary>
-    public Bytes KeyIn(int database, Bytes key) =>
-        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty")
-        : key.Length > KeyBytes ? throw new ErrorReplyException("ERR the key is too long (failover.limits.key)")
-        : Qualify(database, key);
-
-    public static Bytes Qualify(int database, Bytes key) =>
-        database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
 }

@@ -5,6 +5,7 @@ using Failover.Core.Execution;
 using Failover.Redis.Blocking;
 using Failover.Redis.Commands;
 using Failover.Redis.Scripting;
+using Failover.Redis.Scripting.Runtime;
 
 namespace Failover.Redis.Execution;
 
@@ -13,7 +14,6 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
 {
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan InlineScriptLimit = TimeSpan.FromMilliseconds(7);
-    private static readonly TimeSpan ScriptLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>All partitions on the event loop share one engine, and so its compiled scripts.</summary>
     [ThreadStatic]
@@ -22,6 +22,10 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     private static readonly ConcurrentQueue<ScriptEngine> IdleEngines = new();
 
     private readonly Bytes[] _words = new Bytes[32];
+    private readonly ScriptAdmission _admission = new();
+
+    /// <summary>See <see cref="Keyspace.Release"/>. Null until the running script writes.</summary>
+    private HashSet<Bytes>? _written;
     private long _turnStart;
     private bool _isReadOnly;
     private bool _isTurnOver;
@@ -61,7 +65,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             (Database, IsResp3) = (unit.Database, unit.IsResp3);
             var reply = Run(unit.Kind, ref payload);
             if (keys.Overflows)
-                throw new AbortException($"OOM {keys.FullReason}");
+                throw new AbortException($"OOM {keys.OverflowReason}");
             if (Blocked is { } wait)
                 return Suspend(wait, replies);
             var size = Bounded(reply.Size + PublishedBytes);
@@ -96,26 +100,38 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                 );
             return UnitOutcome.Last;
         }
+        finally
+        {
+            // An idle partition would keep its last request alive.
+            if (payload.IsAtEnd)
+                _words.AsSpan().Clear();
+        }
     }
 
     public override Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args)
     {
-        var (database, isResp3) = (Database, IsResp3);
+        var (database, isResp3, body) = (Database, IsResp3, source);
+        _admission.Begin(Shebang.Take(ref body), Keys);
         (IsNested, IsResp3) = (true, false);
-        var limit = IsDetached ? ScriptLimit : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
+        var time = IsDetached ? Limits.ScriptTime : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
         using var rented = Rent();
+        using var run = IsDetached ? Limits.Scripts.Begin() : null;
         try
         {
-            return (limit > TimeSpan.Zero ? rented.Engine.Run(source, keys, args, this, limit) : null)
+            var limit = new RunLimit(time, Limits.Memory, run?.Killed ?? default);
+            return (time > TimeSpan.Zero ? rented.Engine.Run(source, keys, args, this, limit) : null)
                 ?? throw (
-                    IsDetached
-                        ? new ErrorReplyException($"ERR the script takes longer than {ScriptLimit.TotalSeconds} s")
-                        : new TooSlowException()
+                    run is null ? new TooSlowException()
+                    : run.Killed.IsCancellationRequested
+                        ? new ErrorReplyException("ERR Script killed by user with SCRIPT KILL; it has changed nothing")
+                    : new ErrorReplyException(
+                        $"ERR the script takes longer than {time.TotalSeconds} s (failover.limits.script-time)"
+                    )
                 );
         }
         finally
         {
-            (Database, IsResp3) = (database, isResp3);
+            (Database, IsResp3, _written) = (database, isResp3, null);
         }
     }
 
@@ -133,7 +149,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             ? Reply.Error("ERR Wrong number of args calling Redis command from script")
         : spec.Handler is null || spec.Has(Traits.NotInScripts)
             ? Reply.Error("ERR This Redis command is not allowed from script")
-        : Run(spec, words);
+        : _admission.Admit(spec, Keys) ?? RunInScript(spec, words);
 
     /// <summary>Compiles the common paths, which would otherwise delay the first requests after a promotion.</summary>
     public void WarmUp()
@@ -182,6 +198,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                 RequireWritable();
                 Keys.AddScript(digest, source);
                 return Reply.Ok;
+            case UnitKind.KillScripts:
+                return Reply.Flag(Limits.Scripts.KillAll());
             case UnitKind.ClearScripts:
                 RequireWritable();
                 Keys.ClearScripts();
@@ -278,6 +296,16 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         return isValid ? Reply.Array(replies) : Reply.NullArray;
     }
 
+    private Reply RunInScript(CommandSpec spec, ReadOnlySpan<Bytes> words)
+    {
+        var start = Keys.Save();
+        var reply = Run(spec, words);
+        // Most scripts change too little for their earlier values to matter.
+        if (start.Changes > 16)
+            Keys.Release(start, _written ??= []);
+        return reply;
+    }
+
     /// <summary>A command that fails changes nothing. The rest of its transaction continues, as in Redis.</summary>
     private Reply Run(CommandSpec spec, ReadOnlySpan<Bytes> words)
     {
@@ -285,11 +313,14 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             RequireWritable();
         BeginCommand(words.Length);
         var (start, published, database) = (Keys.Save(), Published.Count, Database);
-        var isFull = Keys.IsFull;
+        var usesReserve = Keys.UsesReserve;
         try
         {
-            Keys.IsFull &= !spec.Has(Traits.Drains);
+            Keys.UsesReserve |= spec.Has(Traits.Drains);
             var reply = (spec.Handler ?? throw Errors.Syntax)(this, words[1..]);
+            // Removing a member of a JSON object converts it to a hash, which may be larger.
+            if (spec.Has(Traits.Frees) && Keys.Growth.Total > start.Growth.Total)
+                Keys.Growth = start.Growth;
             // An entry must fit into one message to the followers.
             if (Keys.Effects.Length > Limits.BodyBytes / 2 * 3 || Keys.Allocated + PublishedBytes > Limits.ScriptBytes)
                 throw new AbortException(Errors.TooMuch.Message);
@@ -306,7 +337,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         }
         finally
         {
-            Keys.IsFull = isFull;
+            Keys.UsesReserve = usesReserve;
         }
     }
 

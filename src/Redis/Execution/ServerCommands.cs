@@ -18,6 +18,7 @@ internal static class ServerCommands
                 ["LOAD"] = 3,
                 ["EXISTS"] = -3,
                 ["FLUSH"] = -2,
+                ["KILL"] = 2,
             },
         },
         new("PING", -1, Traits.None, (_, a) => Ping(a)),

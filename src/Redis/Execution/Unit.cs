@@ -35,6 +35,9 @@ internal enum UnitKind : byte
 
     /// <summary>The subcommand. Returns all entries.</summary>
     SlowLog = 10,
+
+    /// <summary>Returns whether a script was running. Release 0.3.0, whose scripts end within a second, replies with an error.</summary>
+    KillScripts = 11,
 }
 
 /// <summary>The header of one atomic step in the payload of <see cref="Command.Execute"/>.</summary>

@@ -21,7 +21,7 @@ internal static class HashCommands
         new("HLEN", 2, Traits.Key, (c, a) => Reply.Integer(HashType.Count(Hash(c, a[0])))),
         new("HEXISTS", 3, Traits.Key, (c, a) => Reply.Flag(Get(c, a) is not null)),
         new("HSTRLEN", 3, Traits.Key, (c, a) => Reply.Integer(Get(c, a)?.Length ?? 0)),
-        new("HDEL", -3, Traits.WritesKey, Delete),
+        new("HDEL", -3, Traits.Removes, Delete),
         new("HINCRBY", 4, Traits.WritesKey, Add),
         new("HINCRBYFLOAT", 4, Traits.WritesKey, AddDecimal),
         new("HSCAN", -3, Traits.Key, Scan),

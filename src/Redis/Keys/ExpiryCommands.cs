@@ -6,11 +6,11 @@ internal static class ExpiryCommands
 {
     public static readonly CommandSpec[] All =
     [
-        new("EXPIRE", -3, Traits.WritesKey, (c, a) => Expire(c, a, TimeUnit.Ex, "expire")),
-        new("PEXPIRE", -3, Traits.WritesKey, (c, a) => Expire(c, a, TimeUnit.Px, "pexpire")),
-        new("EXPIREAT", -3, Traits.WritesKey, (c, a) => Expire(c, a, TimeUnit.ExAt, "expireat")),
-        new("PEXPIREAT", -3, Traits.WritesKey, (c, a) => Expire(c, a, TimeUnit.PxAt, "pexpireat")),
-        new("PERSIST", 2, Traits.WritesKey, Persist),
+        new("EXPIRE", -3, Traits.Removes, (c, a) => Expire(c, a, TimeUnit.Ex, "expire")),
+        new("PEXPIRE", -3, Traits.Removes, (c, a) => Expire(c, a, TimeUnit.Px, "pexpire")),
+        new("EXPIREAT", -3, Traits.Removes, (c, a) => Expire(c, a, TimeUnit.ExAt, "expireat")),
+        new("PEXPIREAT", -3, Traits.Removes, (c, a) => Expire(c, a, TimeUnit.PxAt, "pexpireat")),
+        new("PERSIST", 2, Traits.Removes, Persist),
         new("TTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerSecond)),
         new("PTTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerMillisecond)),
         new("EXPIRETIME", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerSecond)),

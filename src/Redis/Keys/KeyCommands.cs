@@ -9,11 +9,11 @@ internal static class KeyCommands
     [
         new("EXISTS", -2, Traits.Key | Traits.Splits, Exists),
         new("TOUCH", -2, Traits.Key | Traits.Splits, Exists),
-        new("DEL", -2, Traits.WritesKey, Delete),
-        new("UNLINK", -2, Traits.WritesKey, Delete),
+        new("DEL", -2, Traits.Removes, Delete),
+        new("UNLINK", -2, Traits.Removes, Delete),
         new("TYPE", 2, Traits.Key, (c, a) => Reply.Simple(TypeOf(c.Find(a[0])))),
-        new("RENAME", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: true)),
-        new("RENAMENX", 3, Traits.WritesKey, (c, a) => Rename(c, a[0], a[1], replaces: false)),
+        new("RENAME", 3, Traits.WritesKey | Traits.Drains, (c, a) => Rename(c, a[0], a[1], replaces: true)),
+        new("RENAMENX", 3, Traits.WritesKey | Traits.Drains, (c, a) => Rename(c, a[0], a[1], replaces: false)),
         new("COPY", -3, Traits.WritesKey, Copy),
         new("SORT", -2, Traits.WritesKey, (c, a) => SortCommand.Run(c, a, mayStore: true)),
         new("SORT_RO", -2, Traits.Key, (c, a) => SortCommand.Run(c, a, mayStore: false)),
@@ -25,8 +25,8 @@ internal static class KeyCommands
         // These handlers serve transactions and scripts. Sent alone, the commands are paged by the client's node.
         new("KEYS", 2, Traits.None, (c, a) => Reply.Array([.. c.Matching(new Glob(a[0])).Select(Reply.Bulk)])),
         new("SCAN", -2, Traits.AfterCommit, Scan),
-        new("FLUSHDB", -1, Traits.Writes, (c, a) => Flush(c, Flushed(a, c.Database))),
-        new("FLUSHALL", -1, Traits.Writes, (c, a) => Flush(c, Flushed(a, null))),
+        new("FLUSHDB", -1, Traits.Writes | Traits.Frees, (c, a) => Flush(c, Flushed(a, c.Database))),
+        new("FLUSHALL", -1, Traits.Writes | Traits.Frees, (c, a) => Flush(c, Flushed(a, null))),
     ];
 
     /// <summary>The databases that <c>FLUSHDB</c> empties, or <c>FLUSHALL</c> if none is given.</summary>

@@ -5,7 +5,7 @@ namespace Failover.Redis.Lists;
 internal static class ListCommands
 {
     private const Traits Blocks = Traits.Takes | Traits.Blocks;
-    private const Traits Moves = Traits.Takes | Traits.Drains;
+    private const Traits Moves = Traits.WritesKey | Traits.Consumes | Traits.Drains;
 
     public static readonly CommandSpec[] All =
     [
@@ -20,17 +20,22 @@ internal static class ListCommands
         new("LMPOP", -4, Traits.Takes, (c, a) => PopMany(c, a, null)) { KeyAt = 2 },
         new("BLMPOP", -5, Blocks, (c, a) => PopMany(c, a[1..], a[0])) { KeyAt = 3 },
         new("RPOPLPUSH", 3, Moves, (c, a) => Move(c, a[0], a[1], false, true, null)),
-        new("BRPOPLPUSH", 4, Moves | Blocks, (c, a) => Move(c, a[0], a[1], false, true, a[2].ToTimeout())),
+        new("BRPOPLPUSH", 4, Moves | Traits.Blocks, (c, a) => Move(c, a[0], a[1], false, true, a[2].ToTimeout())),
         new("LMOVE", 5, Moves, (c, a) => Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), null)),
-        new("BLMOVE", 6, Moves | Blocks, (c, a) => Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), a[4].ToTimeout())),
+        new(
+            "BLMOVE",
+            6,
+            Moves | Traits.Blocks,
+            (c, a) => Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), a[4].ToTimeout())
+        ),
         new("LLEN", 2, Traits.Key, (c, a) => Reply.Integer(List(c, a[0]).Count)),
         new("LINDEX", 3, Traits.Key, Index),
         new("LRANGE", 4, Traits.Key, Range),
         new("LPOS", -3, Traits.Key, Position),
         new("LSET", 4, Traits.WritesKey, Set),
         new("LINSERT", 5, Traits.WritesKey, Insert),
-        new("LREM", 4, Traits.WritesKey, Remove),
-        new("LTRIM", 4, Traits.WritesKey, Trim),
+        new("LREM", 4, Traits.Removes, Remove),
+        new("LTRIM", 4, Traits.Removes, Trim),
     ];
 
     private static Stored List(Context context, Bytes key) => new(context, key, DataType.List);

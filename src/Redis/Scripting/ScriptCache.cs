@@ -20,7 +20,9 @@ internal sealed class ScriptCache
             return script;
         try
         {
-            script = CompiledFunction.Compile(source.Span, ChunkName, budget);
+            var body = source;
+            Shebang.Take(ref body);
+            script = CompiledFunction.Compile(body.Span, ChunkName, budget);
         }
         catch (LuaException error)
         {

@@ -42,7 +42,7 @@ internal sealed class ScriptEngine
     /// <exception cref="ErrorReplyException">It does not compile.</exception>
     public bool TryCheck(Bytes source, TimeSpan limit)
     {
-        Budget.Start(limit);
+        Budget.Start(new RunLimit(limit));
         try
         {
             _cache.Get(source, Budget);
@@ -54,14 +54,14 @@ internal sealed class ScriptEngine
         }
     }
 
-    /// <returns>Null if the time limit has passed, or would pass during the script's next operation.</returns>
+    /// <returns>Null if it was cancelled, or if the time limit has passed or would pass during the script's next operation.</returns>
     /// <exception cref="ErrorReplyException">The script does not compile, fails, or exceeds the memory limit.</exception>
     public Reply? Run(
         Bytes source,
         ReadOnlySpan<Bytes> keys,
         ReadOnlySpan<Bytes> args,
         IScriptHost host,
-        TimeSpan limit
+        RunLimit limit
     )
     {
         Budget.Start(limit);
@@ -85,6 +85,7 @@ internal sealed class ScriptEngine
             _globals.Replace(Argv, false);
             _math.Reset();
             _machine.Reset();
+            Budget.End();
         }
     }
 

@@ -1,7 +1,10 @@
+using Failover.Core.Memory;
+using Failover.Redis.Commands;
+
 namespace Failover.Redis.Server;
 
 /// <summary>This node's connections, and the memory that they hold together. The event loop writes; any thread reads the counters.</summary>
-internal sealed class ClientRegistry(long maxBytes)
+internal sealed class ClientRegistry(RedisLimits limits)
 {
     private readonly HashSet<RedisConnection> _connections = [];
 
@@ -12,7 +15,16 @@ internal sealed class ClientRegistry(long maxBytes)
     public long Accepted { get; private set; }
     public long Evicted { get; private set; }
     public long Requests { get; set; }
-    public long Held { get; set; }
+    public long Held
+    {
+        get;
+        set
+        {
+            if (value != field)
+                limits.Memory.Add(MemoryUse.Clients, value - field);
+            field = value;
+        }
+    }
 
     public void Add(RedisConnection connection)
     {
@@ -38,6 +50,8 @@ internal sealed class ClientRegistry(long maxBytes)
     /// <summary>Over the limit, the client that holds the most must leave, as with Redis' <c>maxmemory-clients</c>.</summary>
     public void Enforce()
     {
+        // HTTP requests draw on the same share.
+        var maxBytes = limits.ClientBytes - (limits.Memory.UsedBy(MemoryUse.Clients) - Held);
         while (Held > maxBytes && _connections.MaxBy(connection => connection.Held) is { } largest)
         {
             Evicted++;

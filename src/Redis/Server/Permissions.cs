@@ -22,7 +22,7 @@ internal static class Permissions
         : spec.Subcommands is null || request.Length == 1 ? AccessRole.Read
         : (spec.Name, request[1].ToString().ToUpperInvariant()) switch
         {
-            ("CONFIG", not "GET") or ("CLIENT", "KILL") or ("SLOWLOG", "RESET") or ("SCRIPT", "FLUSH") =>
+            ("CONFIG", not "GET") or ("CLIENT", "KILL") or ("SLOWLOG", "RESET") or ("SCRIPT", "FLUSH" or "KILL") =>
                 AccessRole.Admin,
             ("SCRIPT", "LOAD") => AccessRole.Write,
             _ => AccessRole.Read,

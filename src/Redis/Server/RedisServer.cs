@@ -33,7 +33,7 @@ internal sealed class RedisServer
     public RedisServer(RedisOptions options, IFormation formation, PubSub pubSub, ActorLoop loop, TimeProvider time)
     {
         (Options, Formation, PubSub, Loop, _time) = (options, formation, pubSub, loop, time);
-        Clients = new ClientRegistry(options.Limits.ClientBytes);
+        Clients = new ClientRegistry(options.Limits);
         Isolation = new Isolation(Clients, options.Node, formation.IsCluster);
         Router = new UnitRouter(formation, options.Limits, pubSub, time);
         Scripts = new ScriptCommands(formation, Router, options.Limits);

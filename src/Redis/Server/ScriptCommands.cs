@@ -11,7 +11,7 @@ namespace Failover.Redis.Server;
 internal sealed class ScriptCommands(IFormation formation, UnitRouter router, RedisLimits limits)
 {
     /// <summary>Clients send a script again after <c>NOSCRIPT</c>, so a full cache is simply cleared.</summary>
-    private const int MaxCachedBytes = 16 << 20;
+    private readonly long _maxCachedBytes = Math.Min(16 << 20, limits.ScriptBytes / 4);
 
     private static readonly Bytes Eval = "EVAL";
 
@@ -48,11 +48,27 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
             return Reply.Bulk(await Load(args[1]));
         if (args[0].Is("EXISTS"u8))
             return Reply.Array(await Task.WhenAll(args[1..].Select(Exists)));
+        if (args[0].Is("KILL"u8))
+            return await Kill();
         if (!KeyCommands.IsFlushMode(args.AsSpan(1)))
             return Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         Clear();
         await Replicate(new Unit(UnitKind.ClearScripts).Encode());
         return Reply.Ok;
+    }
+
+    /// <summary>Reaches every primary, because a client that is not in cluster mode cannot tell which node runs its script.</summary>
+    private async Task<Reply> Kill()
+    {
+        var (wasRunning, unit) = (limits.Scripts.KillAll(), new Unit(UnitKind.KillScripts).Encode());
+        await router.Joined();
+        foreach (var some in (formation.Executes ? await formation.OwnPartitions() : []).Chunk(Pipeline.MaxFanOut))
+        {
+            var replies = await Task.WhenAll(some.Select(partition => router.Run(unit, partition, writes: false)));
+            wasRunning |= replies.Any(reply => reply.Body.Span.StartsWith(":1"u8));
+        }
+
+        return wasRunning ? Reply.Ok : Reply.Error("NOTBUSY No scripts in execution right now.");
     }
 
     private async Task<Bytes> Load(Bytes source)
@@ -105,7 +121,7 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
     {
         if (_digests.TryGetValue(source, out var digest) && _sources.ContainsKey(digest))
             return digest;
-        if (Interlocked.Add(ref _cachedBytes, source.Length + 300) > MaxCachedBytes)
+        if (Interlocked.Add(ref _cachedBytes, source.Length + 300) > _maxCachedBytes)
             Clear();
         (digest, source) = (ScriptEngine.Sha(source), new Bytes(source.Span.ToArray()));
         _sources[digest] = source;

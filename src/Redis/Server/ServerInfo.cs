@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Failover.Core.Memory;
 using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
@@ -84,6 +85,10 @@ internal sealed class ServerInfo(
                 $"mem_clients_normal:{clients.Held}",
                 "maxmemory:0",
                 "maxmemory_policy:noeviction",
+                $"used_memory_dataset:{options.Limits.Memory.UsedBy(MemoryUse.Data)}",
+                .. options
+                    .Limits.Memory.Shares(memory)
+                    .Select(s => $"failover_memory_{s.Name}:used={s.Used},limit={s.Limit}"),
             ]
         );
         yield return ("Persistence", ["loading:0", $"aof_enabled:{(options.IsDurable ? 1 : 0)}"]);

@@ -9,7 +9,7 @@ internal static class SetCommands
     public static readonly CommandSpec[] All =
     [
         new("SADD", -3, Traits.WritesKey, (c, a) => Reply.Integer(Add(c, Set(c, a[0]), a[1..]))),
-        new("SREM", -3, Traits.WritesKey, (c, a) => Reply.Integer(Remove(Set(c, a[0]), a[1..]))),
+        new("SREM", -3, Traits.Removes, (c, a) => Reply.Integer(Remove(Set(c, a[0]), a[1..]))),
         new("SMOVE", 4, Traits.WritesKey | Traits.Drains, Move),
         new("SPOP", -2, Traits.Takes, Pop),
         new("SCARD", 2, Traits.Key, (c, a) => Reply.Integer(Set(c, a[0]).Count)),

@@ -17,9 +17,9 @@ internal static class RangeCommands
         new("ZREVRANGEBYLEX", -4, Traits.Key, (c, a) => Read(c, a, By.Lex, true)),
         new("ZCOUNT", 4, Traits.Key, (c, a) => Count(c, a, By.Score)),
         new("ZLEXCOUNT", 4, Traits.Key, (c, a) => Count(c, a, By.Lex)),
-        new("ZREMRANGEBYRANK", 4, Traits.WritesKey, (c, a) => Remove(c, a, By.Rank, "zremrangebyrank")),
-        new("ZREMRANGEBYSCORE", 4, Traits.WritesKey, (c, a) => Remove(c, a, By.Score, "zremrangebyscore")),
-        new("ZREMRANGEBYLEX", 4, Traits.WritesKey, (c, a) => Remove(c, a, By.Lex, "zremrangebylex")),
+        new("ZREMRANGEBYRANK", 4, Traits.Removes, (c, a) => Remove(c, a, By.Rank, "zremrangebyrank")),
+        new("ZREMRANGEBYSCORE", 4, Traits.Removes, (c, a) => Remove(c, a, By.Score, "zremrangebyscore")),
+        new("ZREMRANGEBYLEX", 4, Traits.Removes, (c, a) => Remove(c, a, By.Lex, "zremrangebylex")),
     ];
 
     private enum By

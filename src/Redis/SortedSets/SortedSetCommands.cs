@@ -13,7 +13,7 @@ internal static class SortedSetCommands
     [
         new("ZADD", -4, Traits.WritesKey, (c, a) => Add(c, a, AddOptions.None)),
         new("ZINCRBY", 4, Traits.WritesKey, (c, a) => Add(c, a, AddOptions.Incr)),
-        new("ZREM", -3, Traits.WritesKey, Remove),
+        new("ZREM", -3, Traits.Removes, Remove),
         new("ZCARD", 2, Traits.Key, (c, a) => Reply.Integer(c.SortedSet(a[0]).Set.Count)),
         new("ZSCORE", 3, Traits.Key, (c, a) => Reply.DoubleOrNull(c.SortedSet(a[0]).Set.ScoreOf(a[1]))),
         new("ZMSCORE", -3, Traits.Key, Scores),

@@ -21,7 +21,7 @@ internal static class GroupCommands
                 ["DELCONSUMER"] = 5,
             },
         },
-        new("XACK", -4, Traits.WritesKey, Acknowledge),
+        new("XACK", -4, Traits.Removes, Acknowledge),
         new("XPENDING", -3, Traits.Key, Pending),
     ];
 

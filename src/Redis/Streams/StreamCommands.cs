@@ -12,8 +12,8 @@ internal static class StreamCommands
     public static readonly CommandSpec[] All =
     [
         new("XADD", -5, Traits.WritesKey, Add),
-        new("XTRIM", -4, Traits.WritesKey, Trim),
-        new("XDEL", -3, Traits.WritesKey, Delete),
+        new("XTRIM", -4, Traits.Removes, Trim),
+        new("XDEL", -3, Traits.Removes, Delete),
         new("XSETID", -3, Traits.WritesKey, SetId),
         new("XLEN", 2, Traits.Key, (c, a) => Reply.Integer(c.Stream(a[0]).View.Length)),
         new("XRANGE", -4, Traits.Key, (c, a) => Range(c, a, reverse: false)),

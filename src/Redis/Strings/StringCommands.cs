@@ -21,7 +21,7 @@ internal static class StringCommands
         new("SETNX", 3, Traits.WritesKey, SetManyIfAbsent),
         new("GETSET", 3, Traits.WritesKey, (c, a) => Set(c, [.. a, "GET"])),
         new("GETDEL", 2, Traits.Takes, GetAndDelete),
-        new("GETEX", -2, Traits.WritesKey, GetAndExpire),
+        new("GETEX", -2, Traits.Removes, GetAndExpire),
         new("MSET", -3, Traits.WritesKey, SetMany),
         new("MSETNX", -3, Traits.WritesKey, SetManyIfAbsent),
         new("INCR", 2, Traits.WritesKey, (c, a) => Add(c, a[0], 1)),

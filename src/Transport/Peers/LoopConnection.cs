@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Remote.Transport;
+using Failover.Core.Memory;
 using Google.Protobuf;
 
 namespace Failover.Transport.Peers;
@@ -19,9 +20,10 @@ internal sealed class LoopConnection : AssociationHandle
     private const int MaxKeptBytes = 2 << 20;
     private const int KindShift = 30;
 
+    /// <summary>Only a peer that has stopped reading fills it, so several may share the runtime's memory.</summary>
     private static readonly long MaxBacklogBytes = Math.Min(
         128L << 20,
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32
+        MemoryBudget.OfProcess[MemoryUse.Runtime] * 3 / 7
     );
 
     private readonly Socket _socket;

@@ -7,8 +7,6 @@ namespace Failover.Transport.Peers;
 /// <param name="maxBytes">No message is accepted while this much is buffered, so one message may exceed it.</param>
 internal sealed class SendQueue(long maxBytes)
 {
-    private const int MaxRetainedBytes = 16 << 20;
-
     private ArrayBufferWriter<byte> _next = new();
     private ArrayBufferWriter<byte> _inFlight = new();
     private int _sent;
@@ -38,7 +36,7 @@ internal sealed class SendQueue(long maxBytes)
             return;
         _sent = 0;
         _inFlight.ResetWrittenCount();
-        if (_inFlight.Capacity > MaxRetainedBytes)
+        if (_inFlight.Capacity > Math.Min(16 << 20, maxBytes / 4))
             _inFlight = new();
     }
 }

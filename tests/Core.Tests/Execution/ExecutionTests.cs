@@ -74,9 +74,12 @@ public sealed class ExecutionTests : ExecutionStories
     [Fact]
     public void A_full_store_accepts_only_writes_that_do_not_grow_it()
     {
+        var memory = new Memory.NodeMemory(new(3 << 20));
+        Options = Options with { Memory = memory.OpenAccount() };
+        GivenExecuting();
         Submits("+");
         Commits();
-        Replica.LimitMemory(mapBytes: 1, logBytes: 1 << 20);
+        memory.Add(Memory.MemoryUse.Data, 1 << 20);
 
         Replies(["Full"], Submits(new Command.Put("k", "22")));
         Submits(new Command.Put("k", "2", Ttl: Ms(100)));

@@ -145,6 +145,48 @@ public sealed class SessionTableTests
         Assert.Null(Find("x", 1));
     }
 
+    [Fact]
+    public void A_trimmed_table_refuses_what_it_has_forgotten_and_so_does_one_from_its_snapshot()
+    {
+        var table = Crowded();
+
+        table.Trim(maxBytes: 20_000);
+
+        Assert.InRange(table.Size, 10_000, 15_000);
+        foreach (var each in (SessionTable[])[table, new(capacity: 1_000, table.Snapshot())])
+        {
+            Assert.Equal(CommandResult.SessionExpired.Instance, each.Find(Stamp("0", 9, since: 9), Same));
+            Assert.Equal(CommandResult.SessionExpired.Instance, each.Find(Stamp("90", 1, since: 901), Same));
+            Assert.Equal(new CommandResult.Stored(910, true), each.Find(Stamp("90", 9, since: 909), Same));
+            Assert.Equal(new CommandResult.Stored(991, true), each.Find(Stamp("99", 0, since: 990), Same));
+            Assert.Null(each.Find(Stamp("new", 1, since: 1_000), Same));
+        }
+    }
+
+    /// <summary>Release 0.3.0 assumes evictions only in a full table, and then before its oldest session.</summary>
+    [Fact]
+    public void The_stored_form_of_a_trimmed_table_is_full_and_begins_at_the_last_eviction()
+    {
+        var table = Crowded();
+        table.Trim(maxBytes: 20_000);
+        var kept = table.Snapshot();
+
+        var stored = ForgottenSessions.Expand(kept, capacity: 1_000);
+
+        Assert.Equal(1_000, stored.DistinctBy(session => session.Client).Count());
+        Assert.Equal(kept[1].LastUsed.Sequence - 10, stored.Min(session => session.LastUsed.Sequence));
+        Assert.Equal(kept.Select(s => s.LastUsed), ForgottenSessions.Collapse(stored).Select(s => s.LastUsed));
+    }
+
+    /// <summary>A hundred clients, one after the other, with ten requests each.</summary>
+    private static SessionTable Crowded()
+    {
+        var table = new SessionTable(capacity: 1_000, []);
+        for (var i = 0; i < 1_000; i++)
+            table.Record(Stamp($"{i / 10}", i % 10), Same, new CommandResult.Stored(i + 1, true), Pos(1, i + 1));
+        return table;
+    }
+
     private static SessionStamp Stamp(string client, long request, long completedBelow = 0, long? since = null) =>
         new(client, request, completedBelow, since is { } sequence ? Pos(1, sequence) : null);
 

@@ -76,6 +76,21 @@ public sealed class ScriptTests(SmallHeapFormation shared)
         Assert.Equal(failovers, await Failovers());
     }
 
+    [Fact]
+    public async Task A_script_is_killed_through_any_node_and_changes_nothing()
+    {
+        await shared.Whole();
+        using var slow = await shared.Connect(Entry);
+        using var killer = await shared.Connect(Entry);
+        Assert.Equal("-NOTBUSY No scripts in execution right now.", killer.Ask("SCRIPT", "KILL"));
+
+        var reply = Task.Run(() => slow.Ask("EVAL", "redis.call('set', KEYS[1], 1) while true do end", "1", "killed"));
+        while (killer.Ask("SCRIPT", "KILL") != "+OK" && !reply.IsCompleted) { }
+
+        Assert.StartsWith("-ERR Script killed by user", await reply, StringComparison.Ordinal);
+        Assert.Equal(":0", killer.Ask("EXISTS", "killed"));
+    }
+
     /// <summary>Epochs also advance when primaries are rebalanced after another test.</summary>
     private async Task<int> Failovers() =>
         (await shared.Formation.MovesAfter(0)).Count(move => move.GetProperty("kind").GetString() == "failover");

@@ -22,7 +22,12 @@ public sealed class SmallHeapFormation : IAsyncLifetime, ICollectionFixture<Smal
     {
         // It stays set for restarts. Collections run one at a time.
         Environment.SetEnvironmentVariable(HeapLimit, $"0x{384 << 20:x}");
-        Formation = await LocalFormation.Start("--partitions", $"{Tags.Length}");
+        Formation = await LocalFormation.Start(
+            "--partitions",
+            $"{Tags.Length}",
+            "--set",
+            "failover.limits.script-time=1 s"
+        );
     }
 
     public async Task DisposeAsync()

@@ -9,6 +9,8 @@ public sealed class PlacementTests
     private readonly HashSet<NodeId> _down = [];
     private FormationState _state = null!;
     private int _added;
+    private long _partitionBytes;
+    private readonly Dictionary<NodeId, long> _limits = [];
 
     [Theory]
     [InlineData(2, 6, 16, 2)]
@@ -25,6 +27,62 @@ public sealed class PlacementTests
         Assert.Equal(all, Loads.Count);
         Assert.InRange(Loads.Values.Max() - Loads.Values.Min(), 0, 1);
         Assert.Equal(Enumerable.Range(first, all - first).Sum(n => Loads[Node(n)]), _added);
+    }
+
+    [Theory]
+    [InlineData(14, "no node has room for 6 copies of partitions, with 84 MiB of data")]
+    [InlineData(9, null)]
+    public void A_node_is_removed_only_if_the_others_have_room(int mebibytes, string? refusal)
+    {
+        Given(4, partitions: 12, copies: 2);
+        _partitionBytes = mebibytes << 20;
+        Apply(new Change.ChangeMembers(null, Node(3)));
+
+        Assert.Equal(refusal, Roster.WhyNoRoom(null, Node(3))?.Split(';')[0]);
+    }
+
+    [Fact]
+    public void A_rebuild_waits_for_a_node_with_room()
+    {
+        Given(4, partitions: 12, copies: 2);
+        _partitionBytes = 14 << 20;
+        _down.Add(Node(3));
+
+        Settle();
+
+        Assert.Equal(0, _added);
+        Assert.StartsWith("no node has room for 6 copies", Roster.Shortage(), StringComparison.Ordinal);
+
+        Apply(new Change.ChangeMembers((Node(4), Profile(4, zones: 1)), null));
+        Settle();
+
+        Assert.Equal(6, Loads[Node(4)]);
+        Assert.Null(Roster.Shortage());
+    }
+
+    [Fact]
+    public void More_copies_are_made_only_as_far_as_they_fit()
+    {
+        Given(4, partitions: 12, copies: 2);
+        _partitionBytes = 12 << 20;
+        Apply(new Change.SetCopies(3));
+
+        Settle();
+
+        Assert.All(Loads.Values, load => Assert.Equal(7, load));
+        Assert.StartsWith("no node has room for 8 copies", Roster.Shortage(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(50, false)]
+    public void A_full_node_is_replaced_only_by_one_as_large(int mebibytes, bool isAccepted)
+    {
+        Given(4, partitions: 12, copies: 2);
+        (_partitionBytes, _limits[Node(4)]) = (17 << 20, mebibytes << 20);
+        Apply(new Change.ChangeMembers((Node(4), Profile(4, zones: 1)), Node(3)));
+
+        Assert.Equal(isAccepted, Roster.WhyNoRoom(Node(4), Node(3)) is null);
     }
 
     /// <summary>With five nodes one zone has a single node, which an even load alone would not give every partition.</summary>
@@ -200,9 +258,15 @@ public sealed class PlacementTests
                             false,
                             default,
                             null
-                        )),
+                        )
+                        {
+                            Size = _partitionBytes,
+                        }),
                 ]
-            );
+            )
+            {
+                DataLimit = _limits.GetValueOrDefault(node, 100 << 20),
+            };
 
     private void Apply(Change change) =>
         _state = change.ApplyTo(_state, SignedByM) is ChangeResult.Next next ? next.State : _state;

@@ -9,9 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Tests.Http;
 
-public sealed class ExportTests : IAsyncLifetime
+public sealed class ExportTests : IAsyncLifetime, IDisposable
 {
     private readonly FakeService _service = new();
+    private readonly Failover.Formation.TemporaryDirectory _directory = new();
     private WebApplication _app = null!;
 
     public async Task InitializeAsync()
@@ -19,13 +20,43 @@ public sealed class ExportTests : IAsyncLifetime
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(SettingsTests.Read([])).AddSingleton<INodeService>(_service);
+        builder
+            .Services.AddSingleton(SettingsTests.Read([]) with { DataDirectory = _directory.Path })
+            .AddSingleton<INodeService>(_service);
         _app = builder.Build();
         _app.MapExport();
         await _app.StartAsync();
     }
 
     public async Task DisposeAsync() => await _app.DisposeAsync();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task Partitions_that_do_not_fit_into_memory_together_are_exported_the_same()
+    {
+        _service.Partitions = [.. Enumerable.Range(0, 3).Select(Partition)];
+        using var http = new HttpClient();
+        var url = new Uri($"{_app.Urls.Single()}/state/export?linked=true");
+        var whole = await http.GetStringAsync(url);
+
+        _service.SnapshotGroups =
+        [
+            [new(0), new(1)],
+            [new(2)],
+        ];
+
+        Assert.Equal(whole, await http.GetStringAsync(url));
+        Assert.Contains("\"rest\":", whole, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_directory.Path));
+
+        static StoredMap Partition(int number) =>
+            StoredMap.Empty.With(
+                from i in Enumerable.Range(0, 100)
+                let ttl = TimeSpan.FromSeconds(i > 50 + number ? 9 : 0)
+                select KeyValuePair.Create(new Bytes($"{i:00}-{number}"), new StoredValue("1", i + 1, ttl))
+            );
+    }
 
     [Fact]
     public async Task Each_key_is_a_line_with_its_value_as_it_was_written_and_its_time_to_live()

@@ -242,14 +242,18 @@ internal sealed class FakeService : INodeService
     /// <summary>When set, replaces the single map.</summary>
     public StoredMap[]? Partitions { get; set; }
 
+    public IReadOnlyList<PartitionId[]> SnapshotGroups { get; set; } = [];
+
     public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        PartitionId[]? partitions = null
     )
     {
         var (map, refusal) = await ReadAll(replica, timeout, cancellation);
-        return new(Partitions ?? [map!], refusal);
+        var all = Partitions ?? [map!];
+        return new(partitions is null ? all : Array.ConvertAll(partitions, p => all[p.Value]), refusal);
     }
 
     public Task<ServiceAnswer<OperationDone>> Operate(

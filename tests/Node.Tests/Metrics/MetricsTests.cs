@@ -151,7 +151,8 @@ public sealed partial class MetricsTests : HttpTests
         metrics.LogFsync(TimeSpan.FromMilliseconds(1));
         metrics.Batch(17);
         metrics.RegisterRound(TimeSpan.FromMilliseconds(3), "committed");
-        metrics.Store(new PartitionId(0), 5678).Set(5, 1234);
+        metrics.Store(new PartitionId(0)).Set(5, 1234);
+        metrics.Sample(new(new(3 * 5678)));
         metrics.HealthChecked(passed: true);
         metrics.Application(healthy: true);
         metrics.ApplicationRole(ApplicationRole.Primary);

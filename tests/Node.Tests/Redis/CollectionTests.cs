@@ -78,7 +78,7 @@ public sealed class CollectionTests
     {
         using var server = new TestServer();
         server.Run("RPUSH q a b|XADD s 1 f v|XGROUP CREATE s g 0");
-        server.Node.Primaries!.IsFull = true;
+        server.Node.Primaries!.LimitGrowth(0);
 
         Assert.StartsWith("-OOM", server.Run("RPUSH q c"), StringComparison.Ordinal);
         Assert.Equal("$1|b|$1|a", server.Run("RPOPLPUSH q working|LPOP q"));

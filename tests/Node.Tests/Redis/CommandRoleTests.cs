@@ -38,7 +38,7 @@ public sealed class CommandRoleTests : IDisposable
             ZRANGESTORE ZREM ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZUNIONSTORE
             """
         ),
-        (SavedTokens.Admin, "CLIENT|KILL CONFIG|RESETSTAT CONFIG|SET SCRIPT|FLUSH SLOWLOG|RESET"),
+        (SavedTokens.Admin, "CLIENT|KILL CONFIG|RESETSTAT CONFIG|SET SCRIPT|FLUSH SCRIPT|KILL SLOWLOG|RESET"),
     ];
 
     private readonly SavedTokens _file = new();

@@ -103,7 +103,7 @@ public sealed class ExecutionTests
     {
         using var server = new TestServer();
         server.Run("SET a long|HSET h f 1 g 2");
-        server.Node.Primaries!.IsFull = true;
+        server.Node.Primaries!.LimitGrowth(-100);
 
         var replies = server.Run("EXPIRE a 60|SET a x|SET b x|HSET h f 3|HSET h k 1|HDEL h g|EXISTS b");
 

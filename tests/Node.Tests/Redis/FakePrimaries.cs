@@ -1,3 +1,4 @@
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Redis.Blocking;
@@ -14,6 +15,8 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
     private readonly Partition[] _partitions = [.. Enumerable.Range(0, count).Select(_ => new Partition(pubSub))];
     private readonly long _unixOffset =
         (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1) * TimeSpan.TicksPerMillisecond;
+
+    private Capacity _capacity = Capacity.Unlimited;
 
     private sealed class Partition : IChangeSink
     {
@@ -36,7 +39,10 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
     }
 
     public int Count => count;
-    public bool IsFull { get; set; }
+    private long Size => _partitions.Sum(partition => partition.Map.Size);
+
+    /// <summary>From now on the data may grow by so much, and by the reserve for consumers.</summary>
+    public void LimitGrowth(long bytes, long reserve = 4096) => _capacity = new(0, Size + bytes, reserve);
 
     /// <summary>Requests execute as if their clients had disconnected.</summary>
     public bool AreClientsGone { get; set; }
@@ -88,7 +94,11 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
             var state = _partitions[partition.Value];
             var (map, batch) = (state.Map, new Batch());
             batch.Open(map.Entries, TimeSpan.TicksPerMillisecond, new Position(new Epoch(1), Log.Count + 1), 0);
-            (batch.Keys.UnixOffset, batch.Keys.IsFull, batch.Keys.IsAbandoned) = (_unixOffset, IsFull, AreClientsGone);
+            (batch.Keys.UnixOffset, batch.Keys.Capacity, batch.Keys.IsAbandoned) = (
+                _unixOffset,
+                _capacity.After(Size),
+                AreClientsGone
+            );
             var outcome =
                 batch.Run(command, null, Executor(partition, isDetached: false))
                 ?? batch.Run(command, null, Executor(partition, isDetached: true));

@@ -32,19 +32,17 @@ internal sealed class TestServer : IDisposable
         var settings = Defaults with
         {
             Http = Defaults.Http with { AuthToken = token, TokenFile = saved?.Path ?? "" },
+            ScriptTime = TimeSpan.FromSeconds(1),
             Redis = Defaults.Redis with { IsCluster = isCluster },
         };
         var (pubSub, limits) = (
             new PubSub { IsCluster = isCluster },
-            RedisConnections.LimitsOf(settings) with
-            {
-                MemoryBytes = memoryBytes,
-            }
+            RedisConnections.LimitsOf(settings, new(new(memoryBytes)))
         );
         Loop = new ActorLoop("clients", _failures.Enqueue);
         Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
         _tokens = new AccessTokens(settings, saved?.Time ?? TimeProvider.System, NullLogger<AccessTokens>.Instance);
-        Connections = new RedisConnections(Node, settings, _tokens, "test", pubSub, Loop);
+        Connections = new RedisConnections(Node, settings, limits, _tokens, "test", pubSub, Loop);
         _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
         _server = new RedisServer(
             Connections.Server.Options with

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.TestKit;
@@ -29,6 +30,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
     private readonly StatusBoard _board = new(1);
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly IActorRef _data;
+    private readonly StrongBox<Recovered?> _content;
 
     public DataActorTests()
         : base(
@@ -66,10 +68,19 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
             new TailFiles("unused")
         )
         {
-            Limits = new(1024, 1 << 20, 8 << 20, 1 << 30),
+            Limits = new(1024, 1 << 20, 8 << 20, new(new(1 << 30))) { ScriptTime = TimeSpan.FromSeconds(1) },
         };
         var nothing = new Recovered(Self.Data, Snapshot.Empty, [], [], null);
-        _data = Sys.ActorOf(Props.Create(() => new DataActor(setup, null, nothing)));
+        var content = _content = new(nothing);
+        _data = Sys.ActorOf(Props.Create(() => new DataActor(setup, null, content)));
+    }
+
+    [Fact]
+    public async Task The_actor_does_not_keep_what_was_recovered()
+    {
+        await _data.Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
+
+        Assert.Null(_content.Value);
     }
 
     [Fact]

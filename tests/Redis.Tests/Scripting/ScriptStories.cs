@@ -17,7 +17,7 @@ public abstract class ScriptStories : IScriptHost
         var output = new ArrayBufferWriter<byte>();
         try
         {
-            if (Engine.Run(script, ["k"], ["a"], this, TimeSpan.FromMilliseconds(milliseconds)) is not { } reply)
+            if (Engine.Run(script, ["k"], ["a"], this, new(TimeSpan.FromMilliseconds(milliseconds))) is not { } reply)
                 return null;
             reply.WriteTo(output, isResp3: false);
         }

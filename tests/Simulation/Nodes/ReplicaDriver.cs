@@ -45,6 +45,12 @@ internal sealed class ReplicaDriver : IReplicaHost
                 Durable = process.Settings.Durable,
                 ReplicaTimeout = process.Settings.ReplicaTimeout,
                 RetainedEntries = world.Scenario.RetainedEntries,
+                // Then the log is also cut by size, and while the replica is idle.
+                RetainedBytes = world.Scenario.RetainedEntries == 16 ? 400 : 64 << 20,
+                Memory =
+                    world.Scenario.RetainedEntries == 16
+                        ? new Failover.Core.Memory.NodeMemory(new(1 << 30)).OpenAccount()
+                        : null,
                 BatchEntries = world.Scenario.BatchEntries,
                 BatchBytes = world.Scenario.BatchEntries == 3 ? 200 : 1 << 20,
                 // Then transactions and updates of several keys travel in parts, and all others pass between them.

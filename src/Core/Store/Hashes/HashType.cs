@@ -76,7 +76,7 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
             case Load:
                 var trie = hash.Collection as FieldTrie ?? new FieldTrie();
                 foreach (var record in arguments)
-                    trie.Load(record.Span.ToArray());
+                    trie.Load(record);
                 return new Value(this, default, trie);
             default:
                 return base.Edit(before, operation, arguments);

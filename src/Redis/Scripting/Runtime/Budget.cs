@@ -1,7 +1,15 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Failover.Core.Memory;
 
 namespace Failover.Redis.Scripting.Runtime;
+
+/// <param name="Shared">Where the run's memory counts together with that of other scripts; null if nowhere.</param>
+internal readonly record struct RunLimit(
+    TimeSpan Time,
+    NodeMemory? Shared = null,
+    CancellationToken Cancellation = default
+);
 
 /// <summary>Enforces the time and memory limits of a run. Every operation declares its cost before it starts.</summary>
 /// <param name="measure">Returns the size of all values that the script can reach.</param>
@@ -12,18 +20,29 @@ internal sealed class Budget(long memoryBytes, Func<long> measure)
 
     private const long NanosecondsBetweenChecks = 10_000;
 
+    /// <summary>A run takes more than this from the shared memory, in steps that double.</summary>
+    private const long UnsharedBytes = 256 * 1024;
+
     private long _started;
-    private TimeSpan _limit = TimeSpan.MaxValue;
+    private RunLimit _limit = new(TimeSpan.MaxValue);
+    private long _held;
     private long _untilCheck;
     private long _untilMeasurement = long.MaxValue;
 
     /// <summary>Bytes held by library calls in progress, which a measurement cannot reach.</summary>
     public long Reserved { get; set; }
 
-    public void Start(TimeSpan limit)
+    public void Start(RunLimit limit)
     {
         (_started, _limit, _untilCheck) = (Stopwatch.GetTimestamp(), limit, NanosecondsBetweenChecks);
-        (_untilMeasurement, Reserved) = (memoryBytes, 0);
+        (_untilMeasurement, Reserved) = (limit.Shared is null ? memoryBytes : Math.Min(memoryBytes, UnsharedBytes), 0);
+    }
+
+    public void End()
+    {
+        if (_held > 0)
+            _limit.Shared?.Add(MemoryUse.Scripts, -_held);
+        _held = 0;
     }
 
     /// <summary>Estimates decide when the clock is read, and reject a single operation that would end too late.</summary>
@@ -37,7 +56,11 @@ internal sealed class Budget(long memoryBytes, Func<long> measure)
     public void CheckClock(long nanosecondsNeeded = 0)
     {
         _untilCheck = NanosecondsBetweenChecks;
-        if (Stopwatch.GetElapsedTime(_started).Ticks + nanosecondsNeeded / TimeSpan.NanosecondsPerTick > _limit.Ticks)
+        if (
+            Stopwatch.GetElapsedTime(_started).Ticks + nanosecondsNeeded / TimeSpan.NanosecondsPerTick
+                > _limit.Time.Ticks
+            || _limit.Cancellation.IsCancellationRequested
+        )
             throw new TimeLimitException();
     }
 
@@ -46,11 +69,12 @@ internal sealed class Budget(long memoryBytes, Func<long> measure)
     {
         if ((_untilMeasurement -= bytes) < 0)
         {
-            var free = memoryBytes - bytes - Reserved - measure();
-            if (free < 0)
+            var needed = bytes + Reserved + measure();
+            if (needed > memoryBytes)
                 throw new ErrorReplyException($"ERR the script needs more than {memoryBytes} bytes of memory");
+            var allowed = Hold(needed);
             // The slack keeps a script near the limit from being measured at every allocation.
-            _untilMeasurement = Math.Max(free, memoryBytes / 8);
+            _untilMeasurement = Math.Max(allowed - needed, allowed / 8);
         }
 
         Spend(bytes / 2);
@@ -69,6 +93,22 @@ internal sealed class Budget(long memoryBytes, Func<long> measure)
         Spend();
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new LuaException("C stack overflow");
+    }
+
+    /// <returns>How much the run may use from now on.</returns>
+    private long Hold(long needed)
+    {
+        if (_limit.Shared is not { } shared)
+            return memoryBytes;
+        foreach (var wanted in (ReadOnlySpan<long>)[Math.Min(memoryBytes, 2 * needed), needed])
+        {
+            if (wanted <= Math.Max(_held, UnsharedBytes))
+                return Math.Min(memoryBytes, Math.Max(_held, UnsharedBytes));
+            if (shared.TryAdd(MemoryUse.Scripts, wanted - _held))
+                return _held = wanted;
+        }
+
+        throw new ErrorReplyException("OOM other running scripts use all of this node's memory for scripts; retry");
     }
 }
 

@@ -1,0 +1,33 @@
+namespace Failover.Core.Memory;
+
+/// <summary>One replica's part of its node's memory. Only the replica's thread changes it.</summary>
+internal sealed class MemoryAccount(NodeMemory node, Action closed) : IDisposable
+{
+    private readonly long[] _used = new long[Enum.GetValues<MemoryUse>().Length];
+
+    public NodeMemory Node => node;
+
+    public long UsedByOthers(MemoryUse use) => node.UsedBy(use) - _used[(int)use];
+
+    public void Set(MemoryUse use, long bytes)
+    {
+        if (bytes == _used[(int)use])
+            return;
+        node.Add(use, bytes - _used[(int)use]);
+        _used[(int)use] = bytes;
+    }
+
+    /// <summary>
+    /// How much of a share the replica may keep: whatever the others leave, and at least an equal part. So one busy partition
+    /// can use the whole share, and gives way as the others need theirs.
+    /// </summary>
+    public long AllowanceOf(MemoryUse use) =>
+        Math.Max(node.Budget[use] - UsedByOthers(use), node.Budget[use] / node.Replicas);
+
+    public void Dispose()
+    {
+        foreach (var use in Enum.GetValues<MemoryUse>())
+            Set(use, 0);
+        closed();
+    }
+}

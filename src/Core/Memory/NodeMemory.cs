@@ -1,0 +1,58 @@
+namespace Failover.Core.Memory;
+
+/// <summary>How much of each share of its budget a node uses. Thread-safe.</summary>
+internal sealed class NodeMemory(MemoryBudget budget)
+{
+    private readonly long[] _used = new long[Enum.GetValues<MemoryUse>().Length];
+    private volatile ImmutableDictionary<NodeId, long> _peerLimits = ImmutableDictionary<NodeId, long>.Empty;
+    private int _replicas;
+
+    public MemoryBudget Budget => budget;
+
+    /// <summary>The number of open accounts, and at least 1.</summary>
+    public int Replicas => Math.Max(1, Volatile.Read(ref _replicas));
+
+    /// <summary>
+    /// The peers that would be full before this node, each with the amount of data on this node at which it would be. They have
+    /// less memory, or larger partitions that this node does not have.
+    /// </summary>
+    public ImmutableDictionary<NodeId, long> PeerLimits
+    {
+        get => _peerLimits;
+        set => _peerLimits = value;
+    }
+
+    /// <summary><see cref="MemoryUse.Data"/> includes the reserve. Of <see cref="MemoryUse.Runtime"/>, only snapshot parts count.</summary>
+    public long UsedBy(MemoryUse use) => Volatile.Read(ref _used[(int)use]);
+
+    public void Add(MemoryUse use, long bytes) => Interlocked.Add(ref _used[(int)use], bytes);
+
+    /// <summary>For a share that has a single owner.</summary>
+    public void Set(MemoryUse use, long bytes) => Volatile.Write(ref _used[(int)use], bytes);
+
+    /// <returns>False, and nothing is added, if the share would be exceeded.</returns>
+    public bool TryAdd(MemoryUse use, long bytes)
+    {
+        if (Interlocked.Add(ref _used[(int)use], bytes) <= budget[use])
+            return true;
+        Add(use, -bytes);
+        return false;
+    }
+
+    public MemoryAccount OpenAccount()
+    {
+        Interlocked.Increment(ref _replicas);
+        return new MemoryAccount(this, closed: () => Interlocked.Decrement(ref _replicas));
+    }
+
+    /// <param name="heapBytes">What no other share accounts for is attributed to <see cref="MemoryUse.Runtime"/>.</param>
+    public ImmutableArray<MemoryShare> Shares(long heapBytes)
+    {
+        var used = Array.ConvertAll(Enum.GetValues<MemoryUse>(), UsedBy);
+        var reserve = Math.Max(0, used[(int)MemoryUse.Data] - budget[MemoryUse.Data]);
+        used[(int)MemoryUse.Data] -= reserve;
+        used[(int)MemoryUse.Reserve] = reserve;
+        used[(int)MemoryUse.Runtime] = Math.Max(0, heapBytes - (used.Sum() - used[(int)MemoryUse.Runtime]));
+        return [.. Enum.GetValues<MemoryUse>().Select(use => new MemoryShare(use, used[(int)use], budget[use]))];
+    }
+}

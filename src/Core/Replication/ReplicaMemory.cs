@@ -1,0 +1,114 @@
+using Failover.Core.Memory;
+using Failover.Core.Store;
+
+namespace Failover.Core.Replication;
+
+/// <summary>Keeps a replica within its node's memory budget. Without an account, only the limits in its options apply.</summary>
+internal sealed class ReplicaMemory(ReplicaContext context)
+{
+    private const int IdleCompactionSteps = 16;
+    private const long MaxSlack = 4 << 20;
+
+    private readonly ReplicaData _data = context.Data;
+    private readonly MemoryAccount? _account = context.Options.Memory;
+    private (long Through, long Bytes) _uncommitted;
+
+    /// <summary>The host is writing a snapshot to disk.</summary>
+    public bool IsCheckpointing { get; set; }
+
+    /// <summary>The log is cut in half at twice this size.</summary>
+    public long RetainedLogBytes =>
+        Math.Min(context.Options.RetainedBytes, (_account?.AllowanceOf(MemoryUse.Log) ?? long.MaxValue) / 2);
+
+    /// <summary>A new node asks for all partitions at once, and each part in flight takes several times its size in buffers.</summary>
+    public bool MayStartSnapshot =>
+        _account is not { Node: var node } || node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8;
+
+    public Capacity Capacity
+    {
+        get
+        {
+            var (size, most) = (_data.Entries.Size, context.Options.MaxMapBytes);
+            if (_account is not { Node: var node })
+                return new Capacity(size, most, most / 32);
+
+            var capacity = new Capacity(
+                size + _account.UsedByOthers(MemoryUse.Data),
+                node.Budget[MemoryUse.Data],
+                node.Budget[MemoryUse.Reserve]
+            );
+            var peers = node.PeerLimits;
+            foreach (var replica in peers.IsEmpty ? [] : context.View.InSync)
+            {
+                if (peers.TryGetValue(replica.Node, out var limit) && limit < capacity.Limit)
+                    capacity = capacity with { Limit = limit, Peer = replica.Node };
+            }
+
+            return capacity;
+        }
+    }
+
+    /// <summary>Other partitions must not count on the memory of a batch that has been appended.</summary>
+    public void OnAppended(long growth) => _uncommitted = (context.Log.Last.Sequence, Math.Max(0, growth));
+
+    /// <summary>Tells the node what this replica holds.</summary>
+    /// <param name="snapshotBytes">Of the snapshots that it is sending or receiving, and of their encoded parts.</param>
+    public void Report((long Map, long Parts) snapshotBytes)
+    {
+        if (_account is null)
+            return;
+        var map = _data.Entries;
+        var (size, isPending) = (map.Size, !_data.IsAllCommitted && _data.Commit < _uncommitted.Through);
+        _account.Set(MemoryUse.Data, size + (isPending ? _uncommitted.Bytes : 0));
+        _account.Set(MemoryUse.Garbage, map.Garbage);
+        _account.Set(MemoryUse.Snapshots, Math.Max(snapshotBytes.Map, IsCheckpointing ? size : 0));
+        _account.Set(MemoryUse.Runtime, snapshotBytes.Parts);
+        _account.Set(MemoryUse.Log, context.Log.Bytes);
+        _account.Set(MemoryUse.Sessions, _data.Sessions.Size);
+    }
+
+    /// <summary>Drops the log entries and sessions that exceed the replica's allowance.</summary>
+    /// <param name="unneededThrough">The last entry that no follower needs.</param>
+    public void Trim(long unneededThrough)
+    {
+        _data.Compact(unneededThrough, context.Options.RetainedEntries, RetainedLogBytes);
+        if (_account is not { Node: var node })
+            return;
+
+        // While the log holds commands, each replica deduplicates them, so all must forget the same sessions.
+        if (_data.Entries.Time > 0)
+            _data.Sessions.Trim(_account.AllowanceOf(MemoryUse.Sessions));
+
+        // Garbage makes writes cheaper, so it may also take memory that the data does not need yet.
+        var used = Math.Max(1, node.UsedBy(MemoryUse.Data));
+        var free = node.Budget[MemoryUse.Garbage] + Math.Max(0, node.Budget[MemoryUse.Data] - used);
+        var ratio = Math.Clamp((double)free / used, GarbageTolerance.MinRatio, GarbageTolerance.MaxRatio);
+        var slack = Math.Clamp((free - (long)(used * ratio)) / node.Replicas, 0, MaxSlack);
+        _data.Entries.Tolerate(new GarbageTolerance(ratio, slack));
+    }
+
+    /// <summary>A replica without writes must still give way when other partitions need memory.</summary>
+    /// <inheritdoc cref="Trim"/>
+    public void TrimIdle(long unneededThrough)
+    {
+        if (_account is null)
+            return;
+        Trim(unneededThrough);
+        _data.Entries.Compact(IdleCompactionSteps);
+    }
+
+    /// <summary>Fails the replica before a snapshot that it is receiving exhausts the heap, and with it the whole node.</summary>
+    /// <exception cref="InsufficientMemoryException">The message says how much memory the node needs.</exception>
+    public void RequireRoomForSnapshot(long receivedBytes)
+    {
+        if (_account is not { Node.Budget: var budget })
+            return;
+
+        // Anything that fits is accepted, even above the hard limit: only a replica that has the data can delete some.
+        var data = _account.UsedByOthers(MemoryUse.Data) + receivedBytes;
+        if (data > budget[MemoryUse.Data] + budget[MemoryUse.Snapshots])
+            throw new InsufficientMemoryException(
+                $"its data does not fit into this node's {budget.Total >> 20} MiB of memory; restart the node with more than {MemoryBudget.TotalFor(data) >> 20} MiB"
+            );
+    }
+}

@@ -1,0 +1,95 @@
+using System.Net.Sockets;
+using Failover.Node.Http;
+using Failover.Storage;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>
+/// Stands in for the HTTP interface while the node reads its data directory, so that a liveness probe does not kill a node that
+/// is merely large. It starts only if loading takes a while.
+/// </summary>
+internal sealed partial class LoadingListener : IAsyncDisposable
+{
+    private static readonly TimeSpan StartAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LogEvery = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _loaded = new();
+    private readonly NodeSettings _settings;
+    private readonly LoadProgress _progress;
+    private readonly ILogger _log;
+    private readonly Task _running;
+
+    public LoadingListener(
+        NodeSettings settings,
+        HttpAddress http,
+        LoadProgress progress,
+        TimeProvider time,
+        ILogger log
+    )
+    {
+        (_settings, _progress, _log) = (settings, progress, log);
+        _running = Run(http, time);
+    }
+
+    private string Status =>
+        $"{_settings.Node} is loading its data: {_progress.Fraction * 100:0}% of {_progress.TotalBytes >> 20} MiB";
+
+    /// <summary>Gives the port back.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _loaded.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _loaded.Dispose();
+    }
+
+    private async Task Run(HttpAddress http, TimeProvider time)
+    {
+        await Task.Delay(StartAfter, time, _loaded.Token);
+        // Nobody knows a port that has yet to be chosen.
+        await using var server = _settings.Http.Port > 0 ? await Listen(http) : null;
+        while (true)
+        {
+            LogLoading(Status);
+            await Task.Delay(LogEvery, time, _loaded.Token);
+        }
+    }
+
+    /// <returns>Null if the port is taken, which the real server reports.</returns>
+    private async Task<WebApplication?> Listen(HttpAddress http)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(http.ListenWhileLoading);
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        var server = builder.Build();
+        server.Run(Answer);
+        try
+        {
+            await server.StartAsync();
+            return server;
+        }
+        catch (Exception failed) when (failed is IOException or SocketException)
+        {
+            await server.DisposeAsync();
+            return null;
+        }
+    }
+
+    private Task Answer(HttpContext context)
+    {
+        context.Response.Headers.Connection = "close";
+        return context.Request.Path.Value?.EndsWith("/liveness", StringComparison.Ordinal) == true
+            ? context.Response.WriteAsJsonAsync(new ProcessDocument("alive", _settings.Node.Value))
+            : new Problem(503, "loading", Status).ExecuteAsync(context);
+    }
+
+    [LoggerMessage(70, LogLevel.Information, "{Status}")]
+    private partial void LogLoading(string status);
+
+    /// <summary>The node's own host handles the signals.</summary>
+    private sealed class NoSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

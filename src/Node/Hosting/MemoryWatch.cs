@@ -1,0 +1,56 @@
+using Failover.Core.Detection;
+using Failover.Core.Memory;
+using Failover.Core.Voting;
+using Failover.Monitor.Policy;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>Relates this node's memory to that of its peers.</summary>
+internal static class MemoryWatch
+{
+    /// <summary>What a node can take in during this time must fit into its reserve.</summary>
+    public static readonly TimeSpan UpdateEvery = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Lets primaries on this node refuse a write that one of their standbys could not hold.</summary>
+    public static void UpdatePeerLimits(NodeParts parts)
+    {
+        var reports = parts.Sights.Peers.Values.Where(sight => sight.Verdict == Verdict.Alive).Select(s => s.Report);
+        if (parts.LiveReport(parts.Self) is { } own)
+            parts.Memory.PeerLimits = PeerLimits.Of(own, reports.OfType<NodeReport>());
+    }
+
+    /// <inheritdoc cref="Api.INodeService.SnapshotGroups"/>
+    public static List<PartitionId[]> SnapshotGroups(NodeParts parts)
+    {
+        if (parts.Knowledge.State is not { } state)
+            return [];
+        var budget = parts.Memory.Budget;
+        var (roster, groups, room) = (new Roster(state, parts.LiveReport), new List<List<PartitionId>>(), -1L);
+        foreach (var partition in state.Views.Keys)
+        {
+            // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.
+            var size = roster.SizeOf(partition) * (state.Views[partition].On(parts.Self) is null ? 2 : 1);
+            if (size > room)
+            {
+                groups.Add([]);
+                room =
+                    budget[MemoryUse.Snapshots]
+                    + Math.Max(0, budget[MemoryUse.Data] - parts.Memory.UsedBy(MemoryUse.Data));
+            }
+
+            groups[^1].Add(partition);
+            room -= size;
+        }
+
+        return groups.ConvertAll(group => group.ToArray());
+    }
+
+    /// <returns>The alarm about copies that no node has room for. Only the first live data node raises it.</returns>
+    public static string? Shortage(NodeParts parts) =>
+        parts.Knowledge.State is { } state
+        && new Roster(state, parts.LiveReport) is var roster
+        && roster.DataNodes.FirstOrDefault(roster.IsUp) == parts.Self
+            ? roster.Shortage()
+            : null;
+}

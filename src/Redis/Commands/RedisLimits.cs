@@ -1,0 +1,33 @@
+using Failover.Core.Memory;
+using Failover.Redis.Scripting;
+
+namespace Failover.Redis.Commands;
+
+/// <summary>What all Redis requests on a node may use.</summary>
+internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyBytes, NodeMemory Memory)
+{
+    public required TimeSpan ScriptTime { get; init; }
+
+    public RunningScripts Scripts { get; } = new();
+
+    public long ReplyBytes => Math.Min(512L << 20, Memory.Budget[MemoryUse.Clients]);
+
+    /// <summary>For one script. All running scripts together are limited by their share.</summary>
+    public long ScriptBytes => Math.Min(256L << 20, Memory.Budget[MemoryUse.Scripts]);
+
+    /// <summary>The clients' share, and what running scripts leave of theirs.</summary>
+    public long ClientBytes =>
+        Math.Min(
+            2L << 30,
+            Memory.Budget[MemoryUse.Clients] + Memory.Budget[MemoryUse.Scripts] - Memory.UsedBy(MemoryUse.Scripts)
+        );
+
+    /// <summary>A key of one of the databases, as the map names it.</summary>
+    public Bytes KeyIn(int database, Bytes key) =>
+        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty")
+        : key.Length > KeyBytes ? throw new ErrorReplyException("ERR the key is too long (failover.limits.key)")
+        : Qualify(database, key);
+
+    public static Bytes Qualify(int database, Bytes key) =>
+        database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
+}

@@ -1,0 +1,162 @@
+using Failover.Core.Memory;
+using Failover.Core.Store;
+using Failover.Core.Voting;
+
+namespace Failover.Core.Tests.Execution;
+
+/// <summary>A replica that shares its node with another one. The data may take 64,000 bytes, and the log 6,000.</summary>
+public sealed class MemoryTests : ExecutionStories
+{
+    private readonly NodeMemory _node = new(new MemoryBudget(192_000));
+    private readonly MemoryAccount _other;
+
+    public MemoryTests()
+    {
+        _other = _node.OpenAccount();
+        Options = Options with { Memory = _node.OpenAccount() };
+        GivenExecuting();
+    }
+
+    [Theory]
+    [InlineData(192_000)]
+    [InlineData(384L << 20)]
+    [InlineData(1_000_000_007_000)]
+    public void The_shares_add_up_to_the_total(long total) =>
+        Assert.InRange(Enum.GetValues<MemoryUse>().Sum(use => new MemoryBudget(total)[use]), total - 10, total);
+
+    [Fact]
+    public void One_partition_may_use_what_the_others_leave()
+    {
+        Submits(Put("a", 60_000));
+        Replies(["Stored"], Commits());
+
+        _other.Set(MemoryUse.Data, 4_000);
+
+        Assert.Equal(Obstacle.Full, Replica.Status(Now).Obstacle);
+        Replies(["Full"], Submits(Put("b", 1)));
+        Submits(Put("a", 60_000));
+        Replies(["Stored"], Commits());
+    }
+
+    [Fact]
+    public void A_batch_in_flight_counts_for_the_other_partitions()
+    {
+        Submits(Put("a", 30_000));
+        var inFlight = _other.UsedByOthers(MemoryUse.Data);
+        Commits();
+
+        Assert.InRange(inFlight, 30_000, 30_500);
+        Assert.InRange(_other.UsedByOthers(MemoryUse.Data), 30_000, 30_500);
+    }
+
+    [Fact]
+    public void A_write_that_an_in_sync_standby_could_not_hold_is_refused()
+    {
+        _node.PeerLimits = _node.PeerLimits.Add(C, 0);
+        Submits(Put("a", 10_000));
+        Replies(["Stored"], Commits());
+
+        _node.PeerLimits = _node.PeerLimits.Add(B, 10_000);
+
+        var refusal = Assert.Single(Submits(Put("b", 1)).OfType<ReplicaEffect.Answer>()).Outcome;
+        Assert.Equal(new RequestOutcome.Refused(RefusalKind.Full, $"{B} has 0 MiB of memory left for data"), refusal);
+    }
+
+    [Fact]
+    public void A_slow_request_runs_again_if_other_partitions_have_taken_its_memory()
+    {
+        var started = Submits("s");
+        _other.Set(MemoryUse.Data, 64_000);
+
+        var ended = Finishes(started);
+
+        Assert.Empty(Logged(ended));
+        Assert.Single(ended.OfType<ReplicaEffect.RunDetached>());
+    }
+
+    [Fact]
+    public void An_idle_replica_gives_up_log_entries_when_another_one_needs_its_part()
+    {
+        for (var i = 0; i < 10; i++)
+        {
+            Submits(Put("a", 400));
+            Commits();
+        }
+
+        Assert.InRange(_node.UsedBy(MemoryUse.Log), 4_000, 6_000);
+        _other.Set(MemoryUse.Log, 3_000);
+        After(1);
+
+        Assert.InRange(_other.UsedByOthers(MemoryUse.Log), 1_000, 3_000);
+    }
+
+    [Fact]
+    public void A_snapshot_waits_while_those_of_other_partitions_are_in_flight()
+    {
+        Submits(Put("a", 10_000));
+        Commits();
+        _other.Set(MemoryUse.Runtime, 2_000);
+
+        Assert.Empty(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
+        Assert.True(Replica.NextDeadline > Now);
+
+        _other.Set(MemoryUse.Runtime, 0);
+        var sent = Assert.Single(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
+        Assert.IsType<ReplicaMessage.SnapshotPart>(sent.Message);
+        Assert.InRange(_other.UsedByOthers(MemoryUse.Runtime), 10_000, 11_000);
+    }
+
+    [Fact]
+    public void A_snapshot_that_cannot_fit_is_refused_with_the_memory_that_it_needs()
+    {
+        GivenStarted();
+        Reads(ViewOf(1, ReplicaB));
+        var large = KeyValuePair.Create(new Bytes("k"), new StoredValue(new string('1', 140_000), 1));
+
+        var refusal = Assert.Throws<InsufficientMemoryException>(() =>
+            Receives(B, new ReplicaMessage.SnapshotPart(new(1), Pos(1, 9), 0, false, [large], [], []))
+        );
+
+        Assert.Contains("restart the node with more than", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_peer_limits_a_node_by_the_partitions_that_only_one_of_them_has()
+    {
+        var own = Report(A, limit: 100, (0, 10), (1, 20));
+
+        var limits = PeerLimits.Of(own, [Report(B, 100, (1, 99), (2, 50)), Report(C, 100, (0, 99), (1, 99))]);
+
+        Assert.Equal([new(B, 60)], limits);
+
+        static NodeReport Report(NodeId node, long limit, params (int Partition, long Size)[] replicas) =>
+            new(
+                node,
+                new(1),
+                null,
+                0,
+                false,
+                [
+                    .. replicas.Select(r => new ReplicaReport(
+                        new(r.Partition),
+                        ReplicaA,
+                        default,
+                        default,
+                        default,
+                        0,
+                        false,
+                        default,
+                        null
+                    )
+                    {
+                        Size = r.Size,
+                    }),
+                ]
+            )
+            {
+                DataLimit = limit,
+            };
+    }
+
+    private static Command.Put Put(string key, int bytes) => new(key, new string('1', bytes));
+}
