@@ -10,6 +10,7 @@ namespace Failover.Chaos;
 internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
 {
     private const int ViolationsShown = 20;
+    private const int CharactersShown = 4_000;
 
     /// <summary>Standbys learn of the last commits a moment later, and keys expire for a second after the clients stop.</summary>
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(15);
@@ -30,6 +31,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         LocalFormation? formation = null;
         try
         {
+            Environment.SetEnvironmentVariable("DOTNET_GCHeapHardLimit", $"0x{(long)options.Heap << 20:x}");
             formation = await LocalFormation.Start(Incident.UpOptions(options));
             _clock.Start();
             await RunRounds(formation, interrupted);
@@ -71,7 +73,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
                     throw new InvalidOperationException("interrupted before every fault had run");
                 if (_faults > 0 && _round is [])
                     await ForgetSlowNodes(formation);
-                await Inject(formation, fault);
+                await (fault.Inject is { } inject ? Inject(formation, fault, inject) : InjectFill(formation));
                 if (HasFailed)
                     return;
             }
@@ -91,7 +93,25 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         await formation.Up(Incident.UpOptions(options));
     }
 
-    private async Task Inject(LocalFormation formation, Fault fault)
+    /// <summary>A full store would fail the other workloads. Their earlier writes must survive it.</summary>
+    private async Task InjectFill(LocalFormation formation)
+    {
+        _faults++;
+        foreach (var type in options.Types.IsEmpty ? [FillType.All[_random.Next(FillType.All.Length)]] : options.Types)
+        {
+            var keys = _random.Next(2) == 0 ? 1 : 2_000;
+            output.WriteLine(
+                $"{_clock.Elapsed.TotalSeconds, 7:0.0} s  {"fill", -17}  {type.Name}, {keys} {(keys == 1 ? "key or tag" : "keys or tags")}"
+            );
+            var fill = new Fill(formation, options, _findings, type, keys);
+            output.WriteLine($"{"", 11}{await fill.Run()}");
+            _acknowledged += fill.Acknowledged;
+        }
+
+        await CheckReplicas(formation);
+    }
+
+    private async Task Inject(LocalFormation formation, Fault fault, Func<Incident, Task> inject)
     {
         var before = await Incident.AwaitHealthy(formation, options.Partitions);
         var incident = new Incident(
@@ -112,7 +132,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
         try
         {
             await load.Progress();
-            await fault.Inject(incident);
+            await inject(incident);
             await Incident.AwaitHealthy(formation, options.Partitions);
             await load.Progress();
         }
@@ -154,7 +174,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
     private void Report()
     {
         foreach (var violation in _findings.Violations.Take(ViolationsShown))
-            output.WriteLine($"violation: {violation}");
+            output.WriteLine($"violation: {violation[..Math.Min(violation.Length, CharactersShown)]}");
         output.WriteLine(
             $"{(HasFailed ? "FAILED" : "passed")}: seed {options.Seed}, {_faults} faults in {_clock.Elapsed.TotalSeconds:0} s, "
                 + $"{_acknowledged} operations acknowledged, {_findings.Histories} histories checked, "

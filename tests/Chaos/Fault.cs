@@ -13,8 +13,8 @@ internal enum Victim
     All,
 }
 
-/// <param name="Inject">Causes the fault and repairs it, while the workloads run.</param>
-internal sealed record Fault(string Name, string Description, Victim Victim, Func<Incident, Task> Inject)
+/// <param name="Inject">Causes the fault and repairs it, while the workloads run. Null for <see cref="Fill"/>, which has its own.</param>
+internal sealed record Fault(string Name, string Description, Victim Victim, Func<Incident, Task>? Inject)
 {
     /// <summary>Long enough for the formation to act on a slow node.</summary>
     private static readonly TimeSpan SlowFor = TimeSpan.FromSeconds(4);
@@ -37,6 +37,7 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
         new("throttle-standby", "the standby runs for 10 ms in every 100", Victim.Standby, Throttle),
         new("outage", "the primary is alone for longer than the request timeout", Victim.AllButPrimary, Outage),
         new("give-up", "blocked clients close their connections again and again", Victim.None, GiveUp),
+        new("fill", "fill the memory, kill all nodes, wipe one, export and drain", Victim.All, null),
     ];
 
     /// <summary>
