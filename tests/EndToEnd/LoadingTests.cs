@@ -11,8 +11,8 @@ public sealed class LoadingTests
     [Fact]
     public async Task A_node_with_too_little_memory_for_its_data_says_how_much_it_needs_and_loses_nothing()
     {
-        await using var formation = await LocalFormation.Start("--nodes", "1");
-        var node = formation.Nodes.Single().Name;
+        await using var formation = await LocalFormation.Start();
+        const string node = "app2";
         using (var client = await Connect())
         {
             for (var i = 0; i < 150; i++)
@@ -32,7 +32,7 @@ public sealed class LoadingTests
         Assert.DoesNotContain("Exception", formation.LogOf(node), StringComparison.Ordinal);
         await formation.StartNode(node);
         using var again = await Connect();
-        Assert.Equal(":150", again.Ask("DBSIZE"));
+        Assert.Equal(":150", again.Ask(["EXISTS", .. Enumerable.Range(0, 150).Select(i => $"k{i}")]));
 
         Task<RedisConversation> Connect() => RedisConversation.With(IPEndPoint.Parse(formation.Node(node).Redis));
     }

@@ -21,7 +21,6 @@ internal sealed partial class KeyTable
     private ItemHeap _heap = new();
     private object _owner = new();
     private Node _root;
-    private long _itemBytes;
     private long _indexBytes;
 
     public KeyTable() => Reset();
@@ -91,9 +90,12 @@ internal sealed partial class KeyTable
     /// <summary>The number of keys that have a deadline.</summary>
     public int Expiring { get; private set; }
 
+    /// <summary>The sum of <see cref="Item.Size"/>.</summary>
+    public long ItemBytes { get; private set; }
+
     /// <summary>The size of its items, and what the index takes beyond their estimate. It excludes <see cref="Garbage"/>.</summary>
     public long Size =>
-        Count == 0 ? 0 : _itemBytes + _heap.TableBytes + Math.Max(0, _indexBytes - ((long)Item.IndexBytes * Count));
+        Count == 0 ? 0 : ItemBytes + _heap.TableBytes + Math.Max(0, _indexBytes - ((long)Item.IndexBytes * Count));
 
     public long Garbage => _heap.Garbage;
 
@@ -195,7 +197,7 @@ internal sealed partial class KeyTable
     private void Account(in Item item, int sign)
     {
         Count += sign;
-        _itemBytes += sign * item.Size;
+        ItemBytes += sign * item.Size;
         Expiring += item.Deadline == 0 ? 0 : sign;
     }
 

@@ -145,7 +145,7 @@ internal sealed partial class NodeService
         return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
     }
 
-    public IReadOnlyList<PartitionId[]> SnapshotGroups => Hosting.MemoryWatch.SnapshotGroups(parts);
+    public IReadOnlyList<PartitionId[]> SnapshotGroups => MemoryWatch.SnapshotGroups(parts);
 
     public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
         string replica,

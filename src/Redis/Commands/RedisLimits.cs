@@ -1,5 +1,4 @@
 using Failover.Core.Memory;
-using Failover.Redis.Scripting;
 
 namespace Failover.Redis.Commands;
 

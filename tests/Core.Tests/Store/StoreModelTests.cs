@@ -33,7 +33,10 @@ public sealed class StoreModelTests
             Expire(map, model, 21 * TimeSpan.TicksPerSecond);
             Assert.Equal((model.Count, model.Values.Count(item => item.Deadline != 0)), (map.Count, map.Mortals));
             Assert.Equal(model.Count, map.Items.Count(item => model[item.Key] == item && map.ItemOf(item.Key) == item));
-            Assert.Equal(model.Values.Sum(item => item.Size), map.At(1).Size);
+            var items = model.Values.Sum(item => item.Size);
+            Assert.Equal(items, Enumerable.Range(0, KeyList.Databases).Sum(n => map.Database(n)?.ItemBytes));
+            // The indexes add what they take beyond the items' estimate, which depends on the map's history.
+            Assert.InRange(map.At(1).Size, items, items + (items / 4) + 8_192);
         }
     }
 

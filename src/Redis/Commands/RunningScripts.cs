@@ -1,4 +1,4 @@
-namespace Failover.Redis.Scripting;
+namespace Failover.Redis.Commands;
 
 /// <summary>The scripts on a node's worker threads, for <c>SCRIPT KILL</c>. Thread-safe.</summary>
 internal sealed class RunningScripts

@@ -4,7 +4,7 @@ using Failover.Core.Voting;
 using Failover.Monitor.Policy;
 using Failover.Node.Routing;
 
-namespace Failover.Node.Hosting;
+namespace Failover.Node.Status;
 
 /// <summary>Relates this node's memory to that of its peers.</summary>
 internal static class MemoryWatch
@@ -20,7 +20,7 @@ internal static class MemoryWatch
             parts.Memory.PeerLimits = PeerLimits.Of(own, reports.OfType<NodeReport>());
     }
 
-    /// <inheritdoc cref="Api.INodeService.SnapshotGroups"/>
+    /// <summary>The partitions, in groups that each fit into this node's memory besides its own data.</summary>
     public static List<PartitionId[]> SnapshotGroups(NodeParts parts)
     {
         if (parts.Knowledge.State is not { } state)
