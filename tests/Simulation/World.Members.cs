@@ -9,6 +9,8 @@ namespace Failover.Simulation;
 internal sealed partial class World
 {
     /// <summary>Lost for good after the healing.</summary>
+    /// <summary>A process for each change of the members that an operator has proposed, and that has not ended.</summary>
+    private readonly List<Process> _changingMembers = [];
     private readonly HashSet<Machine> _lost = [];
 
     /// <summary>The setting that processes start with.</summary>
@@ -154,7 +156,8 @@ internal sealed partial class World
             )
         )
             return "the command refuses it";
-        at.Propose(change, _commandPatience, _ => { });
+        _changingMembers.Add(at);
+        at.Propose(change, _commandPatience, _ => _changingMembers.Remove(at));
         return null;
     }
 
@@ -182,9 +185,11 @@ internal sealed partial class World
         Machine[] LostWith(Machine first) =>
             Scenario.LastLoss == LastLoss.Zone ? [.. Machines.Where(m => ZoneOf(m) == ZoneOf(first))] : [first];
         var choices = Machines.Where(Stays).Select(LostWith).Where(CanDoWithout).ToArray();
-        if (IsChangingVoters || choices is [])
+        // A removal changes the voters too, and waits for an operator if those that stay have no live majority.
+        var isChanging = IsChangingVoters || _changingMembers.Any(p => p.Machine.Process == p);
+        if (isChanging || choices is [])
         {
-            var reason = IsChangingVoters ? "the voters are changing" : "too few voters or copies would be left";
+            var reason = isChanging ? "the voters are changing" : "too few voters or copies would be left";
             Coverage.Faults.Skip($"Permanent loss: {reason}");
             return false;
         }

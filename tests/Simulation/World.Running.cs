@@ -113,7 +113,10 @@ internal sealed partial class World
     {
         var start = Now;
         var acknowledged = _clients.ConvertAll(c => c.Acknowledged);
-        var end = Now + _recovery + (Scenario.Latency * 200);
+
+        // Each promotion and each admission is a change of the register, which takes three syncs, one change after the other.
+        var syncs = 3 * Scenario.Partitions * Machines.Count(machine => machine.HasData);
+        var end = Now + _recovery + (Scenario.Latency * 200) + (Scenario.SyncTime * syncs);
         IEnumerable<Client> Served() => _clients.Where((client, i) => client.Acknowledged > acknowledged[i]);
         bool HasProgressed()
         {
