@@ -138,11 +138,12 @@ internal sealed partial class ReplicaData
 
     /// <summary>Drops old entries from memory.</summary>
     /// <param name="unneededThrough">The last entry that no follower needs.</param>
-    public void Compact(long unneededThrough, int retainedEntries, long retainedBytes)
+    /// <param name="catchUpBytes">The size up to which entries are kept for a follower.</param>
+    public void Compact(long unneededThrough, int retainedEntries, long retainedBytes, long catchUpBytes)
     {
         // If the entries after a follower's snapshot were dropped before it arrives, the follower would need one snapshot after
         // another. Memory bounds how long they are kept for it.
-        var unneeded = Math.Min(Persisted.Sequence, Log.Bytes > 4 * retainedBytes ? long.MaxValue : unneededThrough);
+        var unneeded = Math.Min(Persisted.Sequence, Log.Bytes > catchUpBytes ? long.MaxValue : unneededThrough);
         var droppable = Math.Min(Commit - retainedEntries, unneeded);
         if (droppable > Log.Start.Sequence + retainedEntries)
             Log.DropThrough(droppable);

@@ -8,6 +8,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 {
     private const int IdleCompactionSteps = 16;
     private const long MaxSlack = 4 << 20;
+    private const long MaxCatchUpBytes = 256 << 20;
 
     private readonly ReplicaData _data = context.Data;
     private readonly MemoryAccount? _account = context.Options.Memory;
@@ -19,6 +20,15 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <summary>The log is cut in half at twice this size.</summary>
     public long RetainedLogBytes =>
         Math.Min(context.Options.RetainedBytes, (_account?.AllowanceOf(MemoryUse.Log) ?? long.MaxValue) / 2);
+
+    /// <summary>
+    /// A follower catches up only if the writes during its snapshot fit into this. The excess over the log's share belongs to the
+    /// snapshot, like the items that those writes replace.
+    /// </summary>
+    private long CatchUpBytes =>
+        _account is null
+            ? 4 * context.Options.RetainedBytes
+            : Math.Min(MaxCatchUpBytes, 4 * _account.AllowanceOf(MemoryUse.Log));
 
     /// <summary>A new node asks for all partitions at once, and each part in flight takes several times its size in buffers.</summary>
     public bool MayStartSnapshot =>
@@ -71,7 +81,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <param name="unneededThrough">The last entry that no follower needs.</param>
     public void Trim(long unneededThrough)
     {
-        _data.Compact(unneededThrough, context.Options.RetainedEntries, RetainedLogBytes);
+        _data.Compact(unneededThrough, context.Options.RetainedEntries, RetainedLogBytes, CatchUpBytes);
         if (_account is not { Node: var node })
             return;
 

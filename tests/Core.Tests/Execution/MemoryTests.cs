@@ -107,6 +107,21 @@ public sealed class MemoryTests : ExecutionStories
     }
 
     [Fact]
+    public void The_writes_during_a_snapshot_are_kept_beyond_the_share_of_the_log()
+    {
+        Submits(Put("a", 10_000));
+        Commits();
+        Attaches(ReplicaC, Position.Zero);
+        for (var i = 0; i < 20; i++)
+        {
+            Submits(Put("b", 1_000));
+            Commits();
+        }
+
+        Assert.InRange(_node.UsedBy(MemoryUse.Log), 20_000, 24_000);
+    }
+
+    [Fact]
     public void A_snapshot_that_cannot_fit_is_refused_with_the_memory_that_it_needs()
     {
         GivenStarted();
