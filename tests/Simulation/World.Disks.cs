@@ -107,6 +107,8 @@ internal sealed partial class World
 
     private void WipeAllBut(Machine survivor, TimeSpan downFor)
     {
+        if (_healed)
+            return;
         _majorityIsLost = true;
         foreach (var machine in Others(survivor))
         {
