@@ -1,6 +1,6 @@
 namespace Failover.Core.Memory;
 
-/// <summary>What a node uses memory for. Every structure that grows belongs to one of these. Heartbeats rely on the order.</summary>
+/// <summary>The shares of a node's memory. A structure that grows must count toward one of them. Heartbeats rely on the order.</summary>
 internal enum MemoryUse
 {
     /// <summary>Keys, values, their indexes and loaded scripts, up to the soft limit.</summary>

@@ -45,7 +45,7 @@ internal sealed class NodeMemory(MemoryBudget budget)
         return new MemoryAccount(this, closed: () => Interlocked.Decrement(ref _replicas));
     }
 
-    /// <param name="heapBytes">What no other share accounts for is attributed to <see cref="MemoryUse.Runtime"/>.</param>
+    /// <param name="heapBytes">The part of the heap that no other share counts is attributed to <see cref="MemoryUse.Runtime"/>.</param>
     public ImmutableArray<MemoryShare> Shares(long heapBytes)
     {
         var used = Array.ConvertAll(Enum.GetValues<MemoryUse>(), UsedBy);

@@ -76,7 +76,7 @@ internal sealed class PlacementPlan
     /// <summary>The partitions that have a replica to gain, to catch up or to drop, including those that wait for their turn.</summary>
     public HashSet<PartitionId> Moving { get; } = [];
 
-    /// <summary>What is missing for the copies that wait for memory; null if none does.</summary>
+    /// <summary>Describes the memory that unplaced copies need; null if all copies fit.</summary>
     public string? Shortage =>
         _unplaced is [_, ..]
             ? $"no node has room for {_unplaced.Count} {(_unplaced.Count == 1 ? "copy" : "copies")} of partitions, with {Mebibytes(_unplaced.Sum())} MiB of data; {HowToMakeRoom}"

@@ -35,7 +35,7 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     public long SizeOf(PartitionId partition) =>
         state.Views[partition].InSync.Select(r => reportOf(r.Node)?.Of(partition)?.Size ?? 0).DefaultIfEmpty().Max();
 
-    /// <summary>What is missing to give every partition its copies on the live members; null if they have room.</summary>
+    /// <summary>Describes the memory that the live members lack for all copies; null if they have room.</summary>
     public string? Shortage() => new PlacementPlan(this, isLost: node => !IsUp(node), concurrentMoves: 0).Shortage;
 
     public bool Stays(NodeId node) => state.Members.GetValueOrDefault(node) is not { Stays: false };

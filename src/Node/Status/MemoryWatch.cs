@@ -9,7 +9,7 @@ namespace Failover.Node.Status;
 /// <summary>Relates this node's memory to that of its peers.</summary>
 internal static class MemoryWatch
 {
-    /// <summary>What a node can take in during this time must fit into its reserve.</summary>
+    /// <summary>The writes of one interval must fit into a node's reserve.</summary>
     public static readonly TimeSpan UpdateEvery = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Lets primaries on this node refuse a write that one of their standbys could not hold.</summary>

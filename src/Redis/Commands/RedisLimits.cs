@@ -2,7 +2,7 @@ using Failover.Core.Memory;
 
 namespace Failover.Redis.Commands;
 
-/// <summary>What all Redis requests on a node may use.</summary>
+/// <summary>The size, memory and time limits of a node's Redis requests.</summary>
 internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyBytes, NodeMemory Memory)
 {
     public required TimeSpan ScriptTime { get; init; }

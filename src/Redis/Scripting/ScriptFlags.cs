@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Failover.Redis.Scripting;
 
-/// <summary>What a script declares in a first line such as <c>#!lua flags=allow-oom</c>, as in Redis 7.</summary>
+/// <summary>The flags that a script declares in a first line such as <c>#!lua flags=allow-oom</c>, as in Redis 7.</summary>
 [Flags]
 internal enum ScriptFlags
 {
