@@ -105,6 +105,31 @@ public sealed class CoverageTests
         Assert.Contains($"{skips} a reason", output.ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(100, 1, 900, false)]
+    [InlineData(100, 100, 20, true)]
+    [InlineData(10_000, 100, 900, false)]
+    [InlineData(10_000, 150, 900, true)]
+    public void Exempt_replies_exceed_the_limit_only_if_enough_runs_contribute(
+        int runs,
+        int runsWithLoss,
+        int exemptEach,
+        bool exceeds
+    )
+    {
+        var search = new Coverage();
+        for (var i = 0; i < runs; i++)
+        {
+            var run = new Coverage();
+            run.Replies.Plan(i < runsWithLoss ? Math.Max(exemptEach, 140) : 140);
+            if (i < runsWithLoss)
+                run.Replies.Skip("a reason", exemptEach);
+            search.Add(run);
+        }
+
+        Assert.Equal(exceeds, search.Replies.ExceedsLimit);
+    }
+
     [Fact]
     public void A_node_counts_as_replaced_only_while_its_duplicate_runs()
     {

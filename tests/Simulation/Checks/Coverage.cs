@@ -13,7 +13,7 @@ internal sealed class Coverage
     public Tally ProgressChecks { get; } = new("skipped progress checks", limit: 0.03);
 
     /// <summary>The replies to clients. An exempt one is left out of the history.</summary>
-    public Tally Replies { get; } = new("exempt replies", limit: 0.05);
+    public Tally Replies { get; } = new("exempt replies", limit: 0.05, isClustered: true);
 
     public IReadOnlyList<Tally> Tallies => [Histories, Faults, ProgressChecks, Replies];
 
@@ -26,9 +26,13 @@ internal sealed class Coverage
 
 /// <summary>Counts the planned items of one kind, and the skipped ones by reason.</summary>
 /// <param name="limit">The share that a search may skip.</param>
-internal sealed class Tally(string name, double limit)
+/// <param name="isClustered">One event in a run skips many items, so the runs are independent but the items are not.</param>
+internal sealed class Tally(string name, double limit, bool isClustered = false)
 {
     private readonly Dictionary<string, long> _reasons = [];
+
+    /// <summary>The sum of the squares of each added run's skipped items. Null in the tally of a single run.</summary>
+    private double? _squares;
 
     public string Name => name;
 
@@ -39,9 +43,14 @@ internal sealed class Tally(string name, double limit)
     public IReadOnlyDictionary<string, long> Reasons => _reasons;
 
     /// <summary>The limit's share plus four standard deviations, so that a short search does not fail by chance.</summary>
-    public long Allowed => (long)((Planned * limit) + (4 * Math.Sqrt(Planned * limit)));
+    public long Allowed => (long)((Planned * limit) + (4 * Math.Sqrt(Planned * limit * ClusterSize)));
 
     public bool ExceedsLimit => Skipped > Allowed;
+
+    private double Squares => _squares ?? (double)Skipped * Skipped;
+
+    /// <summary>The factor by which clustering multiplies the variance of the count.</summary>
+    private double ClusterSize => isClustered && Skipped > 0 ? Squares / Skipped : 1;
 
     public void Plan(int count = 1) => Planned += count;
 
@@ -49,6 +58,7 @@ internal sealed class Tally(string name, double limit)
 
     public void Add(Tally other)
     {
+        _squares = Squares + other.Squares;
         Planned += other.Planned;
         foreach (var (reason, count) in other._reasons)
             Skip(reason, count);
