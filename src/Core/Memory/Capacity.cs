@@ -16,6 +16,9 @@ internal readonly record struct Capacity(long Used, long Limit, long Reserve, No
             ? $"{peer} has {Math.Max(0, Limit - Used) >> 20} MiB of memory left for data"
             : $"the data uses {Used >> 20} MiB of memory; the limit is {Limit >> 20} MiB";
 
+    /// <summary>Whether a quarter of the limit would still be free.</summary>
+    public bool IsAmpleAfter(long growth) => Limit - Used - growth > Limit / 4;
+
     public Capacity After(long growth) => this with { Used = Used + growth };
 
     /// <summary>

@@ -193,9 +193,9 @@ internal sealed class Keyspace
     /// <returns>Whether it existed.</returns>
     public bool Delete(Bytes key, string? notification = "del")
     {
-        if (!Reclaim(key).Exists)
+        if (Reclaim(key) is not { Exists: true } item)
             return false;
-        Change(new(EffectKind.Delete, key), default);
+        Change(new(EffectKind.Delete, key), item);
         if (notification is not null)
             Notify(KeyEvents.Generic, notification, key);
         return true;
@@ -207,7 +207,7 @@ internal sealed class Keyspace
         var item = Lookup(key);
         if (!item.IsExpiredAt(Now))
             return item;
-        Change(new(EffectKind.Expire, key), default);
+        Change(new(EffectKind.Expire, key), item);
         Notify(KeyEvents.Expired, "expired", key);
         return default;
     }
@@ -257,11 +257,22 @@ internal sealed class Keyspace
 
     private void Grow(long bytes) => Growth += new Growth(bytes, UsesReserve ? 0 : bytes);
 
+    /// <summary>
+    /// The size of the item that an effect replaces. A plain <c>SET</c> has not read it, and the cache misses of that lookup
+    /// are a large part of its cost. So it gets no credit until the commit, unless memory is scarce.
+    /// </summary>
+    private long FreedBy(in Effect effect, in Item before) =>
+        effect.Kind switch
+        {
+            EffectKind.Set when Capacity.IsAmpleAfter(BatchGrowth.Total + Growth.Total + effect.Operand.Length) => 0,
+            EffectKind.Set or EffectKind.Copy => Lookup(effect.Key).Size,
+            _ => before.Size,
+        };
+
     private Item Change(in Effect effect, in Item before)
     {
         var after = effect.Result(before, Version);
-        var isOwnItem = effect.Kind is EffectKind.Replace or EffectKind.Edit or EffectKind.Deadline;
-        Grow(after.Size - (isOwnItem ? before : Lookup(effect.Key)).Size);
+        Grow(after.Size - FreedBy(effect, before));
         var isNew = Settings.Notifies(KeyEvents.New) && after.Exists && !Find(effect.Key).Exists;
         ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_overlay, effect.Key, out var existed);
         _undo.Add((effect.Key, slot, existed));
