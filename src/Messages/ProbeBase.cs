@@ -47,7 +47,7 @@ internal sealed class ProbeBase
         return changed.ToImmutable();
     }
 
-    /// <param name="report">It lists only the replicas that have changed.</param>
+    /// <param name="report">It lists only the replicas that have changed, and the memory shares only if they have.</param>
     /// <exception cref="InvalidDataException">It does not follow the last heartbeat.</exception>
     public NodeReport Complete(NodeReport report, Instant baseSentAt)
     {
@@ -56,6 +56,8 @@ internal sealed class ProbeBase
             || (known.Node, known.Incarnation, Heartbeat.SentAt) != (report.Node, report.Incarnation, baseSentAt)
         )
             throw new InvalidDataException("the heartbeat refers to an earlier one that was not received");
+        if (report.Figures is { Memory: null } figures && known.Figures?.Memory is { } shares)
+            report = report with { Figures = figures with { Memory = shares } };
         if (report.Replicas.IsEmpty)
             return report with { Replicas = known.Replicas };
 

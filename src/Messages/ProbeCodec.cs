@@ -26,9 +26,12 @@ public static class ProbeCodec
     internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known)
     {
         var changed = known is null ? null : ProbeBase.Changes(known.Report.Replicas, heartbeat.Report.Replicas);
+        var report = heartbeat.Report;
+        // The shares change once a second, and would be a good part of each frame.
+        var hasShares = changed is null || !ReferenceEquals(report.Figures?.Memory, known!.Report.Figures?.Memory);
         var wire = new HeartbeatPb
         {
-            Report = ToWire(heartbeat.Report with { Replicas = changed ?? heartbeat.Report.Replicas }),
+            Report = ToWire(report with { Replicas = changed ?? report.Replicas }, hasShares),
             SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
             Terms = heartbeat.Terms is { } terms
                 ? new() { RelianceTicks = terms.Reliance.Ticks, DurationTicks = terms.Duration.Ticks }
@@ -179,7 +182,7 @@ public static class ProbeCodec
             [.. wire.AckTicks.Select(ack => new AckDelay(new(ack.Key), new(ack.Value)))]
         );
 
-    private static NodeReportPb ToWire(NodeReport report)
+    private static NodeReportPb ToWire(NodeReport report, bool hasShares)
     {
         var wire = new NodeReportPb
         {
@@ -197,10 +200,14 @@ public static class ProbeCodec
             DataLimit = report.DataLimit,
             Profile = MemberCodec.ToWire(report.Profile),
             InCluster = report.HasCluster,
-            Settings = { report.Settings },
-            Alarms = { report.Alarms },
-            Warnings = { report.Warnings },
         };
+        // Most heartbeats have none of these, and enumerating them would allocate.
+        if (!report.Settings.IsEmpty)
+            wire.Settings.Add(report.Settings);
+        foreach (var alarm in report.Alarms)
+            wire.Alarms.Add(alarm);
+        foreach (var warning in report.Warnings)
+            wire.Warnings.Add(warning);
         if (report.Timing is { } timing)
             wire.Timing = new NodeTimingPb
             {
@@ -217,11 +224,13 @@ public static class ProbeCodec
                 WriteTicks = figures.WriteTime.Ticks,
                 Data = figures.Data,
                 MaxData = figures.MaxData,
-                MemoryKib =
-                {
-                    (figures.Memory ?? []).SelectMany(share => new[] { share.Used >> 10, share.Limit >> 10 }),
-                },
             };
+        foreach (var share in (hasShares ? report.Figures?.Memory : null) ?? [])
+        {
+            wire.Figures.MemoryKib.Add(share.Used >> 10);
+            wire.Figures.MemoryKib.Add(share.Limit >> 10);
+        }
+
         foreach (var replica in report.Replicas)
             wire.Replicas.Add(ToWire(replica));
         return wire;
@@ -234,7 +243,7 @@ public static class ProbeCodec
             wire.Formation.IsEmpty ? null : new FormationId(CommandCodec.FromWire(wire.Formation)),
             wire.Version,
             wire.Monitoring,
-            [.. wire.Replicas.Select(FromWire)]
+            wire.Replicas.Count == 0 ? [] : [.. wire.Replicas.Select(FromWire)]
         )
         {
             Speaks = new(new(wire.OldestLevel), new(wire.NewestLevel)),
@@ -246,9 +255,12 @@ public static class ProbeCodec
             DataLimit = wire.DataLimit,
             Profile = MemberCodec.FromWire(wire.Profile),
             HasCluster = wire.InCluster,
-            Settings = wire.Settings.ToImmutableSortedDictionary(),
-            Alarms = [.. wire.Alarms],
-            Warnings = [.. wire.Warnings],
+            Settings =
+                wire.Settings.Count == 0
+                    ? ImmutableSortedDictionary<string, string>.Empty
+                    : wire.Settings.ToImmutableSortedDictionary(),
+            Alarms = wire.Alarms.Count == 0 ? [] : [.. wire.Alarms],
+            Warnings = wire.Warnings.Count == 0 ? [] : [.. wire.Warnings],
             Timing = wire.Timing is { IntervalTicks: > 0, Misses: > 0 } timing
                 ? new NodeTiming(new(timing.IntervalTicks), timing.Misses, new(timing.HungAfterTicks))
                 : null,

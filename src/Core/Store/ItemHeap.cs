@@ -82,11 +82,11 @@ internal sealed class ItemHeap
         return record.Slice(HeaderBytes, MemoryMarshal.AsRef<Header>(record).KeyLength);
     }
 
-    /// <summary>Reads from the first two cache lines of a record.</summary>
+    /// <summary>Reads from the first three cache lines of a record.</summary>
     public uint Touch(ItemAddress at)
     {
         var record = Get(at.Segment).Data.AsSpan(at.Offset);
-        return (uint)(record[0] + record[Math.Min(64, record.Length - 1)]);
+        return (uint)(record[0] + record[Math.Min(64, record.Length - 1)] + record[Math.Min(128, record.Length - 1)]);
     }
 
     public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;

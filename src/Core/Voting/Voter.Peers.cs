@@ -64,16 +64,20 @@ public sealed partial class Voter
     }
 
     /// <summary>All nodes as this one sees them now, itself among them, for people who look.</summary>
-    public ImmutableDictionary<NodeId, PeerSight> Sights(Instant now) =>
-        _peers
-            .Keys.ToImmutableDictionary(node => node, node => SightOf(node, now)!)
-            .Add(
-                _options.Self,
-                new PeerSight(_itself.Report, now, 0, ProbeState.Connected, Verdict.Alive)
-                {
-                    Slowness = SlownessOf(_options.Self),
-                }
-            );
+    public ImmutableDictionary<NodeId, PeerSight> Sights(Instant now) => CopySights(now).ToImmutableDictionary();
+
+    /// <summary>The same in a collection that is cheaper to build, for the snapshot after each heartbeat.</summary>
+    internal Dictionary<NodeId, PeerSight> CopySights(Instant now)
+    {
+        var sights = new Dictionary<NodeId, PeerSight>(_peers.Count + 1);
+        foreach (var node in _peers.Keys)
+            sights[node] = SightOf(node, now)!;
+        sights[_options.Self] = new PeerSight(_itself.Report, now, 0, ProbeState.Connected, Verdict.Alive)
+        {
+            Slowness = SlownessOf(_options.Self),
+        };
+        return sights;
+    }
 
     public PeerSight? SightOf(NodeId node, Instant now) =>
         _peers.TryGetValue(node, out var peer)

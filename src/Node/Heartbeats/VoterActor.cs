@@ -110,7 +110,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     public void Stepped(List<VoterEffect> effects)
     {
         if (effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
-            _setup.Sights.Publish(_voter.Voter.Sights(Now));
+            _setup.Sights.Publish(_voter.Voter.CopySights(Now));
     }
 
     public void Perform(VoterEffect effect)
