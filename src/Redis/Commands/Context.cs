@@ -151,7 +151,7 @@ internal abstract class Context(RedisLimits limits)
         ];
     }
 
-    public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args);
+    public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args, bool isReadOnly);
 
     protected ErrorReplyException ReplyTooLarge => new($"ERR the reply is larger than {limits.ReplyBytes >> 20} MiB");
 

@@ -14,6 +14,7 @@ internal static class CommandTable
     public static readonly CommandSpec[] All =
     [
         .. StringCommands.All,
+        .. BitCommands.All,
         .. HashCommands.All,
         .. ListCommands.All,
         .. SetCommands.All,

@@ -108,10 +108,10 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         }
     }
 
-    public override Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args)
+    public override Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args, bool isReadOnly)
     {
         var (database, isResp3, body) = (Database, IsResp3, source);
-        _admission.Begin(Shebang.Take(ref body), Keys);
+        _admission.Begin(Shebang.Take(ref body), isReadOnly, Keys);
         (IsNested, IsResp3) = (true, false);
         var time = IsDetached ? Limits.ScriptTime : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
         using var rented = Rent();

@@ -13,10 +13,12 @@ internal sealed class ScriptAdmission
     private ScriptFlags _flags;
     private bool _hasWritten;
 
-    /// <exception cref="ErrorReplyException">The store is full, and the script's flags do not allow that.</exception>
-    public void Begin(ScriptFlags flags, Keyspace keys)
+    /// <exception cref="ErrorReplyException">The script's flags do not allow a full store, or a read-only call.</exception>
+    public void Begin(ScriptFlags flags, bool isReadOnly, Keyspace keys)
     {
-        (_flags, _hasWritten) = (flags, false);
+        if (isReadOnly && flags != ScriptFlags.None && !flags.HasFlag(ScriptFlags.NoWrites))
+            throw new ErrorReplyException("ERR Can not execute a script with write flag using *_ro command.");
+        (_flags, _hasWritten) = (isReadOnly ? flags | ScriptFlags.NoWrites : flags, false);
         if (flags == ScriptFlags.Declared && keys.Remaining.IsFull)
             throw new ErrorReplyException($"OOM {keys.Remaining.Reason}");
         keys.UsesReserve = flags.HasFlag(ScriptFlags.AllowOom);

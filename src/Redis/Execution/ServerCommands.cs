@@ -11,6 +11,8 @@ internal static class ServerCommands
     [
         new("EVAL", -3, Script, (c, a) => Evaluate(c, a[0], a)),
         new("EVALSHA", -3, Script, (c, a) => Evaluate(c, Source(c.Keys, a[0]), a)),
+        new("EVAL_RO", -3, Script, (c, a) => Evaluate(c, a[0], a, isReadOnly: true)),
+        new("EVALSHA_RO", -3, Script, (c, a) => Evaluate(c, Source(c.Keys, a[0]), a, isReadOnly: true)),
         new("SCRIPT", -2)
         {
             Subcommands = new()
@@ -50,6 +52,7 @@ internal static class ServerCommands
             {
                 ["COUNT"] = 2,
                 ["DOCS"] = -2,
+                ["GETKEYS"] = -3,
                 ["INFO"] = -2,
                 ["LIST"] = -2,
             },
@@ -110,12 +113,13 @@ internal static class ServerCommands
     private static IEnumerable<CommandSpec> Local(int arity, params string[] names) =>
         names.Select(name => new CommandSpec(name, arity));
 
-    private static Reply Evaluate(Context context, Bytes? source, ReadOnlySpan<Bytes> args)
+    private static Reply Evaluate(Context context, Bytes? source, ReadOnlySpan<Bytes> args, bool isReadOnly = false)
     {
         var keys = args[1].ToNumber();
         return keys < 0 ? Reply.Error("ERR Number of keys can't be negative")
             : keys > args.Length - 2 ? Reply.Error("ERR Number of keys can't be greater than number of args")
-            : source is { } known ? context.RunScript(known, args.Slice(2, (int)keys), args[(2 + (int)keys)..])
+            : source is { } known
+                ? context.RunScript(known, args.Slice(2, (int)keys), args[(2 + (int)keys)..], isReadOnly)
             : Reply.Error("NOSCRIPT No matching script. Please use EVAL.");
     }
 

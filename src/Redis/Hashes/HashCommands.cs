@@ -8,6 +8,9 @@ internal static class HashCommands
     /// <summary><c>HSCAN</c> returns a hash of this size in one page, as Redis does.</summary>
     private const int MaxUnpagedFields = 512;
 
+    /// <summary>Unless a name or a value is longer than this.</summary>
+    private const int MaxUnpagedFieldBytes = 64;
+
     public static readonly CommandSpec[] All =
     [
         new("HSET", -4, Traits.WritesKey, (c, a) => Reply.Integer(Set(c, a, "hset"))),
@@ -25,6 +28,7 @@ internal static class HashCommands
         new("HINCRBY", 4, Traits.WritesKey, Add),
         new("HINCRBYFLOAT", 4, Traits.WritesKey, AddDecimal),
         new("HSCAN", -3, Traits.Key, Scan),
+        new("HRANDFIELD", -2, Traits.Key, Sample),
     ];
 
     private static Value Hash(Context context, Bytes key)
@@ -112,6 +116,70 @@ internal static class HashCommands
         return Reply.Bulk(sum);
     }
 
+    private static Reply Sample(Context context, ReadOnlySpan<Bytes> args)
+    {
+        if (args.Length == 1)
+            return Draw(context, args[0], 1) is [var only] ? Reply.Bulk(only.Name) : Reply.Null;
+        var count = args[1].ToSigned();
+        var withValues = args.Length > 2;
+        if (args.Length > 3 || (withValues && !args[2].Is("WITHVALUES"u8)))
+            throw Errors.Syntax;
+        var fields = Draw(context, args[0], count);
+        return Reply.Array([
+            .. !withValues ? fields.Select(field => Reply.Bulk(field.Name))
+            : context.IsResp3 ? fields.Select(field => Reply.Array([.. Pair(field)]))
+            : fields.SelectMany(Pair),
+        ]);
+    }
+
+    /// <param name="count">Negative allows repetitions.</param>
+    private static Field[] Draw(Context context, Bytes key, long count)
+    {
+        const int neighbours = 16;
+        if (Hash(context, key).Collection is not FieldTrie trie || Math.Abs(count) >= trie.Count / (4 * neighbours))
+        {
+            Field[] all = [.. Fields(context, key)];
+            return Array.ConvertAll(context.Sample(all.Length, count), index => all[index]);
+        }
+
+        // A few fields of a large hash. Choosing among neighbours evens out the gaps between their hashes.
+        context.Spend(Math.Abs(count) * neighbours);
+        var (drawn, names, page) = (new List<Field>(), new HashSet<Bytes>(), new List<Field>());
+        while (drawn.Count < Math.Abs(count))
+        {
+            page.Clear();
+            if (trie.Scan((uint)Random.Shared.NextInt64(1L << 32), neighbours, page) == 0)
+                trie.Scan(0, neighbours, page);
+            var field = page[Random.Shared.Next(page.Count)];
+            if (count < 0 || names.Add(field.Name))
+                drawn.Add(field);
+        }
+
+        return [.. drawn];
+    }
+
+    private static bool IsPaged(in Value hash, int pageSize) =>
+        HashType.Count(hash) is var count
+        && (
+            count > MaxUnpagedFields
+            || (
+                count > pageSize
+                && HashType
+                    .Fields(hash)
+                    .Any(field => Math.Max(field.Name.Length, field.Value.Length) > MaxUnpagedFieldBytes)
+            )
+        );
+
+    private static FieldTrie TrieOf(in Value hash)
+    {
+        if (hash.Collection is FieldTrie large)
+            return large;
+        var trie = new FieldTrie();
+        foreach (var field in HashType.Fields(hash))
+            trie.Set(field);
+        return trie;
+    }
+
     private static Reply Scan(Context context, ReadOnlySpan<Bytes> args)
     {
         var cursor = ScanOptions.ToCursor(args[1]);
@@ -120,8 +188,8 @@ internal static class HashCommands
             return ScanOptions.Page(0, []);
         var options = ScanOptions.Parse(args[2..], hasType: false);
         var (page, next) = (new List<Field>(), 0u);
-        if (hash.Collection is FieldTrie { Count: > MaxUnpagedFields } trie)
-            next = trie.Scan((uint)cursor, options.Count, page);
+        if (IsPaged(hash, cursor == 0 ? options.Count : 0))
+            next = TrieOf(hash).Scan((uint)cursor, options.Count, page);
         else
             page.AddRange(HashType.Fields(hash));
         context.Spend(page.Sum(field => (long)field.Name.Length) * options.Pattern.Pattern.Length / 1024);

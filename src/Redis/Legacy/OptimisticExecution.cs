@@ -55,7 +55,11 @@ internal sealed class OptimisticExecution(
         var scripts = new StoredMap();
         foreach (var command in commands)
         {
-            if (command is [var name, var digest, ..] && name.Is("EVALSHA"u8) && await findScript(digest) is { } source)
+            if (
+                command is [var name, var digest, ..]
+                && (name.Is("EVALSHA"u8) || name.Is("EVALSHA_RO"u8))
+                && await findScript(digest) is { } source
+            )
                 scripts.AddScript(ServerCommands.Normalize(digest), source);
         }
 

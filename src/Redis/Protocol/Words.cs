@@ -69,7 +69,7 @@ internal static class Words
     public static Bytes Add(decimal left, decimal right) =>
         Math.Sign(left) == Math.Sign(right) && Math.Abs(left) > decimal.MaxValue - Math.Abs(right)
             ? throw new ErrorReplyException("ERR increment would produce NaN or Infinity")
-            : (left + right).ToString("0.#################", CultureInfo.InvariantCulture);
+            : Format(left + right);
 
     public static int ToDatabase(this Bytes number) =>
         number.ToNumber() is >= 0 and < KeyList.Databases and var database
@@ -77,6 +77,12 @@ internal static class Words
             : throw new ErrorReplyException("ERR DB index is out of range");
 
     public static Bytes[] Wrap(IEnumerable<byte[]> words) => [.. words.Select(word => new Bytes(word))];
+
+    /// <summary>Rounds half to even, so that the rest of adding and then subtracting a longer number is rounded to zero.</summary>
+    private static string Format(decimal number) =>
+        Math.Round(number, 17, MidpointRounding.ToEven) is not 0 and var rounded
+            ? rounded.ToString("0.#################", CultureInfo.InvariantCulture)
+            : "0";
 }
 
 internal static class Errors

@@ -25,7 +25,6 @@ internal sealed class ClusterCommands(IFormation formation, Isolation isolation)
                 ["SLOTS"] = 2,
             },
         },
-        new("COMMAND", -1) { Subcommands = new(CommandTable.Find("COMMAND")!.Subcommands!) { ["GETKEYS"] = -3 } },
         new("READONLY", 1),
         new("READWRITE", 1),
         new("ASKING", 1),
@@ -74,7 +73,6 @@ internal sealed class ClusterCommands(IFormation formation, Isolation isolation)
                 : isolation.Error,
             "CLUSTER" => Describe(Words.ToWord(args[0]), await formation.AwaitSlots(), client),
             "READONLY" or "READWRITE" or "ASKING" => Reply.Ok,
-            "COMMAND" => CommandDescriptions.Run(Words.Wrap(args)),
             _ => null,
         };
 

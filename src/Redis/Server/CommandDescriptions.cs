@@ -3,23 +3,41 @@ using Failover.Redis.Execution;
 
 namespace Failover.Redis.Server;
 
-/// <summary><c>COMMAND</c> in cluster mode, from which clients learn where a request's keys are.</summary>
+/// <summary><c>COMMAND</c>, from which clients learn where a request's keys are.</summary>
 internal static class CommandDescriptions
 {
-    private static readonly CommandSpec[] All = [.. CommandTable.All.UnionBy(ClusterCommands.All, spec => spec.Name)];
+    private static readonly CommandSpec[] InCluster = [.. CommandTable.All, .. ClusterCommands.All];
 
-    public static Reply Run(Bytes[] args) =>
-        (args is [var what, ..] ? $"{what}".ToUpperInvariant() : "INFO") switch
+    public static Reply Run(Bytes[] args, bool isCluster)
+    {
+        var all = isCluster ? InCluster : CommandTable.All;
+        return (args is [var what, ..] ? $"{what}".ToUpperInvariant() : "INFO") switch
         {
-            "COUNT" => Reply.Integer(All.Length),
-            "LIST" => Reply.Array([.. All.Select(NameOf)]),
-            "INFO" when args.Length <= 1 => Reply.Array([.. All.Select(Describe)]),
+            "COUNT" => Reply.Integer(all.Length),
+            "LIST" => List(all, args[1..]),
+            "INFO" when args.Length <= 1 => Reply.Array([.. all.Select(Describe)]),
             "INFO" => Reply.Array([.. args[1..].Select(name => Find(name) is { } spec ? Describe(spec) : Reply.Null)]),
-            "GETKEYS" => GetKeys(args[1..]),
+            "GETKEYS" => Find(args[1]) is { } spec
+                ? GetKeys(spec, args[1..])
+                : Reply.Error("ERR Invalid command specified"),
             _ => Reply.Array(),
         };
 
-    private static CommandSpec? Find(Bytes name) => CommandTable.Find(name) ?? ClusterCommands.Find(name);
+        CommandSpec? Find(Bytes name) => CommandTable.Find(name) ?? (isCluster ? ClusterCommands.Find(name) : null);
+    }
+
+    /// <summary>No command has a module or an ACL category.</summary>
+    private static Reply List(CommandSpec[] all, Bytes[] options)
+    {
+        if (options is [])
+            return Reply.Array([.. all.Select(NameOf)]);
+        if (options is not [var filterBy, var kind, var text] || !filterBy.Is("FILTERBY"u8))
+            throw Errors.Syntax;
+        if (!kind.Is("PATTERN"u8))
+            return Reply.Array();
+        var pattern = new Glob($"{text}".ToUpperInvariant());
+        return Reply.Array([.. all.Where(spec => pattern.Matches(new Bytes(spec.Name).Span)).Select(NameOf)]);
+    }
 
     private static Reply NameOf(CommandSpec spec) => Reply.Bulk(spec.Name.ToLowerInvariant());
 
@@ -55,6 +73,7 @@ internal static class CommandDescriptions
             "MSET" or "MSETNX" => (1, -1, 2),
             "DEL" or "UNLINK" or "EXISTS" or "TOUCH" or "MGET" or "WATCH" => (1, -1, 1),
             "SUNION" or "SINTER" or "SDIFF" or "SUNIONSTORE" or "SINTERSTORE" or "SDIFFSTORE" => (1, -1, 1),
+            "BITOP" => (2, -1, 1),
             "BLPOP" or "BRPOP" or "BZPOPMIN" or "BZPOPMAX" => (1, -2, 1),
             "RENAME" or "RENAMENX" or "COPY" or "SMOVE" or "ZRANGESTORE" => (1, 2, 1),
             "RPOPLPUSH" or "BRPOPLPUSH" or "LMOVE" or "BLMOVE" => (1, 2, 1),
@@ -68,14 +87,12 @@ internal static class CommandDescriptions
 
     /// <returns>The index of the number of keys, which they follow; 0 if there is none.</returns>
     private static int CountAt(CommandSpec spec) =>
-        spec.Name is "EVAL" or "EVALSHA" or "ZUNIONSTORE" or "ZINTERSTORE" or "ZDIFFSTORE" ? 2
-        : spec is { KeyAt: > 1, Subcommands: null } ? spec.KeyAt - 1
+        spec.Has(Traits.RunsScript) || spec.Name is "ZUNIONSTORE" or "ZINTERSTORE" or "ZDIFFSTORE" ? 2
+        : spec is { KeyAt: > 1, Subcommands: null, Name: not "BITOP" } ? spec.KeyAt - 1
         : 0;
 
-    private static Reply GetKeys(Bytes[] request)
+    private static Reply GetKeys(CommandSpec spec, Bytes[] request)
     {
-        if (Find(request[0]) is not { } spec)
-            return Reply.Error("ERR Invalid command specified");
         if (!CommandTable.Allows(spec.Arity, request.Length))
             return Reply.Error("ERR Invalid number of arguments specified for command");
 

@@ -39,11 +39,8 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                 throw Errors.Syntax;
             case ("HELLO", _):
                 return Hello(args, client);
-            case ("COMMAND", [var what]) when Words.ToWord(what) == "COUNT":
-                return Reply.Integer(CommandTable.Names.Count);
             case ("COMMAND", _):
-                // Clients use it only for completion hints.
-                return Reply.Array();
+                return CommandDescriptions.Run(Words.Wrap(args), formation.IsCluster);
             case ("ROLE", []) when info.IsMaster:
                 return Reply.Array(Reply.Bulk(ServerInfo.Role), Reply.Integer(0), Reply.Array());
             case ("ROLE", []):

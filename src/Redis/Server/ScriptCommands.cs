@@ -14,6 +14,7 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
     private readonly long _maxCachedBytes = Math.Min(16 << 20, limits.ScriptBytes / 4);
 
     private static readonly Bytes Eval = "EVAL";
+    private static readonly Bytes EvalReadOnly = "EVAL_RO";
 
     private readonly ConcurrentDictionary<Bytes, Bytes> _sources = new();
     private readonly ConcurrentDictionary<Bytes, Bytes> _digests = new();
@@ -22,11 +23,11 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
     /// <summary>Caches the source of an <c>EVAL</c>, and turns an <c>EVALSHA</c> of a cached script into an <c>EVAL</c>.</summary>
     public ReadOnlySpan<Bytes> Prepare(CommandSpec spec, ReadOnlySpan<Bytes> request, Transaction transaction)
     {
-        if (spec.Name == "EVALSHA")
+        if (spec.Name is "EVALSHA" or "EVALSHA_RO")
         {
             var digest = ServerCommands.Normalize(request[1]);
             return _sources.TryGetValue(digest, out var source) || transaction.Scripts.TryGetValue(digest, out source)
-                ? (Bytes[])[Eval, source, .. request[2..]]
+                ? (Bytes[])[spec.Name == "EVALSHA" ? Eval : EvalReadOnly, source, .. request[2..]]
                 : request;
         }
 

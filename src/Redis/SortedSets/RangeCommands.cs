@@ -120,14 +120,21 @@ internal static class RangeCommands
         );
     }
 
-    /// <summary>Redis defines these ranges only for members of equal score. A zero byte gives the next possible member.</summary>
+    /// <summary>As in Redis, it ignores the scores, and so is exact only if their order agrees with that of the members.</summary>
     private static int RankOfMember(ScoredSet set, ReadOnlySpan<byte> bound, bool isEnd)
     {
         if (bound is [(byte)'-' or (byte)'+'])
             return bound[0] == '-' ? 0 : set.Count;
         if (bound is not [(byte)'[' or (byte)'(', .. var member])
             throw new ErrorReplyException("ERR min or max not valid string range item");
-        byte[] next = (bound[0] == '(') != isEnd ? [.. member, 0] : [.. member];
-        return set.Count == 0 ? 0 : set.RankOf(new Scored(new Bytes(next), ScoredSet.Read(set.Records[0]).Score));
+        var (isAfterEqual, low, high) = ((bound[0] == '(') != isEnd, 0, set.Count);
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            var order = ScoredSet.Read(set.Records[middle]).Member.Span.SequenceCompareTo(member);
+            (low, high) = order < 0 || (order == 0 && isAfterEqual) ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
     }
 }

@@ -31,7 +31,7 @@ internal static class StringCommands
         new("INCRBYFLOAT", 3, Traits.WritesKey, AddDecimal),
     ];
 
-    private static Bytes? Get(Context context, Bytes key) =>
+    public static Bytes? Get(Context context, Bytes key) =>
         context.Find(key).Value is { Exists: true } value
             ? Read(context, value) ?? throw Errors.WrongType
             : default(Bytes?);
@@ -170,7 +170,7 @@ internal static class StringCommands
     private static Reply Append(Context context, ReadOnlySpan<Bytes> args) =>
         Overwrite(context, args[0], Get(context, args[0])?.Length ?? 0, args[1], "append");
 
-    private static Reply Overwrite(Context context, Bytes key, int offset, Bytes part, string notification)
+    public static Reply Overwrite(Context context, Bytes key, int offset, Bytes part, string notification)
     {
         var name = context.Key(key);
         var value = context.Keys.Edit(name, DataType.String, StringType.Overwrite, StringType.Offset(offset), part);

@@ -22,7 +22,7 @@ public sealed class ClusterTests : IDisposable
         plain.Node.Topology = _server.Node.Topology;
 
         Assert.StartsWith("-ERR unknown command 'CLUSTER'", plain.Run("CLUSTER SLOTS"), StringComparison.Ordinal);
-        Assert.Equal("+OK|+OK|*0", plain.Run("SET c 1|SELECT 1|COMMAND"));
+        Assert.Equal("+OK|+OK|*1|$-1", plain.Run("SET c 1|SELECT 1|COMMAND INFO cluster"));
         Assert.Contains("cluster_enabled:0", plain.Run("INFO cluster"), StringComparison.Ordinal);
     }
 

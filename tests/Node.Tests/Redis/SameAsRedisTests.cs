@@ -43,7 +43,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "$29|79228162514264337593543950336",
         "-ERR increment would produce NaN or Infinity"
     )]
-    [InlineData("clients do without descriptions of commands", "COMMAND LIST FILTERBY PATTERN get", "*1|$3|get", "*0")]
     [InlineData(
         "each node is a Sentinel, too",
         "SENTINEL master x",
@@ -219,6 +218,24 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "CONFIG SET notify-keyspace-events Egx$|CONFIG GET notify-keyspace-events|CONFIG SET notify-keyspace-events KEA|CONFIG GET notify*|CONFIG SET slowlog-log-slower-than x|CONFIG SET slowlog-log-slower-than -2|CONFIG SET notify-keyspace-events ''|CONFIG GET slowlog-max-len|SLOWLOG GET x|SLOWLOG GET 1 2|SLOWLOG GET 0"
     )]
     [InlineData("SELECT 5|SET x 1|WATCH x|SELECT 1|SET x 2|SELECT 5|MULTI|PING|EXEC")]
+    [InlineData(
+        "ZADD z 10 ant 20 bee 30 cat 40 dog|ZRANGE z [bee [cat BYLEX|ZREVRANGEBYLEX z (dog (ant|ZLEXCOUNT z [c +|ZREMRANGEBYLEX z [x +|ZREMRANGEBYLEX z (ant [bee|ZRANGE z 0 -1"
+    )]
+    [InlineData(
+        "INCRBYFLOAT a 0.024390243902439025|INCRBYFLOAT a -0.024390243902439025|HINCRBYFLOAT h f -0.024390243902439025|HINCRBYFLOAT h f 0.024390243902439025"
+    )]
+    [InlineData(
+        "HRANDFIELD h|HRANDFIELD h 2|HSET h f v|HRANDFIELD h|HRANDFIELD h 5|HRANDFIELD h -3 WITHVALUES|HRANDFIELD h 0|HRANDFIELD h 1 x|HRANDFIELD h x|SET s 1|HRANDFIELD s"
+    )]
+    [InlineData(
+        "SET a 1|EVAL_RO \"return redis.call('get', KEYS[1])\" 1 a|EVAL_RO \"return redis.pcall('del', 'a')\" 0|EVAL_RO 'return 1' 0|EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0|EVALSHA_RO 123 0|EVAL_RO \"#!lua\\nreturn 1\" 0|GET a"
+    )]
+    [InlineData(
+        "COMMAND LIST FILTERBY PATTERN getbi?|COMMAND LIST x|COMMAND INFO nothing|COMMAND GETKEYS BITOP AND a b c|COMMAND GETKEYS EVAL_RO x 1 a b"
+    )]
+    [InlineData(
+        "SETBIT a x 1|SETBIT a 1 2|SETBIT a -1 1|GETBIT a 4294967296|BITPOS a 2|SET a x|BITCOUNT a 1|BITCOUNT a 0 1 x|BITOP NOT b a a|BITOP x b a|BITFIELD a GET u64 0|BITFIELD a GET u8|BITFIELD a OVERFLOW x|BITFIELD a|BITFIELD_RO a SET u8 0 1|LPUSH l x|BITFIELD l|BITOP OR b l"
+    )]
     public async Task Typed_commands_are_answered_as_by_Redis(string requests)
     {
         var (redis, node) = await servers.Both(_used);

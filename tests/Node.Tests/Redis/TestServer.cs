@@ -26,13 +26,14 @@ internal sealed class TestServer : IDisposable
         string token = "",
         long memoryBytes = 1 << 30,
         bool isCluster = false,
-        SavedTokens? saved = null
+        SavedTokens? saved = null,
+        TimeSpan? scriptTime = null
     )
     {
         var settings = Defaults with
         {
             Http = Defaults.Http with { AuthToken = token, TokenFile = saved?.Path ?? "" },
-            ScriptTime = TimeSpan.FromSeconds(1),
+            ScriptTime = scriptTime ?? TimeSpan.FromSeconds(1),
             Redis = Defaults.Redis with { IsCluster = isCluster },
         };
         var (pubSub, limits) = (
