@@ -36,11 +36,9 @@ internal sealed record StatusDocument(
 internal sealed record PartitionStatus(string Partition, long Offset, long Lag);
 // csharpier-ignore-end
 
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow
-)]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(LogEvent))]
+[JsonSerializable(typeof(Dictionary<string, JsonElement>))]
 [JsonSerializable(typeof(AcceptedDocument))]
 [JsonSerializable(typeof(EventsDocument))]
 [JsonSerializable(typeof(StatusDocument))]

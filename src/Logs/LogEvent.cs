@@ -18,10 +18,15 @@ internal sealed record LogEvent
     public required string Message { get; init; }
 
     /// <summary>When it happened; the gateway's time if the sender does not say.</summary>
+    [JsonConverter(typeof(TimestampConverter))]
     public DateTimeOffset? Timestamp { get; init; }
 
     /// <summary>Two events with the same id are one. The gateway gives one if the sender does not.</summary>
     public string? Id { get; init; }
+
+    /// <summary>The sender's further fields. The store has no columns for them, so they are appended to the message.</summary>
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? Extra { get; set; }
 
     /// <summary>Why it cannot be stored; null if it can.</summary>
     [JsonIgnore]
@@ -39,6 +44,10 @@ internal sealed record LogEvent
         this with
         {
             Level = Level.ToUpperInvariant(),
+            Message = Extra is null
+                ? Message
+                : $"{Message} {JsonSerializer.Serialize(Extra, LogDocuments.Relaxed.DictionaryStringJsonElement)}",
+            Extra = null,
             Timestamp = (Timestamp ?? now).ToUniversalTime(),
             // Ids that grow with time are cheap to store: the index of ids grows at its end only.
             Id = Id ?? id ?? Guid.CreateVersion7(now).ToString("N"),
