@@ -18,7 +18,7 @@ internal static class RedisImport
         CancellationToken cancel
     )
     {
-        var (partitions, refused) = ((await api.ClusterAsync(cancel)).Partitions.Count, 0);
+        var (partitions, refused, permanent) = ((await api.ClusterAsync(cancel)).Partitions.Count, 0, 0);
         var (reported, error) = (Stopwatch.GetTimestamp(), TextWriter.Synchronized(surroundings.Error));
         var import = new MapImport(api, partitions) { Refuse = Refuse };
         try
@@ -26,7 +26,7 @@ internal static class RedisImport
             await using var source = await RedisSource.OpenAsync(address, surroundings.Variable("REDISCLI_AUTH"));
             error.WriteLine($"importing {Backup.Keys(source.TotalKeys)}");
             var count = await import.WriteAsync(
-                source.ReadAsync(Refuse, cancel).Select(line => Report(source, line)),
+                source.ReadAsync(Refuse, LoseFieldTtls, cancel).Select(line => Report(source, line)),
                 cancel
             );
             surroundings.Out.WriteLine($"imported {Backup.Keys(count)}");
@@ -41,6 +41,16 @@ internal static class RedisImport
             error.WriteLine($"failover: warning: {Backup.LostTypes}");
         if (refused > 0)
             throw new CommandException($"{Backup.Keys(refused)} could not be imported");
+        if (permanent > 0)
+            throw new CommandException($"{Backup.Keys(permanent)} lost the TTLs of their fields");
+
+        void LoseFieldTtls(string key)
+        {
+            Interlocked.Increment(ref permanent);
+            error.WriteLine(
+                $"failover: warning: the fields of key {Show(key)} will not expire: fields have no TTLs here"
+            );
+        }
 
         MapLine Report(RedisSource source, MapLine line)
         {

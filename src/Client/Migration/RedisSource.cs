@@ -14,7 +14,7 @@ internal sealed class RedisSource : IAsyncDisposable
     private const int KeysAtOnce = 128;
 
     private readonly ConnectionMultiplexer _redis;
-    private readonly List<(IServer Server, int Database, long Keys)> _databases = [];
+    private readonly List<(IServer Server, int Database, long Keys, bool HasFieldTtls)> _databases = [];
 
     private RedisSource(ConnectionMultiplexer redis) => _redis = redis;
 
@@ -36,9 +36,7 @@ internal sealed class RedisSource : IAsyncDisposable
         var source = new RedisSource(await ConnectionMultiplexer.ConnectAsync(options));
         try
         {
-            var first = source._redis.GetServer(options.EndPoints[0]);
-            var isCluster = first.ServerType == ServerType.Cluster;
-            foreach (var server in isCluster ? source._redis.GetServers().Where(s => !s.IsReplica) : [first])
+            foreach (var server in await source.MastersAsync(source._redis.GetServer(options.EndPoints[0])))
             {
                 // Each line is like "db0:keys=12,expires=0,avg_ttl=0".
                 foreach (var (name, counts) in (await server.InfoAsync("keyspace")).SelectMany(section => section))
@@ -46,7 +44,12 @@ internal sealed class RedisSource : IAsyncDisposable
                     var database = int.Parse(name.AsSpan(2), CultureInfo.InvariantCulture);
                     if (database == (only ?? database))
                         source._databases.Add(
-                            (server, database, long.Parse(counts.Split('=', ',')[1], CultureInfo.InvariantCulture))
+                            (
+                                server,
+                                database,
+                                long.Parse(counts.Split('=', ',')[1], CultureInfo.InvariantCulture),
+                                HasFieldTtls(counts)
+                            )
                         );
                 }
             }
@@ -61,12 +64,14 @@ internal sealed class RedisSource : IAsyncDisposable
     }
 
     /// <param name="refuse">Receives each key that cannot be imported, with the reason.</param>
+    /// <param name="losesFieldTtls">Receives each hash whose fields have TTLs of their own.</param>
     public async IAsyncEnumerable<MapLine> ReadAsync(
         Action<string, string> refuse,
+        Action<string> losesFieldTtls,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
-        foreach (var (server, database, _) in _databases)
+        foreach (var (server, database, _, hasFieldTtls) in _databases)
         {
             await foreach (
                 var keys in server.KeysAsync(database, pageSize: 1000).Chunk(KeysAtOnce).WithCancellation(cancel)
@@ -74,7 +79,9 @@ internal sealed class RedisSource : IAsyncDisposable
             {
                 var readers = Array.ConvertAll(
                     keys,
-                    key => Lines(server, database, key, refuse).GetAsyncEnumerator(cancel)
+                    key =>
+                        Lines(server, database, key, refuse, hasFieldTtls ? losesFieldTtls : null)
+                            .GetAsyncEnumerator(cancel)
                 );
                 var started = await Task.WhenAll(readers.Select(reader => reader.MoveNextAsync().AsTask()));
                 foreach (var (reader, hasLine) in readers.Zip(started))
@@ -88,6 +95,46 @@ internal sealed class RedisSource : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
+
+    /// <summary>Redis 7.4 and Valkey 9 count such hashes under different names.</summary>
+    private static bool HasFieldTtls(string counts) =>
+        counts.Split(',').Any(count => count.Split('=') is ["subexpiry" or "keys_with_volatile_items", not "0"]);
+
+    /// <summary>The library takes a cluster for a single server if the user may not list its nodes.</summary>
+    private async Task<IServer[]> MastersAsync(IServer first)
+    {
+        var mode = (await first.InfoAsync("server"))
+            .SelectMany(section => section)
+            .FirstOrDefault(field => field.Key is "redis_mode" or "server_mode")
+            .Value;
+        if (mode == "sentinel")
+            throw new CommandException("that is the address of a Sentinel; specify the address of its master");
+        if (mode != "cluster")
+            return [first];
+
+        ClusterNode[] masters;
+        try
+        {
+            masters =
+            [
+                .. (await first.ClusterNodesAsync())?.Nodes.Where(node => !node.IsReplica && node.Slots.Count > 0)
+                    ?? [],
+            ];
+        }
+        catch (RedisServerException refused)
+        {
+            throw new CommandException(
+                $"cannot list the shards of the cluster, so nothing was imported; grant the user +cluster|nodes ({refused.Message})"
+            );
+        }
+
+        return masters.SelectMany(node => node.Slots).Sum(range => range.To - range.From + 1) == HashSlot.Count
+            ? Array.ConvertAll(
+                masters,
+                node => node.IsMyself || node.EndPoint is null ? first : _redis.GetServer(node.EndPoint)
+            )
+            : throw new CommandException("some slots of the cluster have no master, so nothing was imported");
+    }
 
     private static (ConfigurationOptions Options, int? Database) Parse(string address, string? password)
     {
@@ -123,7 +170,8 @@ internal sealed class RedisSource : IAsyncDisposable
         IServer server,
         int database,
         RedisKey key,
-        Action<string, string> refuse
+        Action<string, string> refuse,
+        Action<string>? losesFieldTtls
     )
     {
         var bytes = (byte[]?)key ?? [];
@@ -134,9 +182,13 @@ internal sealed class RedisSource : IAsyncDisposable
             yield break;
         }
 
-        var value = new RedisValueReader((command, args) => server.ExecuteAsync(database, command, args), key);
+        var value = new RedisValueReader((command, args) => server.ExecuteAsync(database, command, args), key)
+        {
+            ChecksFieldTtls = losesFieldTtls is not null,
+        };
         var part = 0;
-        var (type, ttl) = await value.DescribeAsync();
+        if (await Describe() is not var (type, ttl))
+            yield break;
         if (value.Parts(type) is not { } parts)
         {
             refuse(name, $"its type is {type}");
@@ -147,7 +199,24 @@ internal sealed class RedisSource : IAsyncDisposable
         while (await Next())
             yield return new MapLine(name, reader.Current, ttl, Type: type, Part: ++part > 1 ? part : null);
 
-        // The key may have been replaced or deleted meanwhile, or the user may not read it.
+        if (value.HasFieldTtls)
+            losesFieldTtls?.Invoke(name);
+
+        // The user may not read the key.
+        async Task<(string Type, double? Ttl)?> Describe()
+        {
+            try
+            {
+                return await value.DescribeAsync();
+            }
+            catch (RedisServerException error)
+            {
+                refuse(name, error.Message);
+                return null;
+            }
+        }
+
+        // The key may have been replaced or deleted meanwhile, or the user may not read its type.
         async Task<bool> Next()
         {
             try

@@ -15,6 +15,12 @@ internal sealed class RedisValueReader(Func<string, object[], Task<RedisResult>>
     /// <summary>Importing one part must not hold up a node's event loop.</summary>
     private const int PartCharacters = 32 << 10;
 
+    /// <summary>It takes a further command for each page of a hash, which only newer servers know.</summary>
+    public bool ChecksFieldTtls { get; init; }
+
+    /// <summary>Whether a field that has been read has a TTL of its own.</summary>
+    public bool HasFieldTtls { get; private set; }
+
     /// <returns>The TTL in seconds; null if the key has none.</returns>
     public async Task<(string Type, double? Ttl)> DescribeAsync()
     {
@@ -90,6 +96,13 @@ internal sealed class RedisValueReader(Func<string, object[], Task<RedisResult>>
         do
         {
             var page = await execute(command, [key, cursor, "COUNT", PageElements]);
+            if (command == "HSCAN" && ChecksFieldTtls && !HasFieldTtls && page[1].Length > 0)
+            {
+                object[] names = [.. Items(page[1]).Chunk(2).Select(pair => (RedisValue)pair[0])];
+                var ttls = await execute("HPTTL", [key, "FIELDS", names.Length, .. names]);
+                HasFieldTtls = Items(ttls).Any(ttl => (long)ttl >= 0);
+            }
+
             foreach (var item in Items(page[1]))
                 yield return item;
             cursor = $"{page[0]}";
