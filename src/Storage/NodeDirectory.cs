@@ -60,6 +60,8 @@ internal sealed class NodeDirectory : IDisposable
         }
 
         var held = Lock(path);
+        PrivateFiles.Restrict(Path.Combine(path, "store"));
+        PrivateFiles.Restrict(Path.Combine(path, "tails"));
         try
         {
             return new NodeDirectory(disk, path, node, held, time);

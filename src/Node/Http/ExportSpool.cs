@@ -9,7 +9,7 @@ internal sealed class ExportSpool(string directory) : IDisposable
     public void Add(IEnumerable<ExportLine> lines, CancellationToken cancellation)
     {
         var path = Path.Combine(directory, $"export-{Guid.NewGuid():N}");
-        var run = new FileStream(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete, 64 << 10);
+        var run = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete, 64 << 10);
         _runs.Add(run);
         // The open file stays usable, and a crash leaves nothing behind.
         File.Delete(path);

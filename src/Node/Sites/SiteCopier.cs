@@ -108,7 +108,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             await using (
                 var stream = await setup.Other.Open($"/site/snapshot/{partition}?{OwnPair}", stop, StorePatience)
             )
-            await using (var copy = File.Create(file))
+            await using (var copy = PrivateFiles.Open(file, FileMode.Create, FileShare.None))
             {
                 await (stream ?? throw new InvalidDataException("no snapshot was received")).CopyToAsync(copy, stop);
             }

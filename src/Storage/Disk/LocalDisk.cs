@@ -17,10 +17,10 @@ internal sealed partial class LocalDisk : IDisk
     public IDiskFile Open(string path, FileMode mode, long reserve = 0)
     {
         const FileShare Any = FileShare.ReadWrite | FileShare.Delete;
-        var handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Any, preallocationSize: reserve);
+        var file = PrivateFiles.Open(path, mode, Any, reserve: reserve);
         if (reserve > 0)
-            RandomAccess.SetLength(handle, reserve);
-        return new LocalFile(path, handle);
+            file.SetLength(reserve);
+        return new LocalFile(path, file);
     }
 
     public Stream OpenRead(string path) => File.OpenRead(path);
@@ -80,22 +80,24 @@ internal sealed partial class LocalDisk : IDisk
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int SyncData(SafeFileHandle file);
 
-    private sealed class LocalFile(string path, SafeFileHandle handle) : IDiskFile
+    private sealed class LocalFile(string path, FileStream file) : IDiskFile
     {
-        public void Write(ReadOnlySpan<byte> bytes, long offset) => RandomAccess.Write(handle, bytes, offset);
+        private readonly SafeFileHandle _handle = file.SafeFileHandle;
 
-        public void SetLength(long length) => RandomAccess.SetLength(handle, length);
+        public void Write(ReadOnlySpan<byte> bytes, long offset) => RandomAccess.Write(_handle, bytes, offset);
+
+        public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
 
         public void Sync()
         {
             if (OperatingSystem.IsLinux())
-                Check("fdatasync", SyncData, handle, path);
+                Check("fdatasync", SyncData, _handle, path);
             else
 #pragma warning disable RS0030 // Banned because it hides errors on Linux.
-                RandomAccess.FlushToDisk(handle);
+                RandomAccess.FlushToDisk(_handle);
 #pragma warning restore RS0030
         }
 
-        public void Dispose() => handle.Dispose();
+        public void Dispose() => file.Dispose();
     }
 }
