@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Failover.Client.Watches;
 using Failover.Node;
 
@@ -50,6 +49,6 @@ public sealed partial class FailoverClient
             };
     }
 
-    private static MapEntry<T>? Entry<T>(WatchEvent change) =>
-        change.Kind == MapChangeKind.Written ? new(change.Value.Deserialize<T>(Json)!, change.Version) : null;
+    private MapEntry<T>? Entry<T>(WatchEvent change) =>
+        change.Kind == MapChangeKind.Written ? new(Read<T>(change.Key ?? "", change.Value), change.Version) : null;
 }

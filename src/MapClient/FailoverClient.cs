@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text.Encodings.Web;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Failover.Client.Api;
 using Failover.Node;
@@ -14,11 +15,7 @@ namespace Failover.Client;
 /// </remarks>
 public sealed partial class FailoverClient : IReplicatedMap, IDisposable
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
+    private readonly MapJson _json;
     private readonly FormationClient _http;
     private readonly TimeProvider _time;
 
@@ -36,6 +33,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         if (options.Nodes.Count == 0)
             throw new ArgumentException("specify the formation's nodes, such as http://10.0.0.1:8080", nameof(options));
+        _json = new MapJson(options.JsonOptions);
         _time = time ?? TimeProvider.System;
         _http = new FormationClient(
             options.Nodes.Select(node =>
@@ -55,7 +53,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
 
     /// <inheritdoc/>
     public async Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation = default) =>
-        Entry<T>(await _http.SendAsync(About(key, HttpMethod.Get), cancellation).ConfigureAwait(false));
+        Entry<T>(key, await _http.SendAsync(About(key, HttpMethod.Get), cancellation).ConfigureAwait(false));
 
     /// <inheritdoc/>
     public Task<long> PutAsync<T>(string key, T value, CancellationToken cancellation = default) =>
@@ -109,7 +107,8 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         // Nothing to set is nothing to wait for.
         if (entries.Count == 0)
             return;
-        var json = JsonSerializer.Serialize(entries, Json);
+        var members = entries.Select(entry => $"{Text(entry.Key)}:{Text(entry.Value)}");
+        var json = $"{{{string.Join(',', members)}}}";
         var request = new ApiRequest(HttpMethod.Patch, "/state", json) { Key = entries.Keys.First() };
         Check(await WriteAsync(request, cancellation).ConfigureAwait(false));
     }
@@ -125,7 +124,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         CancellationToken cancellation
     )
     {
-        var json = JsonSerializer.Serialize(value, Json);
+        var json = Text(value);
         var seconds =
             ttl == TimeSpan.Zero ? "" : string.Create(CultureInfo.InvariantCulture, $",\"ttl\":{ttl.TotalSeconds}");
         var request = About(key, HttpMethod.Put, $$"""{"value":{{json}}{{seconds}}}""");
@@ -152,12 +151,16 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
     private static string Checked(string key) =>
         key.Length > 0 ? key : throw new MapException("bad-key", "the key is empty");
 
-    private static MapEntry<T>? Entry<T>(ApiAnswer answer)
+    private string Text<T>(T value) => Encoding.UTF8.GetString(_json.Write(value));
+
+    private T Read<T>(string key, JsonElement value) => _json.Read<T>(key, JsonMarshal.GetRawUtf8Value(value));
+
+    private MapEntry<T>? Entry<T>(string key, ApiAnswer answer)
     {
         if (answer.IsMissing)
             return null;
         var document = Accepted(answer);
-        return new(document.Value.Deserialize<T>(Json)!, document.Version);
+        return new(Read<T>(key, document.Value), document.Version);
     }
 
     private static long Written(ApiAnswer answer) => Accepted(answer).Version;

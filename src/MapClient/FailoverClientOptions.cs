@@ -26,6 +26,9 @@ public sealed class FailoverClientOptions
     /// <value>Default true. Unreachable addresses cost no time. Turn it off if every request must pass through a gateway.</value>
     public bool RouteByKey { get; init; } = true;
 
+    /// <summary>Replaces the default conversion of values. Locks, the cache, strings and byte arrays do not use it.</summary>
+    public System.Text.Json.JsonSerializerOptions? JsonOptions { get; init; }
+
     /// <summary>How long one node may stay silent before the next is tried; doubles with each round. Longer than a failover takes.</summary>
     internal TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -19,7 +19,7 @@ internal static class RegisterCodec
             RegisterMessage.Wanted => Of(RegisterKindPb.RegisterWanted, Ballot.None),
             _ => throw new ArgumentException($"Unhandled message: {envelope.Message}", nameof(envelope)),
         };
-        wire.From = envelope.From.Value;
+        (wire.From, wire.Token) = (envelope.From.Value, envelope.Token);
         if (envelope.Message is RegisterMessage.Promise promise)
         {
             wire.Leases.AddRange(promise.Leases.Select(ToWire));
@@ -63,7 +63,7 @@ internal static class RegisterCodec
             RegisterKindPb.RegisterWanted => RegisterMessage.Wanted.Instance,
             _ => throw new ArgumentException("unknown register message kind", nameof(wire)),
         };
-        return new RegisterEnvelope(new(wire.From), message);
+        return new RegisterEnvelope(new(wire.From), message) { Token = wire.Token };
     }
 
     private static RegisterEnvelopePb Of(

@@ -9,7 +9,12 @@ internal static class RequestCodec
 {
     public static RequestPb ToWire(Request request)
     {
-        var wire = new RequestPb { Id = request.Id, Partition = request.Partition.Value };
+        var wire = new RequestPb
+        {
+            Id = request.Id,
+            Partition = request.Partition.Value,
+            Token = request.Token,
+        };
         switch (request)
         {
             case Request.Write m:
@@ -52,7 +57,10 @@ internal static class RequestCodec
         return wire;
     }
 
-    public static Request FromWire(RequestPb wire)
+    public static Request FromWire(RequestPb wire) =>
+        wire.Token.Length == 0 ? WithoutToken(wire) : WithoutToken(wire) with { Token = wire.Token };
+
+    private static Request WithoutToken(RequestPb wire)
     {
         var partition = new PartitionId(wire.Partition);
         return wire.Kind switch

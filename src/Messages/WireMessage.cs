@@ -14,7 +14,11 @@ public interface IWireMessage;
 public sealed record ReplicaEnvelope(PartitionId Partition, NodeId From, ReplicaMessage Message) : IWireMessage;
 
 /// <summary>One voter to another.</summary>
-public sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IWireMessage;
+public sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IWireMessage
+{
+    /// <inheritdoc cref="Request.Token"/>
+    internal string Token { get; init; } = "";
+}
 
 /// <summary>A node tells who it is and where.</summary>
 /// <param name="Greeting">The answers to the receiver's doorkeeper. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
@@ -56,6 +60,9 @@ public sealed record NodeInfo(
 /// <summary>A client's request on its way to the primary. Answered to its sender with the same id.</summary>
 public abstract record Request(long Id, PartitionId Partition) : IWireMessage
 {
+    /// <summary>The access token of a client of the gateway. Nodes send none.</summary>
+    internal string Token { get; init; } = "";
+
     /// <param name="Term">See <see cref="ReplicaInput.Write"/>.</param>
     public sealed record Write(
         long Id,

@@ -1,17 +1,8 @@
 using Akka.Actor;
-using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using Failover.Node.Dns;
 using Failover.Node.Hosting;
 using Failover.Node.Http;
-using Failover.Node.Metrics;
-using Failover.Node.Redis;
-using Failover.Node.Services;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging.Console;
 
 namespace Failover.Node;
 
@@ -36,49 +27,7 @@ public static class FailoverExtensions
         params IEnumerable<string> settings
     )
     {
-        string[] given = [.. HostSettings.In(builder.Configuration), .. settings];
-        var config = ConfigurationLoader.Load(file, given);
-        var services = builder.Services;
-        if (file is null && builder.Environment.IsDevelopment() && config.GetString("failover.node") is null or "")
-        {
-            config = ConfigurationLoader.Load(null, DeveloperSettings.For(builder.Environment).Concat(given));
-            services.AddHostedService<DeveloperNotice>();
-        }
-
-        var checkedSettings = NodeSettings.From(config);
-        services.AddSingleton(checkedSettings).AddHttpInterface();
-        services.AddSingleton<HttpAddress>().AddSingleton<FailoverMetrics>().AddSingleton<NodeHost>();
-        services.TryAddSingleton(TimeProvider.System);
-        services.AddSingleton<PrimaryServices>().AddSingleton<IReplicatedMap, InProcessMap>();
-        services.AddSingleton<RedisConnections>(provider => provider.GetRequiredService<NodeHost>().Redis);
-        services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
-        services.AddOptions<KestrelServerOptions>().Configure<HttpAddress>((server, address) => address.Listen(server));
-        services
-            .AddOptions<KestrelServerOptions>()
-            .PostConfigure<HttpAddress>((server, address) => address.ListenOnApplicationPorts(server));
-        // A log that nobody reads must not hold up the node: what does not fit is left out, and counted.
-        services.Configure<ConsoleLoggerOptions>(log => log.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
-        services.AddSingleton(provider => provider.GetRequiredService<NodeHost>().Service);
-        services.AddHostedService(provider => provider.GetRequiredService<NodeHost>());
-        services
-            .AddSingleton<DirectoryWatch>()
-            .AddHostedService(provider => provider.GetRequiredService<DirectoryWatch>());
-        services.AddHostedService<FormationWatch>();
-        if (checkedSettings.DnsPort > 0)
-            services
-                .AddSingleton<DnsAnswers>()
-                .AddSingleton<Func<DnsAnswers>>(provider => provider.GetRequiredService<DnsAnswers>)
-                .AddHostedService<DnsListener>();
-        services.AddAkka(
-            ActorNames.System,
-            akka =>
-                akka.AddHocon(checkedSettings.Config, HoconAddMode.Prepend)
-                    // The directory joins the cluster, once it knows which seeds are of this formation.
-                    .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
-                    // Other nodes write to it before it has started here.
-                    .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
-                    .ConfigureLoggers(loggers => loggers.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
-        );
+        builder.Services.AddNode(new EmbeddedSettings(builder, file, [.. settings])).AddApplicationServices();
         return builder;
     }
 
@@ -87,8 +36,7 @@ public static class FailoverExtensions
     public static WebApplicationBuilder AddPrimaryService<T>(this WebApplicationBuilder builder)
         where T : class, IPrimaryService
     {
-        builder.Services.TryAddScoped<T>();
-        builder.Services.AddSingleton(new PrimaryServiceType(typeof(T)));
+        HostBuilderExtensions.AddPrimaryService<T>(builder);
         return builder;
     }
 
@@ -102,9 +50,7 @@ public static class FailoverExtensions
     public static WebApplicationBuilder AddPrimaryService<T>(this WebApplicationBuilder builder, string lease)
         where T : class, IPrimaryService
     {
-        ArgumentException.ThrowIfNullOrEmpty(lease);
-        builder.Services.TryAddScoped<T>();
-        builder.Services.AddSingleton(new PrimaryServiceType(typeof(T), lease));
+        HostBuilderExtensions.AddPrimaryService<T>(builder, lease);
         return builder;
     }
 
@@ -122,8 +68,8 @@ public static class FailoverExtensions
         Func<ActorSystem, IActorRegistry, IDependencyResolver, PrimaryTerm, Props> props
     )
     {
-        builder.Services.AddSingleton(new PrimaryActorType(name, typeof(TKey), props));
-        return builder.AddPrimaryService<PrimaryActor>(name);
+        HostBuilderExtensions.AddPrimaryActor<TKey>(builder, name, props);
+        return builder;
     }
 
     /// <summary>Adds a check that fails while something is wrong with this node, as <c>GET /health</c> does. A standby is as healthy as the primary.</summary>

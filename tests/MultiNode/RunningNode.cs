@@ -11,7 +11,7 @@ namespace Failover.MultiNode;
 /// <summary>A whole node in this process, put together as its program does it.</summary>
 internal sealed record RunningNode(WebApplication App)
 {
-    public ActorSystem System { get; } = App.Services.GetRequiredService<ActorSystem>();
+    public ActorSystem System { get; } = App.Services.GetRequiredService<Node.Membership.NodeSystem>().Actors;
 
     public INodeService Service { get; } = App.Services.GetRequiredService<INodeService>();
 

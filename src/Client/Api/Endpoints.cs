@@ -10,7 +10,8 @@ internal static class Endpoints
 {
     public const string VariableName = "FAILOVER_ENDPOINTS";
 
-    private const string TokenSetting = "failover.http.auth-token=";
+    private const string TokenSetting = "failover.http.auth-token";
+    private const string TokenFileSetting = "failover.http.token-file";
 
     /// <param name="given">The values of <c>--endpoint</c>.</param>
     /// <param name="directory">The value of <c>--dir</c>, if it was given.</param>
@@ -71,12 +72,28 @@ internal static class Endpoints
     private static string[] Split(string? endpoints) =>
         endpoints?.Split([',', ' ', ';'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
+    /// <summary>Whoever can read the settings of a local formation, or its token file, administers it.</summary>
+    private static string? TokenOf(FormationDocument formation) =>
+        ValueOf(formation, TokenSetting)
+        ?? (
+            ValueOf(formation, TokenFileSetting) is { } file && File.Exists(file)
+                ? File.ReadLines(file)
+                    .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+                    .FirstOrDefault(words =>
+                        words is [[not '#', ..], var role, _, ..]
+                        && role.Equals("admin", StringComparison.OrdinalIgnoreCase)
+                    )
+                    ?[2]
+                : null
+        );
+
     /// <summary>As the nodes read it: in quotes it may have escapes, and any other is taken as it is.</summary>
-    private static string? TokenOf(FormationDocument formation)
+    private static string? ValueOf(FormationDocument formation, string setting)
     {
         var value = formation
-            .Settings.LastOrDefault(each => each.StartsWith(TokenSetting, StringComparison.Ordinal))
-            ?[TokenSetting.Length..].Trim();
+            .Settings.Select(each => each.Split('=', 2, StringSplitOptions.TrimEntries))
+            .LastOrDefault(pair => pair is [var key, _] && key == setting)
+            ?[1];
         try
         {
             return value is ['"', ..] ? (string?)JsonNode.Parse(value) : value;

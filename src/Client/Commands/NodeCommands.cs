@@ -15,7 +15,10 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
     /// <summary>A node that has just been started needs a moment to be heard by every member.</summary>
     private const int LooksForNewNode = 50;
 
-    private readonly Option<bool> _yes = Symbols.Flag("--yes", "proceed even if fewer than three voters would remain");
+    private readonly Option<bool> _yes = Symbols.Flag(
+        "--yes",
+        "proceed even if fewer than three voters would remain, or the new node is already a member"
+    );
     private readonly Option<bool> _noWait = Symbols.Flag(
         "--no-wait",
         "return immediately; `node list` shows the progress"
@@ -252,5 +255,20 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         surroundings.Out.WriteLine($"partitions: {members.Partitions} · copies: {(object?)members.Copies ?? "all"}");
         if (members.Moving > 0 || members.Nodes.Any(node => node.Stage is "joining" or "leaving"))
             surroundings.Out.WriteLine(Progress(members));
+        if (ZoneWarning(members.Nodes) is { } warning)
+            surroundings.Out.WriteLine($"warning: {warning}");
+    }
+
+    /// <summary>A formation within one zone is not meant to survive its loss.</summary>
+    internal static string? ZoneWarning(IReadOnlyList<MemberDocument> nodes)
+    {
+        var members = nodes.Where(node => node.Stage is "active" or "joining").ToArray();
+        var voters = members.Where(node => node.Voter).ToArray();
+        return
+            members.DistinctBy(node => node.Zone).Count() > 1
+            && voters.GroupBy(node => node.Zone).FirstOrDefault(zone => zone.Count() * 2 > voters.Length)
+                is { Key: { } name } majority
+            ? $"zone {name} holds {majority.Count()} of {voters.Length} voters, so its loss would stop all writes"
+            : null;
     }
 }

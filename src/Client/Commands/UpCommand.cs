@@ -14,7 +14,12 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
     public static Command Create(Surroundings surroundings, Remote remote)
     {
         var nodes = Symbols.Number("--nodes", "number of data nodes [default: 2]", 1, 99);
-        var monitors = Symbols.Number("--monitors", "number of monitors [default: 1]", 1, 9);
+        var monitors = Symbols.Number(
+            "--monitors",
+            "number of monitors; with 0, three equal nodes by default [default: 1]",
+            0,
+            9
+        );
         var partitions = Symbols.Number("--partitions", "number of partitions [default: 1]", 1, 1024);
         var zones = Symbols.Number("--zones", "spread the nodes over this many zones", 1, 99);
         var sites = Symbols.Number(

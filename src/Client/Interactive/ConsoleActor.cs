@@ -20,12 +20,14 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _cluster;
+    private readonly string _token;
     private StoredMap _map = StoredMap.Empty;
     private Request? _request;
     private IActorRef _asker = ActorRefs.Nobody;
 
-    public ConsoleActor(IEnumerable<string> nodes, Action<FormationState> learned)
+    public ConsoleActor(IEnumerable<string> nodes, Action<FormationState> learned, string token)
     {
+        _token = token;
         var contacts = nodes.Select(node => ActorPath.Parse($"{node}/system/receptionist"));
         _cluster = Context.ActorOf(
             ClusterClient.Props(ClusterClientSettings.Create(Context.System).WithInitialContacts([.. contacts]))
@@ -44,14 +46,14 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     private void OnRequest(Request request)
     {
-        (_request, _asker) = (request, Sender);
+        (_request, _asker) = (request with { Token = _token }, Sender);
         _map = StoredMap.Empty;
-        Send(request);
+        Send(_request);
     }
 
     private void OnAgain()
     {
-        Send(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance));
+        Send(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance) { Token = _token });
         // A second switchover would switch back. A write that is sent again says that it may be of any age.
         if (_request is Request.Write { Session: { } session } write)
             _request = write with { Session = session with { Since = Position.Zero } };

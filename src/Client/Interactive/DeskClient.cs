@@ -47,8 +47,8 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
 
     /// <param name="nodes">The addresses of the cluster's members.</param>
     /// <param name="learned">Called with every new state of the formation.</param>
-    public DeskClient(IReadOnlyList<string> nodes, Action<FormationState> learned) =>
-        _actor = _system.ActorOf(Props.Create(() => new ConsoleActor(nodes, learned)));
+    public DeskClient(IReadOnlyList<string> nodes, Action<FormationState> learned, string token = "") =>
+        _actor = _system.ActorOf(Props.Create(() => new ConsoleActor(nodes, learned, token)));
 
     public async Task<WrittenDocument> PutAsync(
         string key,

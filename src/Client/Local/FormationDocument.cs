@@ -53,8 +53,9 @@ internal sealed record LocalNode(
     [JsonIgnore]
     public Uri Endpoint => new(Http);
 
+    /// <summary>It holds no data.</summary>
     [JsonIgnore]
-    public bool IsMonitor => Roles.Contains("monitor");
+    public bool IsMonitor => !Roles.Contains("data");
 
     public override string ToString() => $"{Name} (process {Pid})";
 }

@@ -34,7 +34,12 @@ internal static class FormationPlan
     public static FormationDocument Make(UpRequest request, FormationDocument? former)
     {
         var monitors = Choose("--monitors", request.Monitors, former?.Sites.First().Count(node => node.IsMonitor), 1);
-        var apps = Choose("--nodes", request.Nodes, former?.Sites.First().Count(node => !node.IsMonitor), 2);
+        var apps = Choose(
+            "--nodes",
+            request.Nodes,
+            former?.Sites.First().Count(node => !node.IsMonitor),
+            monitors == 0 ? 3 : 2
+        );
         // The nodes apply --set last, and only when they bootstrap.
         var partitions =
             (former is null ? PartitionsIn(request.Settings) : null)
@@ -79,7 +84,7 @@ internal static class FormationPlan
             var remote = Keep(kept?.RemotePort) ?? FreePort(taken);
             return new LocalNode(
                 name,
-                [isMonitor ? "monitor" : "data"],
+                kept?.Roles ?? RolesOf(isMonitor, areEqual: monitors == 0),
                 $"{scheme}://127.0.0.1:{port}",
                 Pid: null,
                 remote,
@@ -125,7 +130,7 @@ internal static class FormationPlan
         var last = formation.Nodes[^1];
         return new LocalNode(
             name,
-            [isMonitor ? "monitor" : "data"],
+            RolesOf(isMonitor, areEqual: formation.Nodes.Any(node => node.Roles.Count > 1)),
             $"{last.Endpoint.Scheme}://127.0.0.1:{After(last.Endpoint.Port)}",
             Pid: null,
             FreePort(taken),
@@ -152,6 +157,11 @@ internal static class FormationPlan
             return false;
         }
     }
+
+    private static string[] RolesOf(bool isMonitor, bool areEqual) =>
+        isMonitor ? ["monitor"]
+        : areEqual ? ["data", "monitor"]
+        : ["data"];
 
     private static IEnumerable<int> PortsOf(LocalNode node) =>
         [node.RemotePort, node.Endpoint.Port, .. new[] { node.Redis, node.Garnet }.OfType<string>().Select(PortOf)];

@@ -143,6 +143,12 @@ internal sealed class LocalFormation(string directory)
             SetAside(node);
             formation = formation with { Nodes = [.. formation.Nodes, node] };
         }
+        else if (zone is not null && zone != node.Zone)
+        {
+            throw new CommandException(
+                $"{name} already exists in {(node.Zone is null ? "no zone" : $"zone {node.Zone}")}; to change its zone, remove it and add it again"
+            );
+        }
 
         if (node.Pid is null)
             node = Start(formation, node, program);
@@ -215,6 +221,8 @@ internal sealed class LocalFormation(string directory)
             var answers = await Task.WhenAll(
                 nodes.Select(node => client.AskAsync(node.Endpoint, "/cluster", TimeSpan.FromSeconds(1), cancel))
             );
+            if (answers.FirstOrDefault(answer => answer is { Status: 401 }) is not null)
+                throw new CommandException("the nodes require a valid token; set FAILOVER_TOKEN");
             ClusterDocument[] told =
             [
                 .. answers

@@ -43,6 +43,7 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
             $"akka.remote.dot-netty.tcp.port={node.RemotePort}",
             $"failover.voters=[{string.Join(',', voters)}]",
             $"akka.cluster.seed-nodes=[{string.Join(',', seeds)}]",
+            .. node.Roles.Count > 1 ? new[] { $"akka.cluster.roles=[{string.Join(',', node.Roles)}]" } : [],
             .. node.Joined is null ? [] : new[] { $"failover.join={node.Joined}" },
             .. node.Zone is null ? [] : new[] { $"failover.zone={node.Zone}" },
             $"failover.partitions={formation.Partitions}",

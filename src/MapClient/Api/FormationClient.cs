@@ -61,6 +61,9 @@ internal sealed partial class FormationClient : IDisposable
             ? uri
             : null;
 
+    /// <summary>Empty if it has none.</summary>
+    public string Token => _authorization?.Parameter ?? "";
+
     /// <summary>Adds nodes learned from an answer, so that the formation stays reachable when the given ones are gone.</summary>
     public void Learn(IEnumerable<Uri> endpoints) => _endpoints = [.. _endpoints.Union(endpoints)];
 

@@ -16,7 +16,10 @@ internal sealed partial class NodeService
     private async Task<ServiceAnswer<OperationDone>> ChangeMembers(Operation.ChangeMembers asked, TimeSpan timeout)
     {
         // The checks must see every removal that another operator has been told of.
-        var read = await ProposeChange(new Change.Confirm(), timeout).ConfigureAwait(false);
+        // Without a majority the proposal outlasts its timeout, and the advice below would come too late.
+        var reading = ProposeChange(new Change.Confirm(), timeout);
+        await ((Task)reading).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var read = reading.IsCompleted ? await reading.ConfigureAwait(false) : null;
         if (read?.Outcome is not ProposalOutcome.Done { State: { } state })
             return new Refusal(
                 RefusalReason.NoPrimary,
@@ -39,6 +42,13 @@ internal sealed partial class NodeService
             && !state.Views.Values.Any(v => v.On(unknown) is not null)
         )
             return new Refusal(RefusalReason.UnknownNode, $"there is no node {unknown} in the formation");
+
+        // A repeated command finds the old node leaving already.
+        if (!asked.AllowFewVoters && IsMember(asked.Add) && IsMember(asked.Remove))
+            return new Refusal(
+                RefusalReason.Conflict,
+                $"{asked.Add} is already a member, so this would only remove {asked.Remove}; use `failover node remove`, or confirm with --yes"
+            );
 
         (NodeId, NodeProfile)? added = null;
         if (asked.Add is { } node && state.Members.GetValueOrDefault(node) is not { Stays: true })
@@ -70,6 +80,8 @@ internal sealed partial class NodeService
             _ => $"replacing {asked.Remove} with {asked.Add}",
         };
         return await Propose(change, message, timeout).ConfigureAwait(false);
+
+        bool IsMember(NodeId? name) => name is { } id && state.Members.GetValueOrDefault(id) is { Stays: true };
     }
 
     private async Task<ServiceAnswer<OperationDone>> Recover(Operation.Recover asked, TimeSpan timeout)

@@ -9,9 +9,15 @@ namespace Failover.Node.Configuration;
 /// </summary>
 internal static class HostSettings
 {
+    /// <param name="withAkka">Whether the top-level <c>akka</c> section is the node's. <c>failover:akka</c> always is.</param>
     /// <returns>Each as <c>key=value</c>.</returns>
-    public static IEnumerable<string> In(IConfiguration configuration) =>
-        Leaves(configuration.GetSection("failover")).Concat(Leaves(configuration.GetSection("akka")));
+    public static IEnumerable<string> In(IConfiguration configuration, bool withAkka = true) =>
+        Leaves(configuration.GetSection("failover"))
+            .Concat(withAkka ? Leaves(configuration.GetSection("akka")) : [])
+            .OrderBy(IsNested)
+            .Select(setting => IsNested(setting) ? setting["failover.".Length..] : setting);
+
+    private static bool IsNested(string setting) => setting.StartsWith("failover.akka.", StringComparison.Ordinal);
 
     private static IEnumerable<string> Leaves(IConfigurationSection section)
     {

@@ -13,23 +13,26 @@ internal sealed class GatewayActor : ReceiveActor
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly INodeService _service;
-    private readonly HashSet<IActorRef> _watching = [];
+    private readonly Func<string, Credential?> _authenticate;
+    private readonly Dictionary<IActorRef, Credential> _watching = [];
     private FormationState? _state;
 
-    public GatewayActor(INodeService service)
+    public GatewayActor(INodeService service, AccessTokens? tokens)
     {
         _service = service;
-        Receive<Request>(m => Outcome(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
+        _authenticate = tokens is { AreRequired: true } ? tokens.Find : _ => Credential.Anonymous;
+        Receive<Request>(m => Admit(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
         Receive<Answer>(OnAnswer);
         // Clients belong to no formation, and sign nothing.
         Receive<FromOutside>(m => Self.Forward(m.Message));
-        Receive<RegisterEnvelope>(_ => OnStateWanted(), m => m.Message is RegisterMessage.Wanted);
+        Receive<RegisterEnvelope>(m => OnStateWanted(m.Token), m => m.Message is RegisterMessage.Wanted);
         Receive<StateLearned>(m => OnState(m.State));
         Receive<FormationRead>(m => OnState(m.State));
         Receive<Terminated>(m => _watching.Remove(m.ActorRef));
     }
 
-    public static Props Props(INodeService service) => Akka.Actor.Props.Create(() => new GatewayActor(service));
+    public static Props Props(INodeService service, AccessTokens? tokens = null) =>
+        Akka.Actor.Props.Create(() => new GatewayActor(service, tokens));
 
     protected override void PreStart()
     {
@@ -39,10 +42,13 @@ internal sealed class GatewayActor : ReceiveActor
     }
 
     /// <summary>The client hears of the state now, and of every change for as long as it asks again now and then.</summary>
-    private void OnStateWanted()
+    private void OnStateWanted(string token)
     {
+        if (_authenticate(token) is not { } credential)
+            return;
+
         // Its sender is the receptionist's stand-in for the client, which ends when the client has been silent for a while.
-        if (_watching.Add(Sender))
+        if (_watching.TryAdd(Sender, credential))
             Context.Watch(Sender);
         if (_state is not null)
             Sender.Tell(News(_state));
@@ -53,7 +59,7 @@ internal sealed class GatewayActor : ReceiveActor
         if (state is null || state.Version <= _state?.Version)
             return;
         _state = state;
-        foreach (var client in _watching)
+        foreach (var (client, _) in _watching.Where(watcher => !watcher.Value.Revoked.IsCancellationRequested))
             client.Tell(News(state));
     }
 
@@ -73,10 +79,25 @@ internal sealed class GatewayActor : ReceiveActor
         Sender.Tell(new MapPart(answer.Id, [], Final: true));
     }
 
-    private async Task<RequestOutcome> Outcome(Request request) =>
+    private Task<RequestOutcome> Admit(Request request)
+    {
+        var needed = request switch
+        {
+            Request.Read or Request.Peek or Request.ReadMap or Request.CopyMap => AccessRole.Read,
+            Request.Write => AccessRole.Write,
+            _ => AccessRole.Admin,
+        };
+        var credential = _authenticate(request.Token);
+        if (credential?.Role >= needed)
+            return Outcome(request, $"{(credential.Name is "" ? "a client" : credential.Name)} at the console");
+        var reason = credential?.Lacks(needed) ?? "the formation requires a valid token; set FAILOVER_TOKEN";
+        return Task.FromResult<RequestOutcome>(new RequestOutcome.Refused(RefusalKind.Conflict, reason));
+    }
+
+    private async Task<RequestOutcome> Outcome(Request request, string caller) =>
         request switch
         {
-            // Clients of the desk are not authenticated, and scripts must not be open to them.
+            // These would bypass the role that each Redis command requires.
             Request.Write { Command: Command.Execute or Command.Effects or Command.ListKeys or Command.Import } =>
                 new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
             Request.Write m => Outcome(
@@ -94,7 +115,9 @@ internal sealed class GatewayActor : ReceiveActor
             Request.ReadMap => await ReadAll("primary").ConfigureAwait(false),
             Request.CopyMap m => await ReadAll(m.Replica ?? _service.Self.Value).ConfigureAwait(false),
             Request.Switchover m => Outcome(
-                await _service.Operate(new Operation.Switchover(null, m.To), Patience, default).ConfigureAwait(false),
+                await _service
+                    .Operate(new Operation.Switchover(null, m.To) { By = caller }, Patience, default)
+                    .ConfigureAwait(false),
                 done => new RequestOutcome.SwitchedOver(done!.Epoch, done.Primary!.Value)
             ),
             _ => throw new ArgumentException($"Unhandled request: {request}", nameof(request)),

@@ -1,5 +1,5 @@
 using System.Net;
-using Akka.Actor;
+using Failover.Node.Membership;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
@@ -21,7 +21,7 @@ internal sealed class BoundedTransport(
 
     /// <summary>The node has started before its server listens.</summary>
     private ActorLoop DataLoop =>
-        LoopDispatcher.LoopOf(services.GetRequiredService<ActorSystem>(), LoopDispatcher.Data);
+        LoopDispatcher.LoopOf(services.GetRequiredService<NodeSystem>().Actors, LoopDispatcher.Data);
 
     public bool CanBind(EndPoint endpoint) => _sockets.CanBind(endpoint);
 

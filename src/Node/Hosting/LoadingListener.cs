@@ -84,12 +84,4 @@ internal sealed partial class LoadingListener : IAsyncDisposable
 
     [LoggerMessage(70, LogLevel.Information, "{Status}")]
     private partial void LogLoading(string status);
-
-    /// <summary>The node's own host handles the signals.</summary>
-    private sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

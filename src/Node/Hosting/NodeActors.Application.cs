@@ -40,7 +40,7 @@ internal sealed partial class NodeActors
     }
 
     /// <summary>A node without it could not run the actor.</summary>
-    public void StartProxy(PrimaryActorType actor)
+    public void StartProxy(PrimaryActorType actor, ActorRegistry application)
     {
         HandlerTracking.For(_system);
         var setup = new PrimaryActorSetup(
@@ -51,7 +51,14 @@ internal sealed partial class NodeActors
             _settings.ServiceStopTimeout / 2
         );
         var proxy = StartVital(Props.Create(() => new PrimaryActorProxy(setup)), ActorNames.Proxy(actor.Name));
-        if (!ActorRegistry.For(_system).TryRegister(actor.Key, proxy))
+        var own = ActorRegistry.For(_system);
+        if (
+            !own.TryRegister(actor.Key, proxy)
+            || (
+                application != own
+                && !application.TryRegister(actor.Key, _system.ActorOf(Props.Create<SenderBridge>(proxy)))
+            )
+        )
             throw new ArgumentException($"two actors have the key {actor.Key}: {actor.Name} needs a different key");
     }
 

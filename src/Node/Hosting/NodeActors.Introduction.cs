@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Actor;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
@@ -27,7 +28,7 @@ internal sealed partial class NodeActors
         )
         {
             Uid = Akka.Cluster.Cluster.Get(_system).SelfUniqueAddress.Uid,
-            Redis = _settings.Redis.Url,
+            Redis = AnnouncedRedis().Url,
             HasSite = _settings.Site is not null,
         };
         var seeds = _settings.Seeds.Select(Address.Parse).ToArray();
@@ -48,6 +49,21 @@ internal sealed partial class NodeActors
         var directory = StartVital(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         _secrets.Changed = () => directory.Tell(SecretsRead.Instance);
     }
+
+    /// <summary>Clients verify the address that a Sentinel gives them, and a certificate cannot list the addresses of pods.</summary>
+    private RedisSettings AnnouncedRedis() =>
+        _settings.Redis is { Tls: true } redis
+        && _httpCertificate?.Shown.TargetCertificate is { } certificate
+        && _settings.Config.GetString("akka.remote.dot-netty.tcp.public-hostname") is { } name
+        && Uri.CheckHostName(name) == UriHostNameType.Dns
+        && IPAddress.TryParse(redis.AnnouncedHost, out _)
+        && !certificate.MatchesHostname(redis.AnnouncedHost)
+        && certificate.MatchesHostname(name)
+            ? redis with
+            {
+                AnnouncedHost = name,
+            }
+            : _settings.Redis;
 
     /// <summary>The others listen to nothing that this process says: a new run of the node can do better.</summary>
     private void StartAbove(Incarnation known)

@@ -3,6 +3,7 @@ using Akka;
 using Akka.Actor;
 using Failover.Core.Memory;
 using Failover.Node.Feed;
+using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
 using Failover.Node.Services;
@@ -23,6 +24,7 @@ internal sealed partial class NodeHost(
     IServer server,
     IHostApplicationLifetime lifetime,
     IServiceProvider services,
+    ApplicationServices application,
     PrimaryServices primaryServices,
     ILoggerFactory loggers
 ) : IHostedLifecycleService, IDisposable
@@ -63,13 +65,18 @@ internal sealed partial class NodeHost(
             _ => Ending.Broken,
         };
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>The application's actors may need a primary actor's proxy, and may have been added before the node.</summary>
+    public Task StartingAsync(CancellationToken cancellationToken) =>
+        application.HasActorSystem ? Start(cancellationToken) : Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        application.HasActorSystem ? Task.CompletedTask : Start(cancellationToken);
 
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
     /// <exception cref="StorageException">Its files cannot be read.</exception>
     /// <exception cref="SettingsException">An address or port of remoting or the heartbeats cannot be had.</exception>
     /// <exception cref="InsufficientMemoryException">The data does not fit into memory.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    private async Task Start(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
         if (settings.Upgrade is not ("automatic" or "manual"))
@@ -96,8 +103,8 @@ internal sealed partial class NodeHost(
                 memory,
                 loading
             );
-        foreach (var actor in services.GetServices<PrimaryActorType>())
-            _actors.StartProxy(actor);
+        foreach (var actor in application.Provider.GetServices<PrimaryActorType>())
+            _actors.StartProxy(actor, application.Provider.GetRequiredService<Akka.Hosting.ActorRegistry>());
         _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites, Isolation = Isolation };
         Redis = new RedisConnections(
             _service,
@@ -116,7 +123,10 @@ internal sealed partial class NodeHost(
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
-        _system.ActorOf(Gateway.GatewayActor.Props(_service), ActorNames.Desk);
+        _system.ActorOf(
+            Gateway.GatewayActor.Props(_service, services.GetRequiredService<AccessTokens>()),
+            ActorNames.Desk
+        );
         // However the node comes to its end, its primary roles go first, then its clients, then its membership.
         CoordinatedShutdown
             .Get(_system)
@@ -191,7 +201,7 @@ internal sealed partial class NodeHost(
     {
         try
         {
-            return services.GetRequiredService<ActorSystem>();
+            return services.GetRequiredService<NodeSystem>().Actors;
         }
         catch (Exception failed) when (Cause<SettingsException>(failed) is { } wrong)
         {

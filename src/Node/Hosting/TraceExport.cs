@@ -8,13 +8,37 @@ namespace Failover.Node.Hosting;
 
 /// <summary>Exports the spans of the node programs over OTLP, as the standard <c>OTEL_*</c> variables say.</summary>
 /// <remarks>An application that embeds a node has its own exporter, so the package does not depend on OpenTelemetry.</remarks>
-internal static class TraceExport
+internal static partial class TraceExport
 {
-    /// <returns>Null unless an endpoint is set. Disposing it sends the remaining spans.</returns>
-    public static TracerProvider? StartTraceExport(this WebApplication app) =>
-        (IsSet("OTEL_EXPORTER_OTLP_ENDPOINT") || IsSet("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"))
-            ? Start(app.Services.GetRequiredService<NodeSettings>().Node)
-            : null;
+    /// <returns>Null unless traces are exported. Disposing it sends the remaining spans.</returns>
+    public static TracerProvider? StartTraceExport(this WebApplication app)
+    {
+        if (!(IsSet("OTEL_EXPORTER_OTLP_ENDPOINT") || IsSet("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")))
+            return null;
+        if (IsTurnedOff(Environment.GetEnvironmentVariable("OTEL_TRACES_EXPORTER")))
+            return null;
+        var node = app.Services.GetRequiredService<NodeSettings>().Node;
+        try
+        {
+            return Start(node);
+        }
+        catch (Exception invalid) when (invalid is ArgumentException or FormatException or InvalidOperationException)
+        {
+            // Its message may quote a credential.
+            LogInvalid(app.Logger, invalid.GetType().Name);
+            return null;
+        }
+    }
+
+    private static bool IsTurnedOff(string? exporters) =>
+        string.Equals(exporters?.Trim(), "none", StringComparison.OrdinalIgnoreCase);
+
+    [LoggerMessage(
+        80,
+        LogLevel.Error,
+        "Traces are not exported: an OTEL_* variable is invalid ({Error}). OTEL_EXPORTER_OTLP_HEADERS must be a list of NAME=VALUE"
+    )]
+    private static partial void LogInvalid(ILogger log, string error);
 
     private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 };
 

@@ -129,12 +129,7 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ow
             throw new ProblemException(new Problem(401, "unauthorized", $"send {which} as Authorization: Bearer"));
         }
 
-        return credential.Role >= needed
-            ? credential
-            : throw Forbidden(
-                "forbidden",
-                $"this request requires the role {needed.ToString().ToLowerInvariant()}, and the token {credential.Name} has {credential.Role.ToString().ToLowerInvariant()}"
-            );
+        return credential.Role >= needed ? credential : throw Forbidden("forbidden", credential.Lacks(needed));
     }
 
     /// <summary>A port that is also the node's only address stays open. A Unix socket has the port 0.</summary>

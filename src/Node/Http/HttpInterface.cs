@@ -33,7 +33,7 @@ internal static class HttpInterface
     public static IServiceCollection AddHttpInterface(this IServiceCollection services)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>();
+        services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>().AddSingleton<CatchUp>();
         services.AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();

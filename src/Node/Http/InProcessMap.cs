@@ -1,18 +1,16 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Json;
+using Failover.Client;
 using Failover.Core.Store;
 using Failover.Node.Feed;
+using Microsoft.Extensions.Options;
 
 namespace Failover.Node.Http;
 
 /// <summary>Turns typed values into JSON and back, and asks the node as HTTP does.</summary>
 internal sealed class InProcessMap(IServiceProvider services, NodeSettings settings) : IReplicatedMap
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        Encoder = Documents.Writing.Encoder,
-    };
+    private readonly MapJson _json = new(services.GetService<IOptions<ReplicatedMapOptions>>()?.Value.JsonOptions);
 
     /// <summary>There is none until the node has started, and a service may be created before that.</summary>
     private INodeService Node => services.GetRequiredService<INodeService>();
@@ -20,7 +18,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     private TimeSpan Patience => settings.Http.RequestTimeout;
 
     public Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation) =>
-        Ask(async () => Entry<T>(await Read(key, cancellation)));
+        Ask(async () => Entry<T>(key, await Read(key, cancellation)));
 
     public Task<long> PutAsync<T>(string key, T value, TimeSpan ttl, CancellationToken cancellation) =>
         Ask(async () => ((CommandResult.Stored)await Write(Put(key, value, null, ttl), cancellation)).Version);
@@ -82,7 +80,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
                     continue;
                 var json = change.Value?.ToJson();
                 if (last != (change.Version, json))
-                    yield return Entry<T>(json is { } text ? new StoredValue(text, change.Version) : null);
+                    yield return Entry<T>(key, json is { } text ? new StoredValue(text, change.Version) : null);
                 last = (change.Version, json);
             }
         }
@@ -106,15 +104,15 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     private async Task<CommandResult> Write(Command command, CancellationToken cancellation) =>
         (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;
 
-    private static MapEntry<T>? Entry<T>(StoredValue? stored) =>
-        stored is { } found ? new(JsonSerializer.Deserialize<T>(found.Json.Span, Json)!, found.Version) : null;
+    private MapEntry<T>? Entry<T>(string key, StoredValue? stored) =>
+        stored is { } found ? new(_json.Read<T>(key, found.Json.Span), found.Version) : null;
 
     private Command.Put Put<T>(string key, T value, long? version, TimeSpan ttl) =>
         new(Checked(key), Text(key, value), version, TimeToLive.Anew(ttl));
 
     private Bytes Text<T>(string key, T value)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, Json);
+        var json = _json.Write(value);
         var limit = settings.Http.ValueBytes;
         return json.Length <= limit
             ? new Bytes(json)

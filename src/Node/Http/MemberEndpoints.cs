@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Failover.Node.Membership;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Failover.Node.Http;
@@ -12,19 +13,19 @@ internal static class MemberEndpoints
         var members = api.MapGroup("/members").AsCommands().ProducesProblem(404);
         members.MapPost(
             "/{node}/leave",
-            (string node, INodeService service, [FromServices] ActorSystem system) =>
-                TakeOut(node, service, Cluster.Get(system), (c, a) => c.Leave(a), "leaves the cluster")
+            (string node, INodeService service, [FromServices] NodeSystem system) =>
+                TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Leave(a), "leaves the cluster")
         );
         members.MapPost(
             "/{node}/down",
-            (string node, INodeService service, [FromServices] ActorSystem system) =>
-                TakeOut(node, service, Cluster.Get(system), (c, a) => c.Down(a), "is declared down")
+            (string node, INodeService service, [FromServices] NodeSystem system) =>
+                TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Down(a), "is declared down")
         );
         members.MapPost(
             "/down-unreachable",
-            ([FromServices] ActorSystem system) =>
+            ([FromServices] NodeSystem system) =>
             {
-                var cluster = Cluster.Get(system);
+                var cluster = Cluster.Get(system.Actors);
                 var addresses = cluster.State.Unreachable.Select(member => member.Address).Order().ToList();
                 addresses.ForEach(cluster.Down);
                 return new MessageDocument(

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Akka.Actor;
+using Failover.Node.Membership;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Primitives;
@@ -99,7 +99,7 @@ internal static class RoleEndpoints
     private static async Task<IResult> Liveness(INodeService node, IServiceProvider services)
     {
         var problem = services.GetService<DirectoryWatch>() is { IsGone: true } disk ? disk.Problem : null;
-        if (problem is null && services.GetService<ActorSystem>() is { } system)
+        if (problem is null && services.GetService<NodeSystem>() is { Actors: var system })
             problem = await Pulse.Missing(system);
         return problem is null
             ? TypedResults.Ok(Process("alive", node))
@@ -150,8 +150,13 @@ internal static class RoleEndpoints
     private static IResult Standby(INodeService node, uint? partition, uint? lag) =>
         Role(node, partition, "standby", check => check.IsStandby(lag));
 
-    private static IResult ReadOnly(INodeService node, uint? partition, uint? lag) =>
-        Role(node, partition, "readable", check => check.IsPrimary || check.IsStandby(lag));
+    private static IResult ReadOnly(INodeService node, CatchUp catchUp, uint? partition, uint? lag, bool? all) =>
+        all is not true ? Role(node, partition, "readable", check => check.IsPrimary || check.IsStandby(lag))
+        : catchUp.IsReady(node.Current, node.Self) ? TypedResults.Ok(Process("ready", node))
+        : new Problem(503, "not-readable", $"the replicas of {node.Self} are not in sync")
+        {
+            Members = { ["node"] = node.Self.Value },
+        };
 
     private static IResult Sync(INodeService node, uint? partition) =>
         Role(node, partition, "sync", check => check.IsSync);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Failover.Node.Membership;
 
 namespace Failover.Node.Services;
 
@@ -14,13 +15,14 @@ internal sealed record PrimaryActorType(
 );
 
 /// <summary>Has the proxy on this node run the actor for one term: what holds for services holds for the actor.</summary>
-internal sealed class PrimaryActor(IEnumerable<PrimaryActorType> actors, ActorSystem system) : IPrimaryService
+internal sealed class PrimaryActor(IEnumerable<PrimaryActorType> actors, NodeSystem node, IActorRegistry registry)
+    : IPrimaryService
 {
     public async Task RunAsync(PrimaryTerm term)
     {
         var actor = actors.Single(a => a.Name == term.Lease);
-        var registry = ActorRegistry.For(system);
-        var proxy = await registry.GetAsync(actor.Key, term.Lost);
+        var system = node.Actors;
+        var proxy = await ActorRegistry.For(system).GetAsync(actor.Key, term.Lost);
         var run = new PrimaryActorRun(
             actor.Props(system, registry, DependencyResolver.For(system).Resolver, term),
             new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Node.Membership;
 
 namespace Failover.Node.Status;
 
@@ -33,7 +34,7 @@ internal sealed partial class DirectoryWatch(
 
         LogGone(settings.DataDirectory);
         EndGuard.EndWithin(EndGuard.Orderly);
-        _ = CoordinatedShutdown.Get(services.GetRequiredService<ActorSystem>()).Run(new DirectoryGone());
+        _ = CoordinatedShutdown.Get(services.GetRequiredService<NodeSystem>().Actors).Run(new DirectoryGone());
     }
 
     public void Look()

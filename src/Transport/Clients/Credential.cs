@@ -15,4 +15,8 @@ internal enum AccessRole
 internal sealed record Credential(string Name, AccessRole Role, CancellationToken Revoked = default)
 {
     public static readonly Credential Anonymous = new("", AccessRole.Admin);
+
+    /// <summary>Explains why a request is refused.</summary>
+    public string Lacks(AccessRole needed) =>
+        $"this request requires the role {needed.ToString().ToLowerInvariant()}, and the token {Name} has {Role.ToString().ToLowerInvariant()}";
 }

@@ -63,6 +63,15 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
     }
 
     [DeploymentFact]
+    public async Task The_pods_meet_the_restricted_security_standard()
+    {
+        await server.Run("kubectl create namespace strict");
+        await server.Run("kubectl label namespace strict pod-security.kubernetes.io/warn=restricted");
+
+        await server.Run($"helm template {Chart} -n strict | kubectl apply --dry-run=server --warnings-as-errors -f -");
+    }
+
+    [DeploymentFact]
     public async Task Mistaken_values_are_named()
     {
         foreach (var (value, named) in new[] { ("replicas=2", "replicas"), ("tlsSecrets=a", "tlsSecrets") })
@@ -103,7 +112,9 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
 
             using var http = new HttpClient(TlsGuide.Trusting($"{mounts}/ca.crt"));
             foreach (
-                var probe in ((string[])["livenessProbe", "readinessProbe"]).Select(p => container[p]!["httpGet"]!)
+                var probe in ((string[])["startupProbe", "livenessProbe", "readinessProbe"]).Select(p =>
+                    container[p]!["httpGet"]!
+                )
             )
                 await LoneNode.Until(http, $"{probe["scheme"]}://127.0.0.1:{node.Http}{probe["path"]}");
             using var anonymous = await http.GetAsync($"https://127.0.0.1:{node.Http}/state");

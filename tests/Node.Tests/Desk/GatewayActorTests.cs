@@ -2,8 +2,11 @@ using Akka.Actor;
 using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Messages;
+using Failover.Node.Configuration;
 using Failover.Node.Gateway;
+using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Desk;
 
@@ -92,6 +95,32 @@ public sealed class GatewayActorTests()
         desk.Tell(new StateLearned(state));
 
         Assert.Equal(new RegisterMessage.Committed(state), ExpectMsg<RegisterEnvelope>().Message);
+    }
+
+    [Theory]
+    [InlineData("", false, false, false)]
+    [InlineData(SavedTokens.Read, true, false, false)]
+    [InlineData(SavedTokens.Write, true, true, false)]
+    [InlineData(SavedTokens.Admin, true, true, true)]
+    public void Each_request_needs_its_role(string token, bool reads, bool writes, bool operates)
+    {
+        using var saved = new SavedTokens();
+        var settings = SettingsTests.Read($"failover.http.token-file = \"{saved.Path}\"");
+        using var tokens = new AccessTokens(settings, saved.Time, NullLogger<AccessTokens>.Instance);
+        var desk = Sys.ActorOf(GatewayActor.Props(_service, tokens));
+
+        Assert.Equal(reads, IsAdmitted(new Request.Read(1, default, "k")));
+        Assert.Equal(writes, IsAdmitted(new Request.Write(2, default, new Command.Put("k", "1"), null)));
+        Assert.Equal(writes, _service.LastCommand is not null);
+        Assert.Equal(operates, IsAdmitted(new Request.Switchover(3, default, null, "")));
+        Assert.Equal(operates ? "alice at the console" : null, _service.LastOperator);
+
+        bool IsAdmitted(Request request)
+        {
+            desk.Tell(RequestPart.Joined(RequestPart.Whole(request with { Token = token })));
+            return ExpectMsg<Answer>().Outcome is not RequestOutcome.Refused refused
+                || !refused.Reason.Contains("token", StringComparison.Ordinal);
+        }
     }
 
     private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service));

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Failover.Node.Configuration;
+using Failover.Node.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -17,7 +18,7 @@ public sealed class DirectoryWatchTests
         await File.WriteAllTextAsync(Path.Combine(directory.FullName, "votes"), "");
         var time = new FakeTimeProvider();
         using var system = ActorSystem.Create("test");
-        await using var services = new ServiceCollection().AddSingleton(system).BuildServiceProvider();
+        await using var services = new ServiceCollection().AddSingleton(new NodeSystem(system)).BuildServiceProvider();
         var settings = NodeSettings.From(
             ConfigurationLoader.Load(
                 null,

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
+using Failover.Node.Membership;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.Node.Tests.Http;
@@ -21,7 +22,8 @@ public sealed class MemberTests : HttpTests
 
     private readonly ActorSystem _system = ActorSystem.Create("failover", Alone);
 
-    private protected override void Configure(IServiceCollection services) => services.AddSingleton(_ => _system);
+    private protected override void Configure(IServiceCollection services) =>
+        services.AddSingleton(_ => new NodeSystem(_system));
 
     [Theory]
     [InlineData("leave", "app1 leaves the cluster")]

@@ -124,6 +124,31 @@ public sealed class RoleTests : HttpTests
         Assert.Equal(status, await Status(path));
 
     [Fact]
+    public async Task A_pod_is_ready_once_all_its_replicas_have_caught_up_whichever_partitions_they_are()
+    {
+        const string path = "/read-only?all=true";
+        var now = Formations.Standby();
+        var own = now.Nodes.Single(node => node.Node == Service.Self);
+        var (first, second) = (own.Replicas[0] with { Partition = 1 }, own.Replicas[0] with { Partition = 2 });
+        now = now with
+        {
+            Partitions = [.. Enumerable.Range(0, 3).Select(i => now.Partitions[0] with { Partition = new(i) })],
+        };
+
+        Assert.Equal(503, await With(first, second with { Reported = "joining" }));
+        Assert.Equal(200, await With(first, second));
+        Assert.Equal(200, await With(first, second with { Reported = "joining" }));
+        Assert.Equal(503, await With(first with { Reported = "joining" }));
+        Assert.Equal(200, await With());
+
+        Task<int> With(params ReplicaDocument[] replicas)
+        {
+            Service.Current = now with { Nodes = now.Nodes.Replace(own, own with { Replicas = [.. replicas] }) };
+            return Status(path);
+        }
+    }
+
+    [Fact]
     public async Task The_document_says_what_the_node_is()
     {
         Assert.Equal(

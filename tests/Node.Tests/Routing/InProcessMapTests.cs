@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Failover.Node.Http;
 using Failover.Node.Routing;
 using Failover.Node.Tests.Configuration;
@@ -31,6 +32,52 @@ public sealed class InProcessMapTests
         Assert.True(await _map.DeleteAsync("last"));
         Assert.False(await _map.DeleteAsync("last"));
         Assert.Null(await _map.GetAsync<Invoice>("last"));
+    }
+
+    [Fact]
+    public async Task Tuples_keep_their_fields()
+    {
+        await _map.PutAsync("pair", (7, "x"));
+
+        Assert.Equal((7, "x"), (await _map.GetAsync<(int, string)>("pair"))?.Value);
+    }
+
+    [Fact]
+    public async Task An_enum_is_written_as_a_number_and_read_from_a_name_too()
+    {
+        await _map.PutAsync("days", new Dictionary<DayOfWeek, DayOfWeek> { [DayOfWeek.Monday] = DayOfWeek.Friday });
+        Assert.Equal("""{"Monday":5}""", _node.Find("days")?.Json);
+
+        await _map.PutAsync("day", "friday");
+        Assert.Equal(DayOfWeek.Friday, (await _map.GetAsync<DayOfWeek>("day"))?.Value);
+    }
+
+    [Fact]
+    public async Task A_value_of_another_type_is_reported_with_its_key()
+    {
+        await _map.PutAsync("total", "many");
+
+        var failure = await Assert.ThrowsAsync<JsonException>(() => _map.GetAsync<int>("total"));
+
+        Assert.StartsWith("the value of 'total' cannot be read as Int32", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_applications_JSON_options_apply_to_its_values_and_not_to_the_cache()
+    {
+        var map = new ServiceCollection()
+            .AddSingleton<INodeService>(_node)
+            .AddSingleton(SettingsTests.Read())
+            .AddSingleton<IReplicatedMap, InProcessMap>()
+            .Configure<ReplicatedMapOptions>(options => options.JsonOptions = JsonSerializerOptions.Default)
+            .BuildServiceProvider()
+            .GetRequiredService<IReplicatedMap>();
+
+        await map.PutAsync("last", new Invoice(7, "Ada"));
+        await new Client.MapCache(map).SetAsync("page", [1], new());
+
+        Assert.Equal("""{"Number":7,"To":"Ada"}""", _node.Find("last")?.Json);
+        Assert.Equal("""{"value":"AQ=="}""", _node.Find("cache:page")?.Json);
     }
 
     [Fact]

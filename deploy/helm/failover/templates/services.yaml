@@ -9,6 +9,7 @@ spec:
   selector: { statefulset.kubernetes.io/pod-name: node-{{ . }} }
   ports:
     - { name: http, port: 8080 }
+    - { name: redis, port: 6380 }
     - { name: remoting, port: 4053 }
     - { name: heartbeats, port: 4054 }
 ---

@@ -27,6 +27,9 @@ spec:
         runAsNonRoot: true
         runAsUser: 1654
         fsGroup: 1654
+        # Otherwise each mount would make the data files readable for the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       {{- if .Values.antiAffinity }}
       affinity:
         podAntiAffinity:
@@ -73,15 +76,20 @@ spec:
             - { name: redis, containerPort: 6380 }
             - { name: remoting, containerPort: 4053 }
             - { name: heartbeats, containerPort: 4054 }
-          # Ready means primary or in sync, for partition 0. So a rollout waits for each node to catch up, and the last in-sync
+          # Ready means primary or in sync, for the partitions of this node. So a rollout waits for each node to catch up, and the last in-sync
           # node cannot be drained.
           readinessProbe:
-            httpGet: { path: /read-only, port: http{{ $scheme }} }
+            httpGet: { path: "/read-only?all=true", port: http{{ $scheme }} }
             periodSeconds: 2
             failureThreshold: 3
           # Lets the cluster route new connections elsewhere before the node stops.
           lifecycle:
             preStop: { exec: { command: [sleep, "3"] } }
+          # The node answers while it loads its data, so this only has to cover the start of the process on a busy machine.
+          startupProbe:
+            httpGet: { path: /liveness, port: http{{ $scheme }} }
+            periodSeconds: 2
+            failureThreshold: 150
           # Never probe /primary or /read-only here: a node that is catching up would be killed.
           livenessProbe:
             httpGet: { path: /liveness, port: http{{ $scheme }} }

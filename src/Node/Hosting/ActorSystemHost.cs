@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.PublishSubscribe;
+using Akka.DependencyInjection;
+using Akka.Hosting;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>Runs the node's actor system with Akka.Hosting in a container of its own, because a container holds only one.</summary>
+internal sealed class ActorSystemHost : IDisposable
+{
+    private readonly Microsoft.Extensions.DependencyInjection.ServiceProvider _container;
+
+    public ActorSystemHost(
+        NodeSettings settings,
+        ApplicationServices application,
+        IHostApplicationLifetime lifetime,
+        ILoggerFactory loggers
+    ) =>
+        _container = new ServiceCollection()
+            .AddSingleton(lifetime)
+            .AddSingleton(loggers)
+            .AddLogging()
+            .AddAkka(
+                ActorNames.System,
+                akka =>
+                    akka.AddHocon(settings.Config, HoconAddMode.Prepend)
+                        // The directory joins the cluster, once it knows which seeds are of this formation.
+                        .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
+                        // Other nodes write to it before it has started here.
+                        .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
+                        .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
+                        // Actors inject from the application. AddSetup would ignore this one.
+                        .Setups.Add(DependencyResolverSetup.Create(application.Provider))
+            )
+            .BuildServiceProvider();
+
+    /// <summary>The first access starts it.</summary>
+    public ActorSystem System => _container.GetRequiredService<ActorSystem>();
+
+    /// <summary>Stops the host when the system ends, and leaves the cluster when the host stops.</summary>
+    public IHostedService Service => new Deferred(_container);
+
+    public void Dispose() => _container.Dispose();
+
+    private sealed class Deferred(IServiceProvider container) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) =>
+            Task.WhenAll(
+                container
+                    .GetServices<IHostedService>()
+                    .OfType<AkkaHostedService>()
+                    .Select(akka => akka.StartAsync(cancellationToken))
+            );
+
+        public Task StopAsync(CancellationToken cancellationToken) =>
+            Task.WhenAll(
+                container
+                    .GetServices<IHostedService>()
+                    .OfType<AkkaHostedService>()
+                    .Select(akka => akka.StopAsync(cancellationToken))
+            );
+    }
+}
