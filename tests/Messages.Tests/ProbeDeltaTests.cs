@@ -1,4 +1,5 @@
 using Failover.Core;
+using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -38,6 +39,25 @@ public sealed class ProbeDeltaTests
         Assert.InRange(Carry(Beat(Idle)), 1, 50);
         Assert.InRange(Carry(Beat(Idle.SetItem(700, Idle[700] with { Commit = 5 }))), 1, 100);
         Assert.InRange(Carry(Beat(Idle)), 1, 100);
+    }
+
+    [Fact]
+    public void Memory_shares_are_sent_when_they_change_and_stay_known_in_between()
+    {
+        MemoryShare[] first = [new(MemoryUse.Data, 1 << 20, 8 << 20)];
+        MemoryShare[] second = [new(MemoryUse.Data, 2 << 20, 8 << 20)];
+        CarryShares(first);
+
+        Assert.True(CarryShares(first) < CarryShares(second));
+
+        int CarryShares(MemoryShare[] shares)
+        {
+            var beat = Beat([]);
+            var figures = new NodeFigures(0, default, 0, 0) { Memory = shares };
+            var bytes = Carry(beat with { Report = beat.Report with { Figures = figures } });
+            Assert.Equal(shares, _received.Heartbeat?.Report.Figures?.Memory);
+            return bytes;
+        }
     }
 
     [Fact]

@@ -69,6 +69,17 @@ public sealed class OwnActorSystemSpecs
         Assert.IsType<MemoryDistributedCache>(host.Services.GetRequiredService<IDistributedCache>());
         await using (var held = await host.Services.GetRequiredService<MapLocks>().AcquireAsync("report"))
             Assert.True(held.Token > 0);
+        if (!isWeb)
+        {
+            using var http = new HttpClient();
+            var node = Assert.Single(host.Services.GetRequiredService<INodeService>().Current.Nodes);
+            Assert.Contains(
+                "app1",
+                await http.GetStringAsync(new Uri($"{node.Http}/cluster")),
+                StringComparison.Ordinal
+            );
+        }
+
         await host.StopAsync();
     }
 
