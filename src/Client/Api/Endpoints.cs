@@ -72,7 +72,7 @@ internal static class Endpoints
     private static string[] Split(string? endpoints) =>
         endpoints?.Split([',', ' ', ';'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>Whoever can read the settings of a local formation, or its token file, administers it.</summary>
+    /// <summary>The auth token in the settings of a local formation, or else the first admin token in its token file.</summary>
     private static string? TokenOf(FormationDocument formation) =>
         ValueOf(formation, TokenSetting)
         ?? (
