@@ -252,7 +252,13 @@ public sealed class Replica
 
         // Only a replica that waits for its lease is woken for a renewal. One that arrived during this step is taken here.
         while (primary.WaitsForLease && !_leaseSlot.Await(_lease))
+        {
             TakeLease();
+            // Large writes have had their turn in this step, and nothing else would resume them.
+            if (!primary.Chunks.IsIdle)
+                _context.ScheduleFlush();
+        }
+
         primary.TrackStall();
     }
 
