@@ -6,6 +6,7 @@ internal sealed class NodeMemory(MemoryBudget budget)
     private readonly long[] _used = new long[Enum.GetValues<MemoryUse>().Length];
     private volatile ImmutableDictionary<NodeId, long> _peerLimits = ImmutableDictionary<NodeId, long>.Empty;
     private int _replicas;
+    private long _forwarded;
 
     public MemoryBudget Budget => budget;
 
@@ -38,6 +39,29 @@ internal sealed class NodeMemory(MemoryBudget budget)
         Add(use, -bytes);
         return false;
     }
+
+    /// <summary>
+    /// Each node bounds its own clients' requests, but all of them meet at the primary. Those from other nodes may fill
+    /// <see cref="MemoryUse.Clients"/>, whose last eighth is for small ones. The first always fits.
+    /// </summary>
+    public bool HasRoomForForwarded(long bytes) =>
+        Volatile.Read(ref _forwarded) is var held
+        && (held == 0 || held + bytes <= budget[MemoryUse.Clients] / 8 * (bytes < 4096 ? 8 : 7));
+
+    /// <param name="bytes">Negative when the request has been answered.</param>
+    public void AddForwarded(long bytes)
+    {
+        Interlocked.Add(ref _forwarded, bytes);
+        Add(MemoryUse.Clients, bytes);
+    }
+
+    /// <summary>
+    /// Whether another snapshot fits beside those that are held. Each counts in full, because writes may replace all of its items.
+    /// Snapshots may also use the memory that the data does not need yet, and the first always fits.
+    /// </summary>
+    public bool HasRoomForSnapshot(long bytes, long held) =>
+        held == 0
+        || held + bytes <= budget[MemoryUse.Snapshots] + Math.Max(0, budget[MemoryUse.Data] - UsedBy(MemoryUse.Data));
 
     public MemoryAccount OpenAccount()
     {

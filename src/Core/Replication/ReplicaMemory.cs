@@ -13,9 +13,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     private readonly ReplicaData _data = context.Data;
     private readonly MemoryAccount? _account = context.Options.Memory;
     private (long Through, long Bytes) _uncommitted;
-
-    /// <summary>The host is writing a snapshot to disk.</summary>
-    public bool IsCheckpointing { get; set; }
+    private long _transferBytes;
+    private bool _isCheckpointing;
 
     /// <summary>The log is cut in half at twice this size.</summary>
     public long RetainedLogBytes =>
@@ -29,10 +28,6 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         _account is null
             ? 4 * context.Options.RetainedBytes
             : Math.Min(MaxCatchUpBytes, 4 * _account.AllowanceOf(MemoryUse.Log));
-
-    /// <summary>A new node asks for all partitions at once, and each part in flight takes several times its size in buffers.</summary>
-    public bool MayStartSnapshot =>
-        _account is not { Node: var node } || node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8;
 
     public Capacity Capacity
     {
@@ -58,6 +53,29 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         }
     }
 
+    /// <summary>A new node asks for all partitions at once, and each part in flight takes several times its size in buffers.</summary>
+    /// <param name="sendingBytes">The size of the snapshots that this replica is sending.</param>
+    public bool MayStartTransfer(long sendingBytes) =>
+        _account is not { Node: var node }
+        || (node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8 && HasRoomForSnapshot(sendingBytes));
+
+    /// <summary>Call it before the host writes a snapshot to disk.</summary>
+    /// <returns>False if it must wait for another checkpoint, a transfer or an export to end.</returns>
+    public bool TryStartCheckpoint()
+    {
+        if (_isCheckpointing || !HasRoomForSnapshot(_transferBytes))
+            return false;
+        _isCheckpointing = true;
+        ReportSnapshots();
+        return true;
+    }
+
+    public void OnCheckpointEnded()
+    {
+        _isCheckpointing = false;
+        ReportSnapshots();
+    }
+
     /// <summary>Other partitions must not count on the memory of a batch that has been appended.</summary>
     public void OnAppended(long growth) => _uncommitted = (context.Log.Last.Sequence, Math.Max(0, growth));
 
@@ -71,7 +89,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         var (size, isPending) = (map.Size, !_data.IsAllCommitted && _data.Commit < _uncommitted.Through);
         _account.Set(MemoryUse.Data, size + (isPending ? _uncommitted.Bytes : 0));
         _account.Set(MemoryUse.Garbage, map.Garbage);
-        _account.Set(MemoryUse.Snapshots, Math.Max(snapshotBytes.Map, IsCheckpointing ? size : 0));
+        _transferBytes = snapshotBytes.Map;
+        ReportSnapshots();
         _account.Set(MemoryUse.Runtime, snapshotBytes.Parts);
         _account.Set(MemoryUse.Log, context.Log.Bytes);
         _account.Set(MemoryUse.Sessions, _data.Sessions.Size);
@@ -121,4 +140,15 @@ internal sealed class ReplicaMemory(ReplicaContext context)
                 $"its data does not fit into this node's {budget.Total >> 20} MiB of memory; restart the node with more than {MemoryBudget.TotalFor(data) >> 20} MiB"
             );
     }
+
+    private long CheckpointBytes => _isCheckpointing ? _data.Entries.Size : 0;
+
+    private void ReportSnapshots() => _account?.Set(MemoryUse.Snapshots, _transferBytes + CheckpointBytes);
+
+    private bool HasRoomForSnapshot(long transferBytes) =>
+        _account?.Node.HasRoomForSnapshot(
+            _data.Entries.Size,
+            held: _account.UsedByOthers(MemoryUse.Snapshots) + transferBytes + CheckpointBytes
+        )
+        ?? true;
 }

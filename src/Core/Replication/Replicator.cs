@@ -26,7 +26,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         }
     }
 
-    /// <summary>The size of the largest snapshot that is being sent, and of all parts in flight.</summary>
+    /// <summary>The size of the snapshots that are being sent, and of their parts in flight.</summary>
     public (long Map, long Parts) SnapshotBytes
     {
         get
@@ -35,7 +35,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             foreach (var follower in followers)
             {
                 if (follower.Snapshot is { } snapshot)
-                    (map, parts) = (Math.Max(map, snapshot.Size), parts + snapshot.CurrentBytes);
+                    (map, parts) = (map + snapshot.Size, parts + snapshot.CurrentBytes);
             }
 
             return (map, parts);
@@ -231,7 +231,10 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
     private void SendSnapshot(Follower follower)
     {
         // It keeps attaching until its turn comes. Commits must not wait for that.
-        if (follower is { Snapshot: null, Counts: false, IsAwaited: false } && !context.Memory.MayStartSnapshot)
+        if (
+            follower is { Snapshot: null, Counts: false, IsAwaited: false }
+            && !context.Memory.MayStartTransfer(SnapshotBytes.Map)
+        )
         {
             follower.SentAt = Now;
             return;

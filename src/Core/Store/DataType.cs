@@ -22,6 +22,9 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     public static readonly DataType SortedSet = new SortedSetType(5);
     public static readonly DataType Stream = new StreamType(6);
 
+    /// <summary>The approximate size of a piece of <see cref="ToJsonPieces"/>.</summary>
+    public const int PieceBytes = 32 << 10;
+
     private static readonly DataType[] ByTag = [Json, String, Hash, List, UnorderedSet, SortedSet, Stream];
 
     public byte Tag => tag;
@@ -45,9 +48,28 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     /// <summary>The value for a backup. A collection is split into documents of about this size.</summary>
     public virtual IEnumerable<Bytes> ToJsonParts(Value value, int partBytes) => [ToJson(value)];
 
+    /// <summary>The text of <see cref="ToJson"/>, in consecutive pieces. Each is valid until the next is requested.</summary>
+    public virtual IEnumerable<Bytes> ToJsonPieces(Value value) => [ToJson(value)];
+
     /// <summary>Reverses <see cref="ToJsonParts"/>: the whole value, or an edit that adds one part.</summary>
     /// <returns>Null if the document is not of this type.</returns>
     public abstract Effect? FromJson(Bytes key, Bytes json);
+
+    /// <summary>Turns arrays or objects into the pieces of a single one.</summary>
+    /// <param name="openingBytes">The length of the text before the first element of each part.</param>
+    protected static IEnumerable<Bytes> Concatenate(IEnumerable<Bytes> parts, int openingBytes)
+    {
+        var closing = default(Bytes);
+        foreach (var part in parts)
+        {
+            if (closing.Length > 0)
+                yield return ",";
+            yield return new Bytes(part.Memory[(closing.Length > 0 ? openingBytes : 0)..^1]);
+            closing = new Bytes(part.Memory[^1..]);
+        }
+
+        yield return closing;
+    }
 
     private sealed class JsonType(byte tag) : DataType(tag, "string", KeyEvents.String)
     {

@@ -14,6 +14,9 @@ internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Co
 
     /// <summary>The value as HTTP shows it.</summary>
     public Bytes ToJson() => Type.ToJson(this);
+
+    /// <inheritdoc cref="DataType.ToJsonPieces"/>
+    public IEnumerable<Bytes> ToJsonPieces() => Type.ToJsonPieces(this);
 }
 
 /// <summary>A key with its value.</summary>

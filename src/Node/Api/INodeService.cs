@@ -73,6 +73,14 @@ internal interface INodeService
     /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from the nearest replica.</summary>
     Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Like <see cref="Read"/>, but a large collection is not rendered: it is returned as a map with one key.</summary>
+    Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    );
+
     /// <summary>The whole map as one replica holds it.</summary>
     /// <param name="replica"><c>primary</c>, <c>standby</c> or a node's name.</param>
     Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
@@ -87,7 +95,7 @@ internal interface INodeService
     );
 
     /// <summary>The partitions, in groups that each fit into this node's memory for snapshots. Empty until it has joined.</summary>
-    IReadOnlyList<PartitionId[]> SnapshotGroups { get; }
+    IReadOnlyList<SnapshotGroup> SnapshotGroups { get; }
 
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);

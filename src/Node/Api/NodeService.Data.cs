@@ -86,6 +86,17 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
+        var ((value, large), refusal) = await Find(key, stale, timeout, cancellation).ConfigureAwait(false);
+        return new(large?.Find(key) ?? value, refusal);
+    }
+
+    public async Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
         (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
         if (unroutable is not null)
             return unroutable;
@@ -108,7 +119,7 @@ internal sealed partial class NodeService
     }
 
     /// <param name="node">Null: the primary, linearizably.</param>
-    private async Task<ServiceAnswer<StoredValue?>> ReadFrom(
+    private async Task<ServiceAnswer<(StoredValue?, StoredMap?)>> ReadFrom(
         NodeId? node,
         PartitionId partition,
         Bytes key,
@@ -128,8 +139,14 @@ internal sealed partial class NodeService
         var answer = await Submit(asked, cancellation).ConfigureAwait(false);
         return answer switch
         {
-            { Value: RequestOutcome.ReadOne one } => one.Value,
-            { Value: RequestOutcome.ReadMany large } => large.Entries.Find(key),
+            { Value: RequestOutcome.ReadOne one } => new ServiceAnswer<(StoredValue?, StoredMap?)>(
+                (one.Value, null),
+                null
+            ),
+            { Value: RequestOutcome.ReadMany large } => new ServiceAnswer<(StoredValue?, StoredMap?)>(
+                (null, large.Entries.LiveItems.Any() ? large.Entries : null),
+                null
+            ),
             { Refusal: { } refusal } => refusal,
             _ => throw new InvalidOperationException($"unexpected response to a read: {answer.Value}"),
         };
@@ -145,7 +162,7 @@ internal sealed partial class NodeService
         return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
     }
 
-    public IReadOnlyList<PartitionId[]> SnapshotGroups => MemoryWatch.SnapshotGroups(parts);
+    public IReadOnlyList<SnapshotGroup> SnapshotGroups => MemoryWatch.SnapshotGroups(parts);
 
     public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
         string replica,

@@ -5,7 +5,9 @@ using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Views;
 using Failover.Node.Application;
+using Failover.Node.Replication;
 using Failover.Node.Services;
+using Failover.Node.Sites;
 
 namespace Failover.Node.Hosting;
 
@@ -60,6 +62,30 @@ internal sealed partial class NodeActors
             )
         )
             throw new ArgumentException($"two actors have the key {actor.Key}: {actor.Name} needs a different key");
+    }
+
+    /// <summary>These run on every data node, whether or not it has a replica of the partition.</summary>
+    private void StartFollowers(PartitionId partition)
+    {
+        Func<IActorRef?> replica = () => _replicas.Find(partition);
+        _system.ActorOf(
+            Props.Create(() => new ReplicaAddress(replica)).WithDispatcher(LoopDispatcher.Data),
+            ActorNames.Data(partition)
+        );
+        _applications.Enqueue(StartApplication(_services, partition));
+        if (_otherSite is null)
+            return;
+        var setup = new SiteCopierSetup(
+            _otherSite,
+            _siteSight,
+            _board,
+            _clock,
+            () => _knowledge.State,
+            _replicas.Find,
+            _settings.DataDirectory,
+            _log
+        );
+        _ = new SiteCopier(setup, partition).Run(_stopCopying.Token);
     }
 
     private void StartHealthChecks(HealthSettings settings)
@@ -160,7 +186,7 @@ internal sealed partial class NodeActors
             services.In(partition, _knowledge.State?.Views.Count ?? _settings.Partitions);
 
         void GiveUp() =>
-            Environment.FailFast(
+            services.GiveUp(
                 $"{services.Running(partition)} is still running {_settings.ServiceStopTimeout.TotalSeconds:0.###} s after its term was lost, and the next primary waits no longer: terminating the process"
             );
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 using Failover.Core.Detection;
@@ -49,7 +48,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly Knowledge _knowledge = new();
     private readonly LocalRoutes _local;
     private readonly PeerDirectory _directory;
-    private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
+    private readonly HostedReplicas _replicas;
     private readonly ActorLoop _loop;
     private readonly IActorRef _voter;
     private readonly ProbeListener _probe;
@@ -100,7 +99,12 @@ internal sealed partial class NodeActors : IDisposable
         _positions = new LogPositions(_board, _sights);
         _directory = new PeerDirectory(system);
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
-        _local = new LocalRoutes { Loop = dataLoop, Notices = new CommitNotices(dataLoop, _directory) };
+        _local = new LocalRoutes
+        {
+            Loop = dataLoop,
+            Notices = new CommitNotices(dataLoop, _directory),
+            MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
+        };
         _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading ?? new(settings.Memory), _log);
         FinishRecovery();
         _memory = new VoterMemory(disk);
@@ -121,16 +125,27 @@ internal sealed partial class NodeActors : IDisposable
         StartVital(Props.Create(() => new ObserverActor(Observer, _knowledge, metrics)), "observer");
         _loop = LoopDispatcher.LoopOf(system);
         StartVital(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
-        lock (_hosting)
+        _replicas = new HostedReplicas(
+            settings,
+            system,
+            _replicaDisk,
+            _board,
+            _local,
+            _knowledge,
+            SetupOf,
+            StartFollowers,
+            _log
+        );
+        lock (_replicas.Changing)
         {
-            _partitionHost = StartVital(Props.Create(() => new PartitionHost(this)), "partition-host");
+            _partitionHost = StartVital(_replicas.Actor, "partition-host");
             _voter = StartVoter();
             _probe = ListenForProbes();
-            HostFirstReplicas();
+            _replicas.HostFirstReplicas(_voter, _memory);
         }
 
-        ReplicaChannel.Of(system).Received = Deliver;
-        ReplicaChannel.Of(system).Asked = (request, sender) => Replica(request.Partition)?.Tell(request, sender);
+        ReplicaChannel.Of(system).Received = _replicas.Deliver;
+        ReplicaChannel.Of(system).Asked = (request, sender) => _replicas.Find(request.Partition)?.Tell(request, sender);
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();
@@ -183,7 +198,7 @@ internal sealed partial class NodeActors : IDisposable
             _voter,
             _router,
             _standIn,
-            Replica,
+            _replicas.Find,
             ReplicaPatience: TimeSpan.FromSeconds(2)
         )
         {
@@ -221,9 +236,6 @@ internal sealed partial class NodeActors : IDisposable
         _replicaDisk.Dispose();
     }
 
-    private IActorRef? Replica(PartitionId partition) =>
-        (uint)partition.Value < _replicas.Length ? Volatile.Read(ref _replicas[partition.Value]) : null;
-
     /// <summary>Starts an actor with which the whole node ends. A replica may end alone: the others go on without it.</summary>
     private IActorRef StartVital(Props props, string name)
     {
@@ -253,7 +265,7 @@ internal sealed partial class NodeActors : IDisposable
             _directory,
             _clock,
             _loop,
-            Replica,
+            _replicas.Find,
             _metrics
         )
         {
@@ -281,18 +293,12 @@ internal sealed partial class NodeActors : IDisposable
         }
     }
 
-    private IActorRef StartReplica(PartitionId partition)
+    private DataSetup SetupOf(PartitionId partition, DataId data)
     {
-        var (store, recovered, attach) = _replicaDisk.Open(partition);
-        foreach (var problem in recovered.Problems)
-            LogDataLost(partition, problem);
-        if (recovered.TailCut is { } cut)
-            LogTailCut(partition, cut);
-
         var replication = _settings.Replication;
         var options = new ReplicaOptions
         {
-            Self = new ReplicaId(_settings.Node, recovered.Data),
+            Self = new ReplicaId(_settings.Node, data),
             Partition = partition,
             Run = _disk.Incarnation,
             Durable = replication.Durable,
@@ -301,7 +307,7 @@ internal sealed partial class NodeActors : IDisposable
             SwitchoverTimeout = replication.SwitchoverTimeout,
             Memory = Memory.OpenAccount(),
         };
-        var setup = new DataSetup(
+        return new DataSetup(
             options,
             _directory,
             _clock,
@@ -318,29 +324,8 @@ internal sealed partial class NodeActors : IDisposable
             PubSub = PubSub,
             SignOfLifeEvery = _settings.Detection.HungAfter * 0.4,
             Feed = _feed,
-            Retired = () => _partitionHost.Tell(new PartitionHost.Retired(partition)),
+            Retired = () => _partitionHost.Tell(new HostedReplicas.Retired(partition)),
         };
-        // The first heartbeat names every replica of this node, or a formation would be founded without it.
-        _board.Post(
-            new ReplicaStatus(
-                partition,
-                options.Self,
-                ReplicaRole.Starting,
-                Epoch.None,
-                Position.Zero,
-                0,
-                Released: false,
-                Trouble: null,
-                _clock.Now
-            )
-        );
-        var content = new StrongBox<Recovered?>(recovered);
-        var actor = _system.ActorOf(
-            Props.Create(() => new DataActor(setup, store, content)).WithDispatcher(LoopDispatcher.Data),
-            $"replica-{partition}-{++_replicasStarted}"
-        );
-        attach(actor);
-        return actor;
     }
 
     /// <returns>The actor that stands by on this node, which also carries out what an operator forces.</returns>
@@ -386,20 +371,6 @@ internal sealed partial class NodeActors : IDisposable
             ActorNames.StandIn
         );
     }
-
-    [LoggerMessage(
-        EventId = 1,
-        Level = LogLevel.Error,
-        Message = "partition {Partition}: its data is corrupt and was moved aside ({Problem}); it starts empty and rejoins"
-    )]
-    private partial void LogDataLost(PartitionId partition, StorageProblem problem);
-
-    [LoggerMessage(
-        EventId = 2,
-        Level = LogLevel.Information,
-        Message = "partition {Partition}: the last write in the log is incomplete and was set aside ({Cut})"
-    )]
-    private partial void LogTailCut(PartitionId partition, StorageProblem cut);
 
     [LoggerMessage(
         EventId = 4,

@@ -16,39 +16,26 @@ internal static class ExportEndpoint
 
     /// <summary>A snapshot of each partition, in key order.</summary>
     /// <param name="linked">Adds types, deadlines and links, and splits large values. The import of older releases rejects these.</param>
-    private static async Task Get(HttpContext context, bool? linked, NodeSettings settings, INodeService node)
+    private static Task Get(
+        HttpContext context,
+        bool? linked,
+        NodeSettings settings,
+        INodeService node,
+        LargeResponses responses
+    )
     {
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
-        var lastKeys = new Dictionary<string, Bytes>();
-        if (node.SnapshotGroups is not [_, _, ..] groups)
-        {
-            using var all = await Read(null);
-            await Write(context, all.Read(), linked is true ? lastKeys : null);
-            return;
-        }
-
-        using var spool = new ExportSpool(settings.DataDirectory);
-        foreach (var group in groups)
-            await Spool(group);
-        await Write(context, spool.Merge(), linked is true ? lastKeys : null);
+        var lastKeys = linked is true ? new Dictionary<string, Bytes>() : null;
+        context.Response.ContentType = "application/x-ndjson; charset=utf-8";
+        return responses.Send(context, node.SnapshotGroups, Read, lines => Write(context, lines, lastKeys));
 
         async Task<ExportLines> Read(PartitionId[]? partitions)
         {
             var maps = await node.ReadPartitions("primary", timeout, context.RequestAborted, partitions);
-            var lines = new ExportLines(maps.OrProblem(), isBackup: linked is true);
-            lines.FindLastKeys(lastKeys);
-            if (!context.Response.HasStarted)
-                context.Response.ContentType = "application/x-ndjson; charset=utf-8";
+            var lines = new ExportLines(maps.OrProblem(), lastKeys is null ? LineFormat.Item : LineFormat.Backup);
+            if (lastKeys is not null)
+                lines.FindLastKeys(lastKeys);
             return lines;
-        }
-
-        // A method of its own, so that a group's maps are freed before the next one arrives.
-        async Task Spool(PartitionId[] partitions)
-        {
-            using var lines = await Read(partitions);
-            // The client waits only so long for the headers. A later failure aborts the response.
-            await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
-            spool.Add(lines.Read(), context.RequestAborted);
         }
     }
 
@@ -64,9 +51,9 @@ internal static class ExportEndpoint
         foreach (var line in lines)
         {
             // An object stays open until the next key is known.
-            if (count > 0)
+            if (count > 0 && !previous.Continues)
                 Encoding.UTF8.GetBytes($"{LinksOf(previous, line.Key, isFirst: count == 1, lastKeys)}}}\n", body);
-            body.Write(line.Json.Span[..^1]);
+            body.Write(line.Continues ? line.Json.Span : line.Json.Span[..^1]);
             (count, previous) = (count + 1, line);
             if (body.UnflushedBytes >= FlushBytes)
                 await body.FlushAsync(context.RequestAborted);

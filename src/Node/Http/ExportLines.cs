@@ -5,14 +5,33 @@ namespace Failover.Node.Http;
 
 /// <summary>One item of an export, or one part of a large one.</summary>
 /// <param name="Json">An object without its links to other lines. Valid until the next line is requested.</param>
-internal readonly record struct ExportLine(Bytes Key, ReadOnlyMemory<byte> Json, bool IsLastPart);
+/// <param name="Continues">This is only a piece of the object, and the rest follows.</param>
+internal readonly record struct ExportLine(
+    Bytes Key,
+    ReadOnlyMemory<byte> Json,
+    bool IsLastPart,
+    bool Continues = false
+);
+
+internal enum LineFormat
+{
+    /// <summary><c>{"KEY":VALUE}</c>.</summary>
+    Member,
+
+    /// <summary>The key, value, version and TTL, as a <c>GET</c> returns them.</summary>
+    Item,
+
+    /// <summary>Adds types and deadlines, and splits large values into several lines.</summary>
+    Backup,
+}
 
 /// <summary>Renders the items of several partitions, in key order.</summary>
-/// <param name="isBackup">Adds types and deadlines, and splits large values.</param>
-internal sealed class ExportLines(StoredMap[] maps, bool isBackup) : IDisposable
+internal sealed class ExportLines(StoredMap[] maps, LineFormat format) : IDisposable
 {
     /// <summary>Importing one part must not hold up the event loop.</summary>
     private const int PartBytes = 32 << 10;
+
+    private static readonly Bytes Placeholder = "0";
 
     private readonly SortedItems _items = new(maps);
 
@@ -40,19 +59,38 @@ internal sealed class ExportLines(StoredMap[] maps, bool isBackup) : IDisposable
         for (var index = 0; index < _items.Count; index++)
         {
             var (item, map) = _items[index];
+            var isInPieces = format != LineFormat.Backup && item.Value.Collection is { Size: > PartBytes };
             using var parts = (
-                isBackup ? item.Value.Type.ToJsonParts(item.Value, PartBytes) : [item.Value.ToJson()]
+                format == LineFormat.Backup
+                    ? item.Value.Type.ToJsonParts(item.Value, PartBytes)
+                    : [isInPieces ? Placeholder : item.Value.ToJson()]
             ).GetEnumerator();
             for (var (part, hasMore) = (1, parts.MoveNext()); hasMore; part++)
             {
                 writer.WriteStartObject();
-                WriteItem(writer, item, parts.Current, map);
+                var valueEnd = WriteItem(writer, item, parts.Current, map);
                 hasMore = parts.MoveNext();
                 if (hasMore || part > 1)
                     writer.WriteNumber("part", part);
                 writer.WriteEndObject();
                 writer.Flush();
-                yield return new ExportLine(item.Key, buffer.WrittenMemory, IsLastPart: !hasMore);
+                var line = new ExportLine(item.Key, buffer.WrittenMemory, IsLastPart: !hasMore);
+                if (isInPieces)
+                {
+                    yield return line with
+                    {
+                        Json = line.Json[..(valueEnd - Placeholder.Length)],
+                        Continues = true,
+                    };
+                    foreach (var piece in item.Value.ToJsonPieces())
+                        yield return line with
+                        {
+                            Json = piece.Memory,
+                            Continues = true,
+                        };
+                }
+
+                yield return isInPieces ? line with { Json = line.Json[valueEnd..] } : line;
                 writer.Reset();
                 buffer.ResetWrittenCount();
             }
@@ -61,11 +99,27 @@ internal sealed class ExportLines(StoredMap[] maps, bool isBackup) : IDisposable
 
     public void Dispose() => _items.Dispose();
 
-    private void WriteItem(Utf8JsonWriter writer, in Item item, Bytes json, StoredMap map)
+    /// <returns>Where the value ends in the line.</returns>
+    private int WriteItem(Utf8JsonWriter writer, in Item item, Bytes json, StoredMap map)
     {
-        writer.WriteString("key", item.Key.ToString());
-        writer.WritePropertyName("value");
+        if (format != LineFormat.Member)
+        {
+            writer.WriteString("key", item.Key.ToString());
+            writer.WritePropertyName("value");
+        }
+        else if (item.Key.IsText)
+            writer.WritePropertyName(item.Key.Span);
+        else
+            writer.WritePropertyName(item.Key.ToString());
         writer.WriteRawValue(json.Span, skipInputValidation: true);
+        var valueEnd = (int)writer.BytesCommitted + writer.BytesPending;
+        if (format != LineFormat.Member)
+            WriteMetadata(writer, item, map, isBackup: format == LineFormat.Backup);
+        return valueEnd;
+    }
+
+    private static void WriteMetadata(Utf8JsonWriter writer, in Item item, StoredMap map, bool isBackup)
+    {
         writer.WriteNumber("version", item.Version);
         if (isBackup && item.Value.Type != DataType.Json)
             writer.WriteString("type", item.Value.Type.Name);

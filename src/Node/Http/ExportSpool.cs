@@ -1,6 +1,6 @@
 namespace Failover.Node.Http;
 
-/// <summary>An external merge sort, for an export that is larger than this node's memory. Each run is a temporary file.</summary>
+/// <summary>Keeps rendered items on disk until the client has read them. Each run is a temporary file, and the runs are merged.</summary>
 internal sealed class ExportSpool(string directory) : IDisposable
 {
     private readonly List<FileStream> _runs = [];
@@ -14,7 +14,7 @@ internal sealed class ExportSpool(string directory) : IDisposable
         // The open file stays usable, and a crash leaves nothing behind.
         File.Delete(path);
         using var writer = new BinaryWriter(run, System.Text.Encoding.UTF8, leaveOpen: true);
-        foreach (var (key, json, isLastPart) in lines)
+        foreach (var (key, json, isLastPart, continues) in lines)
         {
             cancellation.ThrowIfCancellationRequested();
             writer.Write(key.Length);
@@ -22,6 +22,7 @@ internal sealed class ExportSpool(string directory) : IDisposable
             writer.Write(json.Length);
             writer.Write(json.Span);
             writer.Write(isLastPart);
+            writer.Write(continues);
         }
     }
 
@@ -50,7 +51,7 @@ internal sealed class ExportSpool(string directory) : IDisposable
         run.Position = 0;
         using var reader = new BinaryReader(run, System.Text.Encoding.UTF8, leaveOpen: true);
         while (run.Position < length)
-            yield return new(new Bytes(ReadBytes()), ReadBytes(), reader.ReadBoolean());
+            yield return new(new Bytes(ReadBytes()), ReadBytes(), reader.ReadBoolean(), reader.ReadBoolean());
 
         byte[] ReadBytes() => reader.ReadBytes(reader.ReadInt32());
     }

@@ -37,6 +37,7 @@ internal static class HttpInterface
         services.AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
         services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
+        services.AddSingleton<LargeResponses>();
         services.AddSingleton(provider => new NodeMemory(provider.GetRequiredService<NodeSettings>().Memory));
         // With it the program adds figures of its own to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);

@@ -44,20 +44,24 @@ internal static class KeyEndpoints
             : RequestHeaders.PrimaryTimeout(request, settings, node);
         if (isStale)
             response.Headers[StateEndpoints.StaleHeader] = "true";
-        var found = (await node.Read(key, isStale, timeout, context.RequestAborted)).OrProblem();
+        var (found, large) = (await node.Find(key, isStale, timeout, context.RequestAborted)).OrProblem();
+        if (large is not null)
+        {
+            await GetLarge(context, large);
+            return;
+        }
+
         if (found is not { } stored)
         {
             await Missing(key).ExecuteAsync(context);
             return;
         }
 
-        response.Headers.ETag = $"\"{stored.Version}\"";
-        response.Headers.CacheControl = "no-cache";
+        if (IsNotModified(context, stored.Version))
+            return;
         double? ttl = stored.Ttl == TimeSpan.Zero ? null : stored.Ttl.TotalSeconds;
         var document = new KeyValue(key, stored.Json.Memory, stored.Version, ttl);
-        if (RequestHeaders.ParseVersion(request.Headers.IfNoneMatch) == stored.Version)
-            response.StatusCode = 304;
-        else if (stored.Json.Length > LargeValue)
+        if (stored.Json.Length > LargeValue)
             await response.WriteAsJsonAsync(
                 document,
                 Documents.Relaxed.KeyValue,
@@ -65,6 +69,40 @@ internal static class KeyEndpoints
             );
         else
             await Write(response, document, Documents.Relaxed.KeyValue);
+    }
+
+    /// <param name="single">A map with one key, whose value is a large collection.</param>
+    private static Task GetLarge(HttpContext context, StoredMap single)
+    {
+        var item = single.LiveItems.Single();
+        if (IsNotModified(context, item.Version))
+            return Task.CompletedTask;
+        context.Response.ContentType = "application/json; charset=utf-8";
+        return context
+            .RequestServices.GetRequiredService<LargeResponses>()
+            .Send(
+                context,
+                [new([], item.Size)],
+                _ => Task.FromResult(new ExportLines([single], LineFormat.Item)),
+                WriteAll
+            );
+
+        async Task WriteAll(IEnumerable<ExportLine> pieces)
+        {
+            foreach (var piece in pieces)
+                await context.Response.BodyWriter.WriteAsync(piece.Json, context.RequestAborted);
+        }
+    }
+
+    /// <summary>Sets the caching headers, and the status 304 if the client has this version.</summary>
+    private static bool IsNotModified(HttpContext context, long version)
+    {
+        context.Response.Headers.ETag = $"\"{version}\"";
+        context.Response.Headers.CacheControl = "no-cache";
+        if (RequestHeaders.ParseVersion(context.Request.Headers.IfNoneMatch) != version)
+            return false;
+        context.Response.StatusCode = 304;
+        return true;
     }
 
     private static async Task Put(HttpContext context, string key, NodeSettings settings, INodeService node)

@@ -34,7 +34,7 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings)
 
         // A node that was cut off a moment ago does not know it yet, but cannot read from the primary.
         if (after is null && request.Query["current"] == "true")
-            (await node.Read(filter.Text, stale: false, timeout, ending)).OrProblem();
+            (await node.Find(filter.Text, stale: false, timeout, ending)).OrProblem();
 
         context.Response.Headers[ResumableHeader] = "true";
         EventStream.Begin(context.Response);
@@ -80,9 +80,11 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings)
         if (next is FeedEvent.Change changed)
         {
             yield return $"event: key\ndata: {{\"key\":\"{Escape($"{changed.Key}")}\",\"value\":";
-            var json = (changed.Value?.ToJson() ?? Null).Memory;
-            for (var at = 0; at < json.Length; at += FlushBytes)
-                yield return OneLine(json.Slice(at, Math.Min(FlushBytes, json.Length - at)));
+            foreach (var json in changed.Value?.ToJsonPieces() ?? [Null])
+            {
+                for (var at = 0; at < json.Length; at += FlushBytes)
+                    yield return OneLine(json.Memory.Slice(at, Math.Min(FlushBytes, json.Length - at)));
+            }
         }
 
         // Notices omit the optional space after "data:". Released clients take every line with that space for a key.

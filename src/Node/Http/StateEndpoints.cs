@@ -23,7 +23,13 @@ internal static class StateEndpoints
     }
 
     /// <summary>The map, keys in ordinal order: two replicas that hold the same answer with the same bytes.</summary>
-    private static async Task Get(HttpContext context, string? replica, NodeSettings settings, INodeService node)
+    private static Task Get(
+        HttpContext context,
+        string? replica,
+        NodeSettings settings,
+        INodeService node,
+        LargeResponses responses
+    )
     {
         var asked = string.IsNullOrEmpty(replica) ? "primary" : replica;
         var timeout =
@@ -32,30 +38,33 @@ internal static class StateEndpoints
                 : RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
         if (asked != "primary")
             context.Response.Headers[StaleHeader] = "true";
-        using var items = new SortedItems(
-            (await node.ReadPartitions(asked, timeout, context.RequestAborted)).OrProblem()
-        );
-
         context.Response.ContentType = "application/json; charset=utf-8";
+        return responses.Send(context, node.SnapshotGroups, Read, lines => WriteMembers(context, lines));
+
+        async Task<ExportLines> Read(PartitionId[]? partitions) =>
+            new(
+                (await node.ReadPartitions(asked, timeout, context.RequestAborted, partitions)).OrProblem(),
+                LineFormat.Member
+            );
+    }
+
+    /// <summary>Joins objects of one member each into one object.</summary>
+    private static async Task WriteMembers(HttpContext context, IEnumerable<ExportLine> lines)
+    {
         var body = context.Response.BodyWriter;
-        await using var writer = new Utf8JsonWriter(body, Documents.Writing);
-        writer.WriteStartObject();
-        for (var i = 0; i < items.Count; i++)
+        var (isFirst, isContinued) = (true, false);
+        body.Write("{"u8);
+        foreach (var line in lines)
         {
-            var (key, value, _, _) = items[i].Item;
-            if (key.IsText)
-                writer.WritePropertyName(key.Span);
-            else
-                writer.WritePropertyName(key.ToString());
-            writer.WriteRawValue(value.ToJson().Span, skipInputValidation: true);
-            // Wait for the reader now and then, instead of keeping the whole text of a large map in memory.
-            if (writer.BytesPending + body.UnflushedBytes < FlushEvery)
-                continue;
-            writer.Flush();
-            await body.FlushAsync(context.RequestAborted);
+            if (!isFirst && !isContinued)
+                body.Write(","u8);
+            body.Write(line.Json.Span[(isContinued ? 0 : 1)..^(line.Continues ? 0 : 1)]);
+            (isFirst, isContinued) = (false, line.Continues);
+            if (body.UnflushedBytes >= FlushEvery)
+                await body.FlushAsync(context.RequestAborted);
         }
 
-        writer.WriteEndObject();
+        body.Write("}"u8);
     }
 
     private static async Task<UpdateDone> Patch(HttpContext context, NodeSettings settings, INodeService node)

@@ -104,10 +104,13 @@ internal sealed partial class DataActor
 
     private void Enqueue(Request.Write request, IActorRef? sender)
     {
+        var bytes = sender is null ? 0 : request.Command.Size;
+        if (bytes > 0)
+            _setup.Limits.Memory.AddForwarded(bytes);
         _executor.Partitions = _setup.Board.Count;
         Drive(
             new ReplicaInput.Write(
-                TokenFor(sender, request.Id, isRead: request.Command.IsRead),
+                TokenFor(sender, request.Id, isRead: request.Command.IsRead, bytes: bytes),
                 request.Command,
                 request.Session,
                 request.Term
@@ -121,6 +124,9 @@ internal sealed partial class DataActor
 
     private void OnWrite(Request.Write request)
     {
+        // The router sends a dropped request again.
+        if (!_setup.Limits.Memory.HasRoomForForwarded(request.Command.Size))
+            return;
         if (
             request.Command is not Command.Execute
             || !_windows.TryGetValue(Sender.Path.Address, out var window)

@@ -32,6 +32,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     /// <summary>How long the log was when the last snapshot could not be written.</summary>
     private long _checkpointFailedAt;
+    private bool _isCheckpointDue;
     private long _tokens;
 
     /// <param name="content">It is emptied: the actor's <see cref="Props"/> would keep the data of the start alive for ever.</param>
@@ -75,7 +76,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
         Receive<Sweep>(OnSweep);
         Receive<ReplySent>(OnReplySent);
-        Receive<CheckpointDue>(_ => TakeCheckpoint());
+        Receive<CheckpointDue>(_ => OnCheckpointDue());
         Receive<CheckpointEnded>(OnCheckpointEnded);
         Receive<ListItems>(m =>
             Sender.Tell(PartitionListing.Of(_replica.Entries, Current().Time, _replica.LastApplied, m.Key))
@@ -83,7 +84,15 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     }
 
     /// <param name="Actor">Null for this node's router.</param>
-    private readonly record struct Asker(IActorRef? Actor, long Id, Instant Since, bool IsProbe, bool IsRead);
+    /// <param name="Bytes">The size of a forwarded request. Local ones count as their clients' buffers.</param>
+    private readonly record struct Asker(
+        IActorRef? Actor,
+        long Id,
+        Instant Since,
+        bool IsProbe,
+        bool IsRead,
+        int Bytes
+    );
 
     private sealed record ListItems(Bytes? Key);
 
@@ -116,6 +125,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _sweep.At(null);
         _station.End();
         _size.Set(0, 0);
+        _setup.Limits.Memory.AddForwarded(-_askers.Values.Sum(asker => (long)asker.Bytes));
+        _askers.Clear();
         _setup.Options.Memory?.Dispose();
         _store?.Dispose();
     }
@@ -136,10 +147,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private RequestToken TokenFor(Request request) =>
         TokenFor(Sender, request.Id, request is Request.Read { IsProbe: true });
 
-    private RequestToken TokenFor(IActorRef? asker, long id, bool isProbe = false, bool isRead = false)
+    private RequestToken TokenFor(IActorRef? asker, long id, bool isProbe = false, bool isRead = false, int bytes = 0)
     {
         var token = new RequestToken(++_tokens);
-        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead));
+        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead, bytes));
         return token;
     }
 
@@ -170,7 +181,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         if (input is ReplicaInput.Write)
             return;
         _store?.Commit(_replica.Commit);
-        if (_store?.LogBytesSinceSnapshot >= _checkpointFailedAt + CheckpointAfter)
+        if (_isCheckpointDue || _store?.LogBytesSinceSnapshot >= _checkpointFailedAt + CheckpointAfter)
             TakeCheckpoint();
         _size.Set(_replica.Count, _replica.Size);
     }
@@ -275,6 +286,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     {
         if (!_askers.Remove(token, out var asker))
             return;
+        if (asker.Bytes > 0)
+            _setup.Limits.Memory.AddForwarded(-asker.Bytes);
         if (asker.IsRead && outcome is RequestOutcome.Written)
             _setup.Metrics.Read(Now - asker.Since, "linearizable");
         else if (!asker.IsProbe)
@@ -332,11 +345,16 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     /// <summary>A start reads all of the log since the last snapshot, and a snapshot writes the whole map: the smaller it is, the sooner.</summary>
     private long CheckpointAfter => Math.Clamp(_replica.Size / 2, _setup.SnapshotAfter / 4, _setup.SnapshotAfter);
 
+    private void OnCheckpointDue()
+    {
+        _isCheckpointDue = true;
+        TakeCheckpoint();
+    }
+
     private void TakeCheckpoint()
     {
-        if (_store is null || _replica.Memory.IsCheckpointing)
+        if (_store is null || !_replica.Memory.TryStartCheckpoint())
             return;
-        _replica.Memory.IsCheckpointing = true;
         _store
             .Checkpoint(_replica.TakeSnapshot())
             .PipeTo(_self, success: _ => new CheckpointEnded(null), failure: e => new CheckpointEnded(e));
@@ -344,8 +362,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void OnCheckpointEnded(CheckpointEnded ended)
     {
-        _replica.Memory.IsCheckpointing = false;
-        _checkpointFailedAt = 0;
+        _replica.Memory.OnCheckpointEnded();
+        (_checkpointFailedAt, _isCheckpointDue) = (0, false);
         if (ended.Failure is not { } failure)
             return;
         // The log goes on without it, only longer: try again when it has grown by as much once more.

@@ -16,4 +16,7 @@ internal sealed class LocalRoutes
 
     /// <inheritdoc cref="Loop"/>
     public CommitNotices? Notices { get; init; }
+
+    /// <summary>How much the router may hold of the large values that it reads from other nodes.</summary>
+    public long MaxCollectedBytes { get; init; } = long.MaxValue;
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Failover.Core.Membership;
 using Failover.Core.Nodes;
+using Failover.Core.Replication;
 using Failover.Node.Membership;
 using Failover.Node.Replication;
 
@@ -80,10 +81,32 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
 
     private void OnMapPart(MapPart part)
     {
+        if (ExceedsMemory(part))
+        {
+            var refusal = new RequestOutcome.Refused(
+                RefusalKind.Overloaded,
+                "this node is receiving too many large values"
+            );
+            _router.Tell(new RouterInput.Answered(part.Id, refusal));
+            return;
+        }
+
         // Nobody waits for the rest of a map that was asked for anew.
         if (!part.Final && _router.Router.Awaits(part.Id))
             Sender.Tell(new NextPart(part.Id));
         _router.Tell(new RouterInput.PartCame(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
+    }
+
+    /// <summary>Large values are collected here before they are rendered. The read that has come furthest always continues.</summary>
+    private bool ExceedsMemory(MapPart part)
+    {
+        var reads = _router
+            .Router.Errands.Where(errand => errand is { Kind: ErrandKind.Read, IsLarge: true })
+            .Select(errand => (errand.Id, Bytes: errand.Parts.Sum(held => (long)held.Chunk.Length)))
+            .ToArray();
+        return reads.Sum(read => read.Bytes) > _local.MaxCollectedBytes
+            && reads.Any(read => read.Id == part.Id)
+            && reads.MaxBy(read => read.Bytes).Id != part.Id;
     }
 
     public void Perform(RouterEffect effect)

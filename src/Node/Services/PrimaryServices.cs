@@ -26,6 +26,9 @@ internal sealed partial class PrimaryServices(
 
     private readonly ConcurrentDictionary<string, PrimaryTerm> _running = [];
 
+    /// <summary>Ends the process when a service outlives its term. <c>Failover.Testing</c> fails the test instead.</summary>
+    public Action<string> GiveUp { get; set; } = Environment.FailFast;
+
     public bool IsEmpty => !types.Any();
 
     /// <summary>Those that follow this partition's primary.</summary>

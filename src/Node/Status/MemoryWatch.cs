@@ -21,29 +21,29 @@ internal static class MemoryWatch
     }
 
     /// <summary>The partitions, in groups that each fit into this node's memory besides its own data.</summary>
-    public static List<PartitionId[]> SnapshotGroups(NodeParts parts)
+    public static List<SnapshotGroup> SnapshotGroups(NodeParts parts)
     {
         if (parts.Knowledge.State is not { } state)
             return [];
         var budget = parts.Memory.Budget;
-        var (roster, groups, room) = (new Roster(state, parts.LiveReport), new List<List<PartitionId>>(), -1L);
+        var (roster, groups, room) = (new Roster(state, parts.LiveReport), new List<SnapshotGroup>(), -1L);
         foreach (var partition in state.Views.Keys)
         {
             // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.
             var size = roster.SizeOf(partition) * (state.Views[partition].On(parts.Self) is null ? 2 : 1);
             if (size > room)
             {
-                groups.Add([]);
+                groups.Add(new([], 0));
                 room =
                     budget[MemoryUse.Snapshots]
                     + Math.Max(0, budget[MemoryUse.Data] - parts.Memory.UsedBy(MemoryUse.Data));
             }
 
-            groups[^1].Add(partition);
+            groups[^1] = new([.. groups[^1].Partitions, partition], groups[^1].Bytes + size);
             room -= size;
         }
 
-        return groups.ConvertAll(group => group.ToArray());
+        return groups;
     }
 
     /// <returns>The alarm about copies that no node has room for. Only the first live data node raises it.</returns>
@@ -54,3 +54,6 @@ internal static class MemoryWatch
             ? roster.Shortage()
             : null;
 }
+
+/// <param name="Bytes">The memory that a snapshot of these partitions takes on this node.</param>
+internal sealed record SnapshotGroup(PartitionId[] Partitions, long Bytes);

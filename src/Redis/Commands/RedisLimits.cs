@@ -9,6 +9,9 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
 
     public RunningScripts Scripts { get; } = new();
 
+    /// <summary>Held by the one worker thread whose uncommitted changes may be large. Other partitions wait for it.</summary>
+    public Lock LargeChanges { get; } = new();
+
     public long ReplyBytes => Math.Min(512L << 20, Memory.Budget[MemoryUse.Clients]);
 
     /// <summary>For one script. All running scripts together are limited by their share.</summary>

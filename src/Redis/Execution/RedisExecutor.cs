@@ -23,6 +23,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
 
     private readonly Bytes[] _words = new Bytes[32];
     private readonly ScriptAdmission _admission = new();
+    private readonly PendingChanges _changes = new(limits);
 
     /// <summary>See <see cref="Keyspace.Release"/>. Null until the running script writes.</summary>
     private HashSet<Bytes>? _written;
@@ -102,6 +103,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         }
         finally
         {
+            _changes.Release();
             // An idle partition would keep its last request alive.
             if (payload.IsAtEnd)
                 _words.AsSpan().Clear();
@@ -324,6 +326,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             // An entry must fit into one message to the followers.
             if (Keys.Effects.Length > Limits.BodyBytes / 2 * 3 || Keys.Allocated + PublishedBytes > Limits.ScriptBytes)
                 throw new AbortException(Errors.TooMuch.Message);
+            if (IsDetached)
+                _changes.Grow(Keys.Effects.Length + Keys.Allocated + PublishedBytes);
             return reply;
         }
         catch (ErrorReplyException error)

@@ -107,6 +107,36 @@ public sealed class MemoryTests : ExecutionStories
     }
 
     [Fact]
+    public void On_a_full_node_a_checkpoint_a_transfer_and_an_export_take_turns()
+    {
+        Submits(Put("a", 60_000));
+        Commits();
+
+        _node.Add(MemoryUse.Snapshots, 60_000);
+        Assert.False(Replica.Memory.TryStartCheckpoint());
+        _node.Add(MemoryUse.Snapshots, -60_000);
+        Assert.True(Replica.Memory.TryStartCheckpoint());
+
+        Assert.Empty(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
+        Replica.Memory.OnCheckpointEnded();
+        Assert.Single(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
+
+        Assert.False(Replica.Memory.TryStartCheckpoint());
+    }
+
+    [Fact]
+    public void A_half_empty_node_sends_a_snapshot_during_a_checkpoint_and_counts_both()
+    {
+        Submits(Put("a", 30_000));
+        Commits();
+
+        Assert.True(Replica.Memory.TryStartCheckpoint());
+
+        Assert.Single(Attaches(ReplicaC, Position.Zero).OfType<ReplicaEffect.Send>());
+        Assert.InRange(_node.UsedBy(MemoryUse.Snapshots), 60_000, 61_000);
+    }
+
+    [Fact]
     public void The_writes_during_a_snapshot_are_kept_beyond_the_share_of_the_log()
     {
         Submits(Put("a", 10_000));

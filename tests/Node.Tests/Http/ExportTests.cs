@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Failover.Core.Memory;
 using Failover.Core.Store;
 using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
@@ -13,6 +14,7 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
 {
     private readonly FakeService _service = new();
     private readonly Failover.Formation.TemporaryDirectory _directory = new();
+    private readonly NodeMemory _memory = new(new MemoryBudget(384 << 20));
     private WebApplication _app = null!;
 
     public async Task InitializeAsync()
@@ -22,6 +24,8 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder
             .Services.AddSingleton(SettingsTests.Read([]) with { DataDirectory = _directory.Path })
+            .AddSingleton(_memory)
+            .AddSingleton<LargeResponses>()
             .AddSingleton<INodeService>(_service);
         _app = builder.Build();
         _app.MapExport();
@@ -40,11 +44,7 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
         var url = new Uri($"{_app.Urls.Single()}/state/export?linked=true");
         var whole = await http.GetStringAsync(url);
 
-        _service.SnapshotGroups =
-        [
-            [new(0), new(1)],
-            [new(2)],
-        ];
+        _service.SnapshotGroups = [new([new(0), new(1)], 1), new([new(2)], 1)];
 
         Assert.Equal(whole, await http.GetStringAsync(url));
         Assert.Contains("\"rest\":", whole, StringComparison.Ordinal);
@@ -56,6 +56,33 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
                 let ttl = TimeSpan.FromSeconds(i > 50 + number ? 9 : 0)
                 select KeyValuePair.Create(new Bytes($"{i:00}-{number}"), new StoredValue("1", i + 1, ttl))
             );
+    }
+
+    [Fact]
+    public async Task On_a_full_node_an_export_waits_for_a_checkpoint_and_then_holds_no_memory_for_its_client()
+    {
+        const long Data = 120 << 20;
+        var value = $"\"{new string('x', 1 << 20)}\"";
+        // More than the sockets can buffer.
+        for (var i = 0; i < 32; i++)
+            _service.Put($"{i}", value);
+        _service.SnapshotGroups = [new([new(0)], Data)];
+        _memory.Add(MemoryUse.Data, Data);
+        _memory.Add(MemoryUse.Snapshots, Data);
+        using var http = new HttpClient();
+
+        using var response = await http.GetAsync(
+            new Uri($"{_app.Urls.Single()}/state/export"),
+            HttpCompletionOption.ResponseHeadersRead
+        );
+        Assert.Equal(Data, _memory.UsedBy(MemoryUse.Snapshots));
+        _service.Put("!written while it waited", "1");
+        _memory.Add(MemoryUse.Snapshots, -Data);
+
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
+        Assert.Contains("while it waited", await lines.ReadLineAsync(), StringComparison.Ordinal);
+        Assert.Equal(0, _memory.UsedBy(MemoryUse.Snapshots));
+        Assert.Equal(32, (await lines.ReadToEndAsync()).Count('\n'.Equals));
     }
 
     [Fact]

@@ -242,7 +242,18 @@ internal sealed class FakeService : INodeService
     /// <summary>When set, replaces the single map.</summary>
     public StoredMap[]? Partitions { get; set; }
 
-    public IReadOnlyList<PartitionId[]> SnapshotGroups { get; set; } = [];
+    public IReadOnlyList<SnapshotGroup> SnapshotGroups { get; set; } = [];
+
+    public async Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var (value, refusal) = await Read(key, stale, timeout, cancellation);
+        return new((value, null), refusal);
+    }
 
     public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
         string replica,

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.TestKit;
 using Failover.Core.Leases;
+using Failover.Core.Memory;
 using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Core.Voting;
@@ -25,6 +26,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
     private static readonly ReplicaId Peer = new(App2, new DataId(new Guid(2, 0, 0, new byte[8])));
 
     private readonly MetricsRegistry _metrics = new();
+    private readonly NodeMemory _memory = new(new(384 << 20));
     private readonly TestProbe _voter;
     private readonly TestProbe _peer;
     private readonly StatusBoard _board = new(1);
@@ -68,7 +70,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
             new TailFiles("unused")
         )
         {
-            Limits = new(1024, 1 << 20, 8 << 20, new(new(1 << 30))) { ScriptTime = TimeSpan.FromSeconds(1) },
+            Limits = new(1024, 1 << 20, 8 << 20, _memory) { ScriptTime = TimeSpan.FromSeconds(1) },
         };
         var nothing = new Recovered(Self.Data, Snapshot.Empty, [], [], null);
         var content = _content = new(nothing);
@@ -104,6 +106,24 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
         HoldsLease();
 
         ExpectMsg(new Answer(7, new RequestOutcome.Written(new CommandResult.Stored(2, Created: true), new Epoch(1))));
+    }
+
+    [Fact]
+    public async Task Forwarded_requests_beyond_the_share_of_clients_are_dropped_until_others_are_answered()
+    {
+        Leads();
+        var large = new Command.Put("k", new string('1', 1_000_000));
+        for (var id = 1; id <= 40; id++)
+            _data.Tell(new Request.Write(id, P0, large, null));
+        _data.Tell(new Request.Write(41, P0, new Command.Put("small", "1"), null));
+        await _data.Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
+        Assert.InRange(_memory.UsedBy(MemoryUse.Clients), 20 << 20, _memory.Budget[MemoryUse.Clients]);
+
+        HoldsLease();
+
+        var answered = ReceiveN(23, TimeSpan.FromSeconds(30)).Select(answer => (int)((Answer)answer).Id);
+        Assert.Equal([.. Enumerable.Range(1, 22), 41], answered.Order());
+        Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
     }
 
     [Fact]

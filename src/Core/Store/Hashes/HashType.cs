@@ -103,6 +103,9 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
         yield return ToJson(part);
     }
 
+    public override IEnumerable<Bytes> ToJsonPieces(Value value) =>
+        Concatenate(ToJsonParts(value, PieceBytes), JsonValues.HashPrefix.Length);
+
     public override Effect? FromJson(Bytes key, Bytes json)
     {
         if (Parse(json) is not { Size: > 0 } hash)

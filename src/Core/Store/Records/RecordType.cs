@@ -50,6 +50,9 @@ internal abstract class RecordType(byte tag, string name, KeyEvents events) : Da
         yield return Render(records, part);
     }
 
+    public override IEnumerable<Bytes> ToJsonPieces(Value value) =>
+        Concatenate(ToJsonParts(value, PieceBytes), "[".Length);
+
     public sealed override Effect? FromJson(Bytes key, Bytes json)
     {
         try

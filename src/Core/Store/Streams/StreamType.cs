@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using Failover.Core.Store.Records;
 
@@ -9,30 +10,35 @@ namespace Failover.Core.Store.Streams;
 /// </summary>
 internal sealed class StreamType(byte tag) : RecordType(tag, "stream", KeyEvents.Stream)
 {
+    public override IEnumerable<Bytes> ToJsonPieces(Value value)
+    {
+        var (records, buffer) = (new RecordSequence(value), new ArrayBufferWriter<byte>());
+        using var json = new Utf8JsonWriter(buffer);
+        var section = WriteHeader(json, records);
+        foreach (var record in Exported(records))
+        {
+            section = WriteRecord(json, record, section);
+            if (buffer.WrittenCount + json.BytesPending < PieceBytes)
+                continue;
+            json.Flush();
+            yield return new Bytes(buffer.WrittenMemory);
+            buffer.ResetWrittenCount();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.Flush();
+        yield return new Bytes(buffer.WrittenMemory);
+    }
+
     protected override IEnumerable<Bytes> Exported(RecordSequence records) =>
         records.Range(0, records.LowerBound([(byte)StreamSection.Owned]));
 
     protected override void Write(Utf8JsonWriter json, RecordSequence whole, IEnumerable<Bytes> part)
     {
-        var (header, section) = (new StreamView(whole).Header, StreamSection.Entries);
-        json.WriteStartObject();
-        json.WriteString("lastId", $"{header.LastId}");
-        json.WriteString("maxDeletedId", $"{header.MaxDeletedId}");
-        json.WriteNumber("entriesAdded", header.EntriesAdded);
-        json.WriteStartArray(NameOf(section));
-        foreach (var record in part.Where(record => record.Span[0] != (byte)StreamSection.Header))
-        {
-            if (record.Span[0] != (byte)section)
-            {
-                json.WriteEndArray();
-                json.WriteStartArray(NameOf(section = (StreamSection)record.Span[0]));
-            }
-
-            json.WriteStartObject();
-            WriteFields(json, StreamRecords.Read(record));
-            json.WriteEndObject();
-        }
-
+        var section = WriteHeader(json, whole);
+        foreach (var record in part)
+            section = WriteRecord(json, record, section);
         json.WriteEndArray();
         json.WriteEndObject();
     }
@@ -75,6 +81,36 @@ internal sealed class StreamType(byte tag) : RecordType(tag, "stream", KeyEvents
     }
 
     private static string NameOf(StreamSection section) => $"{section}".ToLowerInvariant();
+
+    /// <returns>The section whose array is open.</returns>
+    private static StreamSection WriteHeader(Utf8JsonWriter json, RecordSequence whole)
+    {
+        var header = new StreamView(whole).Header;
+        json.WriteStartObject();
+        json.WriteString("lastId", $"{header.LastId}");
+        json.WriteString("maxDeletedId", $"{header.MaxDeletedId}");
+        json.WriteNumber("entriesAdded", header.EntriesAdded);
+        json.WriteStartArray(NameOf(StreamSection.Entries));
+        return StreamSection.Entries;
+    }
+
+    /// <inheritdoc cref="WriteHeader"/>
+    private static StreamSection WriteRecord(Utf8JsonWriter json, Bytes record, StreamSection open)
+    {
+        var section = (StreamSection)record.Span[0];
+        if (section == StreamSection.Header)
+            return open;
+        if (section != open)
+        {
+            json.WriteEndArray();
+            json.WriteStartArray(NameOf(section));
+        }
+
+        json.WriteStartObject();
+        WriteFields(json, StreamRecords.Read(record));
+        json.WriteEndObject();
+        return section;
+    }
 
     private static void WriteFields(Utf8JsonWriter json, IStreamRecord record)
     {
