@@ -76,6 +76,8 @@ public sealed class MapLock : IAsyncDisposable
         return true;
     }
 
+    internal Task LoseAsync() => _lost.CancelAsync();
+
     /// <summary>Ends an acquisition that did not succeed. Its last write may have been applied nevertheless.</summary>
     internal void Abandon()
     {

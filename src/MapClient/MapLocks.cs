@@ -12,6 +12,9 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
 
     private readonly LockHolders _holders = new(map, time ?? TimeProvider.System);
 
+    /// <summary>Lets <c>Failover.Testing</c> find the holder of a lock.</summary>
+    internal Action<string, MapLock>? Acquired { get; init; }
+
     /// <summary>Waits until the lock is free, and takes it. Nobody queues: of several that wait any one may be next.</summary>
     /// <param name="name">All programs that use this name share the lock.</param>
     /// <param name="ttl">How long the lock outlives a holder that has died. At least 1 s, usually 10 s; a holder that lives renews it.</param>
@@ -34,11 +37,13 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
         CancellationToken cancellation = default
     ) => TakeAsync(name, ttl, waits: false, cancellation);
 
+    internal static string KeyOf(string name) => $"lock:{name}";
+
     private async Task<MapLock?> TakeAsync(string name, TimeSpan? ttl, bool waits, CancellationToken cancellation)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl ?? UsualTtl, ShortestTtl, nameof(ttl));
-        var wanted = new MapLock(map, _holders, $"lock:{name}", ttl ?? UsualTtl, time ?? TimeProvider.System);
+        var wanted = new MapLock(map, _holders, KeyOf(name), ttl ?? UsualTtl, time ?? TimeProvider.System);
         try
         {
             while (!await wanted.TryTakeAsync(cancellation).ConfigureAwait(false))
@@ -47,6 +52,7 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
                     return null;
                 await wanted.FreedAsync(cancellation).ConfigureAwait(false);
             }
+            Acquired?.Invoke(name, wanted);
             return wanted;
         }
         finally

@@ -39,6 +39,13 @@ public sealed class Passport : IExtension
     /// <summary>The protocol level that all members of the formation understand.</summary>
     public Level Level => _issue?.Guests.Level ?? Level.Unnamed;
 
+    /// <summary>While set, the node's connections drop all messages in both directions. <c>Failover.Testing</c> sets it.</summary>
+    internal bool IsIsolated
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public void Renew(ProcessId self, GuestList guests, Secrets secrets) => _issue = new Issue(self, guests, secrets);
 
     /// <summary>The message with its seal.</summary>

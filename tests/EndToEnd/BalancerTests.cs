@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using Failover.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Failover.Testing;
 
 namespace Failover.EndToEnd;
 

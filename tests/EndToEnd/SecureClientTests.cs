@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Failover.Client;
 using Failover.EndToEnd.Guide;
+using Failover.Testing;
 using StackExchange.Redis;
 
 namespace Failover.EndToEnd;

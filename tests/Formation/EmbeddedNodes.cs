@@ -1,3 +1,5 @@
+using Failover.Testing;
+
 namespace Failover.Formation;
 
 /// <summary>A program that embeds a node, as n0, n1 and n2. Each runs in a directory of its own, with its <c>node.conf</c>.</summary>

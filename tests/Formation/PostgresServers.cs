@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
+using Failover.Testing;
 using Npgsql;
 
 namespace Failover.Formation;

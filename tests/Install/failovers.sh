@@ -54,3 +54,38 @@ done
 dotnet ../client/bin/app/client.dll "$first" http://127.0.0.1:809{1,2,3}
 second=$(biller "$first")
 echo "billing moved from process $first to $second"
+kill -9 "${nodes[@]}" 2>/dev/null || true
+
+echo "== a primary actor beside a ClusterSingleton"
+cd ../shop
+nodes=()
+for n in 1 2 3; do
+    FAILOVER_N=$n bin/app/shop >"$n.log" 2>&1 &
+    nodes+=($!)
+done
+
+# Waits until node $1 gets confirmations from the actor $2 in a process other than $3, and prints the line that says so.
+confirmed() {
+    local line
+    for _ in {1..1200}; do
+        line=$(grep "^$2 is in process" "$1.log" | tail -n 1) || true
+        [[ -z $line || $line == *"process $3 "* ]] || { echo "$line" && return; }
+        sleep 0.1
+    done
+    fail "$2 does not answer node $1: $(tail -n 5 ./*.log)"
+}
+
+for n in 1 2 3; do
+    confirmed $n Payments none >/dev/null
+    host=$(confirmed $n Stock none | cut -d ' ' -f 5)
+done
+for n in 1 2 3; do
+    if [ "${nodes[n - 1]}" = "$host" ]; then victim=$n; else survivor=$n; fi
+done
+# One kill must hit both actors.
+[[ $(confirmed "$survivor" Payments none) == *"process $host "* ]] ||
+    ../failover switchover --to "node$victim" --endpoint http://127.0.0.1:8191
+sleep 5
+kill -9 "$host"
+confirmed "$survivor" Payments "$host"
+confirmed "$survivor" Stock "$host"

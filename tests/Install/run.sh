@@ -29,7 +29,7 @@ follow() {
 cd "$source"
 export NUGET_PACKAGES=$cache
 follow README.md 'dotnet (pack|tool install)'
-for page in service client akka-lease; do
+for page in service client akka-lease testing; do
     follow "docs/$page.md" 'dotnet pack'
     # Each page adds the same feed, and NuGet refuses a duplicate.
     dotnet nuget remove source failover
@@ -51,6 +51,27 @@ follow docs/client.md 'dotnet add package'
 follow docs/akka-lease.md 'dotnet add package'
 cp "$here/Program.cs" .
 dotnet build -v quiet -o bin/app -warnaserror -p:AnalysisMode=Recommended -p:NuGetAudit=false
+
+dotnet new worker -o "$home/worker" --no-restore
+cd "$home/worker"
+rm Worker.cs
+follow docs/service.md 'dotnet add package'
+cp "$source"/samples/worker/*.cs .
+dotnet new xunit -o "$home/worker-tests" --no-restore
+cd "$home/worker-tests"
+rm UnitTest1.cs
+follow docs/testing.md 'dotnet add package'
+dotnet add reference ../worker
+cp "$source"/samples/worker-tests/*.cs .
+dotnet test
+
+dotnet new worker -o "$home/shop" --no-restore
+cd "$home/shop"
+rm Worker.cs
+follow docs/service.md 'dotnet add package'
+dotnet add package Akka.Cluster.Hosting --version "$(sed -n 's/.*<AkkaVersion>\(.*\)<.*/\1/p' "$source/Directory.Packages.props")"
+cp "$source"/samples/shop/{*.cs,node.conf} .
+dotnet publish -v quiet -o bin/app --use-current-runtime -p:PublishReadyToRun=true
 dotnet build-server shutdown
 
 # The manual's ports are free in a network namespace.

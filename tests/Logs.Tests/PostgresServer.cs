@@ -1,4 +1,5 @@
 using System.Reflection;
+using Failover.Testing;
 using Npgsql;
 using Xunit.Sdk;
 

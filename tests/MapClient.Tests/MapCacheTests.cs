@@ -129,7 +129,7 @@ public sealed class MapCacheTests
 
         await _cache.SetAsync(key, [3]);
 
-        Assert.Equal("""{"Value":"Aw=="}""", $"{(await _map.GetAsync<object>($"shop:{key}"))!.Value}");
+        Assert.Equal("""{"value":"Aw=="}""", $"{(await _map.GetAsync<object>($"shop:{key}"))!.Value}");
     }
 
     [Fact]

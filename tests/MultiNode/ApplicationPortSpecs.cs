@@ -72,7 +72,7 @@ public sealed class ApplicationPortSpecs : IDisposable
     private static IEnumerable<int> PortsOf(WebApplication app) => app.Urls.Select(url => new Uri(url).Port).Order();
 
     private Task<RunningNode> Start(Action<WebApplicationBuilder> configure, params string[] settings) =>
-        RunningNode.StartAlone(
+        SingleNode.Start(
             "app1",
             _data.FullName,
             program =>

@@ -13,10 +13,10 @@ public sealed class ClusterEntrySpecs
         foreach (var node in formation.Running.ToArray())
             await formation.Kill(node);
         formation.LoseDisk("monitor1");
-        formation.Plan = formation.Plan.With("akka.cluster.seed-node-timeout = 5 s") with
-        {
-            MoreSeeds = [$"akka.tcp://failover@127.0.0.1:{FreePort.Take()}"],
-        };
+        formation.Plan = formation.Plan.With(
+            "akka.cluster.seed-node-timeout = 5 s",
+            formation.SeedsWith($"akka.tcp://failover@127.0.0.1:{FreePort.Take()}")
+        );
 
         await formation.Start("monitor1");
         await formation.StartAll();
@@ -24,7 +24,7 @@ public sealed class ClusterEntrySpecs
 
         var first = Cluster.Get(formation["monitor1"].System).SelfMember;
         Assert.All(
-            formation.Plan.AppNames,
+            ["app1", "app2"],
             app => Assert.True(first.IsOlderThan(Cluster.Get(formation[app].System).SelfMember), $"{app} is older")
         );
     }

@@ -12,7 +12,7 @@ public sealed class DnsSpecs : IDisposable
     public async Task The_primary_is_found_by_its_name()
     {
         var dns = FreePort.Take();
-        var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.dns.port = {dns}");
+        var node = await SingleNode.Start("app1", _data, _ => { }, $"failover.dns.port = {dns}");
         await using var app = node.App;
         var client = new LookupClient(
             new LookupClientOptions(new IPEndPoint(IPAddress.Loopback, dns)) { UseCache = false }

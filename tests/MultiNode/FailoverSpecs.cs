@@ -39,8 +39,7 @@ public sealed class FailoverSpecs
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);
         Assert.Equal((new NodeId(primary), new NodeId(standby)), (failover.From, failover.To));
-        // Within one process not even a kill is sudden: the replica may still say that it ends.
-        Assert.Contains(failover.Reason, new[] { $"the process of {primary} is gone", $"{primary} gave up its role" });
+        Assert.Equal($"the process of {primary} is gone", failover.Reason);
         Assert.NotEmpty(failover.Evidence);
     }
 

@@ -1,59 +1,36 @@
-using System.Collections.Concurrent;
-using Akka.Actor;
 using Akka.Cluster;
 using Failover.Core.Store;
 using Failover.Core.Views;
-using Failover.Messages;
 using Failover.Node.Api;
 using Failover.Node.Routing;
 
 namespace Failover.MultiNode;
 
-/// <summary>Several whole nodes in this process, each with its own ports and its own directory on the disk.</summary>
+/// <summary>A <see cref="TestFormation"/> with access to the nodes' internals. Nodes that exit stay down, for the spec to inspect.</summary>
 internal sealed class Formation : IAsyncDisposable
 {
-    /// <summary>
-    /// Patient where patience costs a spec nothing: a machine that is busy with other things must not look like a
-    /// failure. A process that ends is noticed at once all the same, because its port refuses.
-    /// </summary>
-    public static readonly string[] Patient =
-    [
-        "failover.heartbeat.lease = 3 s",
-        "failover.heartbeat.misses = 30",
-        "failover.heartbeat.hung-after = 20 s",
-        "failover.replication.replica-timeout = 10 s",
-        "failover.replication.switchover-timeout = 20 s",
-        "akka.cluster.seed-node-timeout = 500 ms",
-        "akka.cluster.gossip-interval = 100 ms",
-        "akka.cluster.failure-detector.heartbeat-interval = 100 ms",
-        "akka.cluster.failure-detector.acceptable-heartbeat-pause = 2 s",
-        "akka.cluster.split-brain-resolver.stable-after = 500 ms",
-    ];
-
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("failover-").FullName;
-    private readonly Dictionary<string, (int Remoting, int Probe)> _ports;
-    private readonly ConcurrentDictionary<string, RunningNode> _running = new();
+    private readonly TestFormation _nodes;
 
-    private Formation(FormationPlan plan)
-    {
-        Plan = plan;
-        _ports = Names.ToDictionary(n => n, _ => (FreePort.Take(), FreePort.Take()));
-    }
+    private Formation(TestFormation nodes, FormationPlan plan) => (_nodes, Plan) = (nodes, plan);
 
     public static PartitionId P0 { get; } = new(0);
 
-    /// <summary>What counts for the nodes that are started from now on.</summary>
-    public FormationPlan Plan { get; set; }
+    /// <summary>A change applies to the nodes that start afterwards.</summary>
+    public FormationPlan Plan
+    {
+        get;
+        set => (field, _nodes.Options) = (value, value.ToOptions());
+    }
 
-    public Journal Journal { get; } = new();
+    public Journal Journal => _nodes.Journal;
 
-    public IEnumerable<string> Names => Plan.MonitorNames.Concat(Plan.AppNames);
+    public IEnumerable<string> Names => _nodes.Nodes.Select(node => node.Name);
 
-    public IEnumerable<string> Running => _running.Keys;
+    public IEnumerable<string> Running => Names.Where(node => _nodes[node].IsRunning);
 
-    public RunningNode this[string node] => _running[node];
+    public RunningNode this[string node] => _nodes[node].Run;
 
     /// <summary>The newest committed state that a running node knows.</summary>
     public FormationState State => Journal.State ?? throw new InvalidOperationException($"no state yet\n{Journal}");
@@ -71,75 +48,47 @@ internal sealed class Formation : IAsyncDisposable
 
     public View ViewOf(PartitionId partition) => State.ViewOf(partition)!;
 
-    /// <summary>Starts all nodes of a new formation and waits until every data node is in sync.</summary>
-    /// <param name="atOnce">Otherwise the Monitor comes last, so that it need not found the formation without a slow node.</param>
+    /// <inheritdoc cref="TestFormation.Bootstrap"/>
     public static async Task<Formation> Found(FormationPlan? plan = null, bool atOnce = false)
     {
-        var formation = new Formation(plan ?? new FormationPlan());
-        try
-        {
-            if (!atOnce)
-                await formation.StartAll([.. formation.Plan.AppNames]).ConfigureAwait(false);
-            await formation.StartAll().ConfigureAwait(false);
-            await formation.UntilAllInSync().ConfigureAwait(false);
-            return formation;
-        }
-        catch
-        {
-            await formation.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        plan ??= new FormationPlan();
+        var nodes = new TestFormation(plan.ToOptions()) { Supervises = false };
+        return new Formation(await nodes.Bootstrap(atOnce).ConfigureAwait(false), plan);
     }
 
-    /// <summary>Starts every node that does not run.</summary>
-    public Task StartAll() => StartAll(Names.Except(Running).ToArray());
+    /// <summary>Starts every node that is not running.</summary>
+    public Task StartAll() => Task.WhenAll(Names.Select(Start));
 
-    public Task Start(string node) => Add(StartProcess(node));
+    public Task Start(string node) => _nodes[node].StartAsync();
 
-    /// <summary>Starts a second process with the configuration of a node, but for its ports and its directory, which is empty.</summary>
-    public async Task<RunningNode> StartTwin(string node) =>
-        (await StartProcess(node, (FreePort.Take(), FreePort.Take()), $"twin-of-{node}").ConfigureAwait(false)).Host;
+    /// <summary>Starts a second node with the same name, other ports and an empty directory.</summary>
+    public Task<RunningNode> StartTwin(string node) =>
+        _nodes[node]
+            .Launch(
+                $"failover.data-dir = \"{_nodes[node].DataDirectory}-twin\"",
+                $"akka.remote.dot-netty.tcp.port = {FreePort.Take()}",
+                "failover.probe.port = 0",
+                "failover.http.port = 0"
+            );
 
-    /// <summary>Where a node's remoting listens.</summary>
-    public string AddressOf(string node) => $"{Plan.Scheme}://{ActorNames.System}@127.0.0.1:{_ports[node].Remoting}";
+    public string AddressOf(string node) => _nodes[node].Address;
 
-    /// <summary>The process ends from one moment to the next: nothing is handed over, nobody is told.</summary>
-    public async Task Kill(string node)
-    {
-        var host = Remove(node, "killed");
-        await host.System.Terminate().ConfigureAwait(false);
-        await host.App.DisposeAsync().ConfigureAwait(false);
-    }
+    /// <summary>The setting that gives a node one more seed than its formation's.</summary>
+    public string SeedsWith(string address) =>
+        $"akka.cluster.seed-nodes = [\"{string.Join("\", \"", Names.Select(AddressOf).Append(address))}\"]";
 
-    /// <summary>The disk of a node that does not run is lost.</summary>
-    public void LoseDisk(string node) => Directory.Delete(Path.Combine(_directory, node), recursive: true);
+    public Task Kill(string node) => _nodes[node].KillAsync();
 
-    public async Task Stop(string node)
-    {
-        var host = Remove(node, "stopped");
-        await host.App.StopAsync().ConfigureAwait(false);
-        await host.App.DisposeAsync().ConfigureAwait(false);
-    }
+    public Task Stop(string node) => _nodes[node].StopAsync();
 
-    /// <summary>Waits until the condition holds.</summary>
-    public Task Until(string what, Func<bool> holds) => Journal.Until(what, () => Task.FromResult(holds()));
+    /// <summary>Deletes the data directory of a node that is not running.</summary>
+    public void LoseDisk(string node) => Directory.Delete(_nodes[node].DataDirectory, recursive: true);
 
-    public Task Until(string what, Func<Task<bool>> holds) => Journal.Until(what, holds);
+    public Task Until(string what, Func<bool> holds) => _nodes.WaitUntilAsync(what, holds);
 
-    /// <summary>Waits until every running data node is in sync, in every partition, and all running nodes know it.</summary>
-    public Task UntilAllInSync()
-    {
-        var apps = Plan.AppNames.Where(_running.ContainsKey).Select(n => new NodeId(n)).ToArray();
-        return Until(
-            $"[{string.Join(", ", apps)}] are in sync",
-            () =>
-                Running.All(n =>
-                    Journal.StateAt(new(n)) is { } state
-                    && state.Version == State.Version
-                    && state.Views.Values.All(v => v.InSync.Select(r => r.Node).SequenceEqual(apps))
-                )
-        );
-    }
+    public Task Until(string what, Func<Task<bool>> holds) => _nodes.WaitUntilAsync(what, holds);
+
+    public Task UntilAllInSync() => _nodes.WaitUntilInSyncAsync();
 
     /// <summary>Waits until partition 0 has a primary in a later epoch than this.</summary>
     public Task UntilLedAfter(Epoch epoch) =>
@@ -231,58 +180,8 @@ internal sealed class Formation : IAsyncDisposable
                 .ConfigureAwait(false);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var node in Running.ToArray())
-            await Kill(node).ConfigureAwait(false);
-        Directory.Delete(_directory, recursive: true);
-    }
-
-    private Task StartAll(string[] nodes) => Task.WhenAll(nodes.Select(StartProcess).ToArray().Select(Add));
+    public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 
     private InvalidOperationException Refused(string what, Refusal? refusal) =>
         new($"{what} was refused: {refusal}\n{Journal}");
-
-    private Task<(string, RunningNode Host)> StartProcess(string node) => StartProcess(node, _ports[node], node);
-
-    private async Task<(string, RunningNode Host)> StartProcess(
-        string node,
-        (int Remoting, int Probe) ports,
-        string directory
-    )
-    {
-        var seeds = string.Join(", ", Names.Select(AddressOf).Concat(Plan.MoreSeeds).Select(seed => $"\"{seed}\""));
-        var role = Plan.AppNames.Contains(node) ? NodeInfo.DataRole : NodeInfo.MonitorRole;
-        string[] own =
-        [
-            $"failover.node = {node}",
-            $"failover.voters = [{string.Join(", ", Names)}]",
-            $"failover.data-dir = {Path.Combine(_directory, directory)}",
-            $"akka.remote.dot-netty.tcp.port = {ports.Remoting}",
-            $"failover.probe.port = {ports.Probe}",
-            $"akka.cluster.roles = [{role}]",
-            $"akka.cluster.seed-nodes = [{seeds}]",
-        ];
-        // Several nodes start at once: none may hold up another one's thread.
-        var host = await Task.Run(() => RunningNode.Start(Plan.Configure, [.. Patient, .. own, .. Plan.Settings]))
-            .ConfigureAwait(false);
-        return (node, host);
-    }
-
-    private async Task Add(Task<(string Name, RunningNode Host)> starting)
-    {
-        var (name, host) = await starting.ConfigureAwait(false);
-        var (node, journal) = (new NodeId(name), Journal);
-        host.System.ActorOf(Props.Create(() => new Witness(node, journal)), "witness");
-        journal.Note($"— {name} started");
-        _running[name] = host;
-    }
-
-    private RunningNode Remove(string node, string how)
-    {
-        Journal.Note($"— {node} is {how}");
-        _running.TryRemove(node, out var host);
-        Journal.Forget(new(node));
-        return host!;
-    }
 }

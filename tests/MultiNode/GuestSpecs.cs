@@ -9,11 +9,7 @@ public sealed class GuestSpecs
     {
         var data = Directory.CreateTempSubdirectory("failover-");
         var url = new Uri($"http://127.0.0.1:{FreePort.Take()}");
-        var host = await RunningNode.StartAlone(
-            "app1",
-            data.FullName,
-            program => program.WebHost.UseUrls(url.ToString())
-        );
+        var host = await SingleNode.Start("app1", data.FullName, program => program.WebHost.UseUrls(url.ToString()));
         await using (host.App)
         {
             using var client = new HttpClient();

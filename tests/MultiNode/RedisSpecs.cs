@@ -1,3 +1,6 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Akka.Actor;
 using Failover.Node.Redis;
@@ -13,7 +16,7 @@ public sealed class RedisSpecs : IDisposable
     public async Task A_node_that_has_had_no_client_answers_that_nobody_listens()
     {
         var patience = TimeSpan.FromSeconds(20);
-        var node = await RunningNode.StartAlone("app1", _data, _ => { }, $"failover.redis.port = {FreePort.Take()}");
+        var node = await SingleNode.Start("app1", _data, _ => { }, $"failover.redis.port = {FreePort.Take()}");
         await using var app = node.App;
 
         var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(patience);
@@ -21,6 +24,47 @@ public sealed class RedisSpecs : IDisposable
 
         Assert.Equal("*0\r\n", Encoding.ASCII.GetString(answer));
         await app.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("localhost")]
+    [InlineData("127.0.0.1")]
+    public async Task With_TLS_a_Sentinel_names_the_primary_as_its_certificate_does(string certified)
+    {
+        using var certificates = new TestCertificates();
+        var (redis, remoting) = (FreePort.Take(), FreePort.Take());
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions
+            {
+                DataNodes = 1,
+                Settings =
+                [
+                    $"failover.http.certificate.path = \"{certificates.Pem(Path.Combine(_data, "node.pem"), certified)}\"",
+                    $"failover.redis.port = {redis}",
+                    "failover.redis.tls = on",
+                    "akka.remote.dot-netty.tcp.public-hostname = localhost",
+                    $"akka.remote.dot-netty.tcp.port = {remoting}",
+                    $"akka.cluster.seed-nodes = [\"akka.tcp://failover@localhost:{remoting}\"]",
+                ],
+            }
+        );
+        await formation.WaitForPrimaryAsync();
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.ImportFromPemFile(certificates.AuthorityFile);
+        using var client = new TcpClient("127.0.0.1", redis);
+        await using var tls = new SslStream(client.GetStream());
+        await tls.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions { TargetHost = certified, CertificateChainPolicy = policy }
+        );
+
+        await tls.WriteAsync("SENTINEL get-master-addr-by-name data\r\nQUIT\r\n"u8.ToArray());
+
+        using var replies = new StreamReader(tls);
+        Assert.StartsWith($"*2\r\n$9\r\n{certified}\r\n", await replies.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_data, recursive: true);

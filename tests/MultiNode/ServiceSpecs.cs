@@ -68,7 +68,7 @@ public sealed class ServiceSpecs
         data.Delete(recursive: true);
 
         Task<RunningNode> Start(string site, int http, int other) =>
-            RunningNode.StartAlone(
+            SingleNode.Start(
                 site,
                 Path.Combine(data.FullName, site),
                 program =>

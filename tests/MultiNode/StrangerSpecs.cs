@@ -9,14 +9,13 @@ public sealed class StrangerSpecs
     public async Task Two_formations_whose_nodes_have_the_same_names_refuse_each_other_and_keep_their_data()
     {
         await using var first = await Formation.Found();
-        var knowsTheFirst = new FormationPlan { MoreSeeds = [first.AddressOf("app1")] };
         await first.Put("app1", "whose", "1");
 
         // As it was founded before somebody copied the line: a new one would rather wait for its names.
         await using var second = await Formation.Found();
         await second.Put("app1", "whose", "2");
         await second.Stop("app2");
-        second.Plan = knowsTheFirst;
+        second.Plan = second.Plan.With(second.SeedsWith(first.AddressOf("app1")));
         await second.Start("app2");
         await second.UntilAllInSync();
 

@@ -1,5 +1,6 @@
 using Failover.Bench.SideBySide.Contestants.Etcdserverpb;
 using Failover.Formation;
+using Failover.Testing;
 using Google.Protobuf;
 using Grpc.Net.Client;
 

@@ -1,4 +1,5 @@
 using Failover.Formation;
+using Failover.Testing;
 
 namespace Failover.Bench.SideBySide.Contestants;
 

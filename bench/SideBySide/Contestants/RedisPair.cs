@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Failover.Formation;
+using Failover.Testing;
 
 namespace Failover.Bench.SideBySide.Contestants;
 

@@ -52,7 +52,7 @@ internal sealed class ProbeConnection
     /// <returns>False if the frame was not sent, as one that is longer than the peer would read.</returns>
     public bool TrySend(byte[] frame)
     {
-        if (frame.Length - ProbeCodec.HeaderBytes > ProbeCodec.MaxFrameBytes)
+        if (frame.Length - ProbeCodec.HeaderBytes > ProbeCodec.MaxFrameBytes || _passport.IsIsolated)
             return false;
         lock (_writing)
         {
@@ -157,7 +157,7 @@ internal sealed class ProbeConnection
                 throw new InvalidDataException("the heartbeat is not signed with failover.secret");
             var frame = ProbeCodec.Decode(body, _received);
             _received.Advance(frame);
-            if (frame is not RegisterEnvelope || ProbeCodec.IsHeard(body, _passport))
+            if (!_passport.IsIsolated && (frame is not RegisterEnvelope || ProbeCodec.IsHeard(body, _passport)))
                 _receiver.Tell(ToInput(frame), ActorRefs.NoSender);
             told = end;
         }

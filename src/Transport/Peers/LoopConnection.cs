@@ -130,7 +130,7 @@ internal sealed class LoopConnection : AssociationHandle
 
     private void Append(ReadOnlySpan<byte> message, int mark)
     {
-        if (_isClosed)
+        if (_isClosed || _lines.IsIsolated)
             return;
         if (!_toSend.TryAdd(message.Length | mark, message))
             Dropped?.Invoke();
@@ -264,9 +264,7 @@ internal sealed class LoopConnection : AssociationHandle
 
             at += Prefix;
             HasReceived = true;
-            if (kind == FrameKind.Akka)
-                _listener!.Notify(new InboundPayload(ByteString.CopyFrom(_received, at, length)));
-            else if (!_lines.TryTake(kind, _received.AsSpan(at, length), this))
+            if (!_lines.IsIsolated && !TryDeliver(kind, _received.AsSpan(at, length)))
                 return false;
             at += length;
         }
@@ -280,6 +278,14 @@ internal sealed class LoopConnection : AssociationHandle
         var next = needed == _received.Length ? _received : new byte[needed];
         rest.CopyTo(next);
         (_received, _filled) = (next, rest.Length);
+        return true;
+    }
+
+    private bool TryDeliver(FrameKind kind, ReadOnlySpan<byte> message)
+    {
+        if (kind != FrameKind.Akka)
+            return _lines.TryTake(kind, message, this);
+        _listener!.Notify(new InboundPayload(ByteString.CopyFrom(message)));
         return true;
     }
 }

@@ -55,6 +55,9 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     /// <summary>Receives a forwarded request and its sender.</summary>
     public Action<Request, IActorRef> Asked { get; set; } = (_, _) => { };
 
+    /// <inheritdoc cref="Passport.IsIsolated"/>
+    public bool IsIsolated => _passport.IsIsolated;
+
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
     /// <summary>Names the actor that sends this node's forwarded requests and receives their answers.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Failover.EndToEnd.Guide;
+using Failover.Testing;
 
 namespace Failover.EndToEnd.Deployment;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Failover.Node.Tests.Redis;
+using Failover.Testing;
 
 namespace Failover.EndToEnd.Queues;
 
@@ -8,14 +9,14 @@ namespace Failover.EndToEnd.Queues;
 [Trait("Suite", "Full")]
 public sealed class ImportSourceTests
 {
-    [InstalledFact("redis-server", "/usr/bin/redis-server")]
-    public async Task A_cluster_is_imported_once_and_a_restricted_user_is_told_what_is_missing()
+    [RecentRedisFact]
+    public async Task A_cluster_is_imported_once_and_lost_TTLs_and_forbidden_keys_are_reported()
     {
         await using var formation = await LocalFormation.Start();
         var (port, bus) = (FreePort.Take(), FreePort.Take());
         using var process = Process.Start(
             new ProcessStartInfo(
-                "redis-server",
+                RecentRedisFactAttribute.Program,
                 $"--port {port} --bind 127.0.0.1 --save \"\" --cluster-enabled yes --cluster-port {bus} --cluster-announce-ip 127.0.0.1"
             )
             {
@@ -30,12 +31,14 @@ public sealed class ImportSourceTests
             redis.Ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             await Until("Cluster state changed: ok");
             redis.Ask("SET", "app:1", "v");
-            redis.Ask("SET", "other:1", "v");
+            redis.Ask("HSET", "other:1", "permanent", "v", "expiring", "v");
+            redis.Ask("HEXPIRE", "other:1", "600", "FIELDS", "1", "expiring");
             redis.Ask("ACL SETUSER reader on >pw ~* &* +@read +@connection +info".Split(' '));
             redis.Ask("ACL SETUSER app on >pw ~app:* &* +@all".Split(' '));
 
             var whole = await formation.Run("import", $"redis://localhost:{port}");
             Assert.Contains("imported 2 keys", whole.Succeeded().Output, StringComparison.Ordinal);
+            Assert.Contains("the fields of key \"other:1\" will not expire", whole.Error, StringComparison.Ordinal);
 
             var blind = await formation.Run("import", $"redis://reader:pw@127.0.0.1:{port}");
             Assert.Contains("+cluster|nodes", blind.Error, StringComparison.Ordinal);

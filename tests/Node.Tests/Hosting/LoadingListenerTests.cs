@@ -3,6 +3,7 @@ using Failover.Formation;
 using Failover.Node.Hosting;
 using Failover.Node.Tests.Configuration;
 using Failover.Storage;
+using Failover.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

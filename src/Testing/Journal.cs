@@ -4,32 +4,33 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Messages;
 
-namespace Failover.MultiNode;
+namespace Failover.Testing;
 
-/// <summary>All that the nodes of a formation let be seen, as it comes in. Any thread writes and reads.</summary>
+/// <summary>The events of a formation's nodes, in the order of their arrival. Thread-safe.</summary>
 internal sealed class Journal
 {
-    /// <summary>Far longer than anything takes, so that only a formation that is stuck runs into it.</summary>
+    /// <summary>Only a formation that is stuck takes this long.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly ConcurrentDictionary<NodeId, FormationState> _states = new();
     private readonly ConcurrentDictionary<(NodeId By, NodeId Of), VoterEffect.Observed> _observed = new();
     private readonly long _start = TimeProvider.System.GetTimestamp();
     private TaskCompletionSource _changed = NewSignal();
+    private string? _failure;
 
-    /// <summary>The newest state that <paramref name="node"/> has told since it started; null if it told none.</summary>
+    /// <summary>The newest state that <paramref name="node"/> has reported since it started, if any.</summary>
     public FormationState? StateAt(NodeId node) => _states.GetValueOrDefault(node);
 
-    /// <summary>The newest state that any running node has told.</summary>
+    /// <summary>The newest state that any running node has reported.</summary>
     public FormationState? State => _states.Values.MaxBy(s => s.Version);
 
-    /// <summary>A node's last news of another one, or of itself.</summary>
+    /// <summary>A node's latest observation of another node, or of itself.</summary>
     public VoterEffect.Observed? Observed(NodeId by, NodeId of) => _observed.GetValueOrDefault((by, of));
 
-    /// <summary>How many lines say this.</summary>
+    /// <summary>The number of lines that contain the text.</summary>
     public int Count(string text) => _lines.Count(l => l.Contains(text, StringComparison.Ordinal));
 
     public void Add(NodeId node, object what)
@@ -49,7 +50,9 @@ internal sealed class Journal
                 Note($"{node}: {happening.Kind}: {happening.Message}");
                 break;
             case LogEvent entry:
-                Note($"{node}: log: {entry.Message}");
+                // Warnings and errors arrive through the JournalLogger.
+                if (entry is Info)
+                    Note($"{node}: log: {entry.Message}");
                 return;
         }
 
@@ -59,7 +62,20 @@ internal sealed class Journal
     public void Note(string line) =>
         _lines.Enqueue($"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds:0.000} {line}");
 
-    /// <summary>The node's news are of a process that has ended.</summary>
+    /// <summary>Records a fault that would have ended a real process. The next wait throws it.</summary>
+    public void Fail(string reason)
+    {
+        Note($"— {reason}");
+        Interlocked.CompareExchange(ref _failure, reason, null);
+    }
+
+    public void ThrowIfFailed()
+    {
+        if (Interlocked.Exchange(ref _failure, null) is { } reason)
+            throw new InvalidOperationException($"{reason}\n{this}");
+    }
+
+    /// <summary>Discards the reports of a node that has ended.</summary>
     public void Forget(NodeId node)
     {
         _states.TryRemove(node, out _);
@@ -67,14 +83,15 @@ internal sealed class Journal
             _observed.TryRemove(key, out _);
     }
 
-    /// <summary>Waits until the condition holds: it is looked at again whenever a node lets something be seen.</summary>
-    /// <exception cref="TimeoutException">It never held; the message tells all that was seen.</exception>
-    public async Task Until(string what, Func<Task<bool>> holds)
+    /// <summary>Waits until the condition holds. It is checked after each event.</summary>
+    /// <exception cref="TimeoutException">The message includes the journal.</exception>
+    public async Task Until(string what, Func<Task<bool>> holds, TimeSpan? timeout = null)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(timeout ?? Patience);
         while (true)
         {
-            // Taken before the look, so that nothing happens unseen between the two.
+            ThrowIfFailed();
+            // Read before the check, so that no event is missed in between.
             var changed = Volatile.Read(ref _changed).Task;
             if (await holds().ConfigureAwait(false))
             {
@@ -82,10 +99,10 @@ internal sealed class Journal
                 return;
             }
 
-            // Akka's picture of the cluster may follow a moment after the last news: so it is looked at again without any, too.
+            // A condition may also depend on the application or on Akka.NET's cluster state, which raise no event.
             await Task.WhenAny(changed, Task.Delay(LookAgainAfter, limit.Token)).ConfigureAwait(false);
             if (limit.IsCancellationRequested)
-                throw new TimeoutException($"never came true: {what}\n{this}");
+                throw new TimeoutException($"timed out waiting until {what}\n{this}");
         }
     }
 

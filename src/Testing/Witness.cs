@@ -2,9 +2,9 @@ using Akka.Actor;
 using Akka.Event;
 using Failover.Messages;
 
-namespace Failover.MultiNode;
+namespace Failover.Testing;
 
-/// <summary>Sits on a node and writes into the journal what its actors say to each other.</summary>
+/// <summary>Copies a node's events to the journal.</summary>
 internal sealed class Witness : ReceiveActor
 {
     public Witness(NodeId node, Journal journal) => ReceiveAny(message => journal.Add(node, message));

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Failover.Formation;
+namespace Failover.Testing;
 
 /// <summary>Reserves loopback ports for servers that must be told one, and that keep it across restarts. Thread-safe.</summary>
 /// <remarks>
@@ -15,7 +15,7 @@ public static class FreePort
     private const int Count = 3_900;
     private const int ReservationOffset = 10_000;
 
-    private static readonly ConcurrentBag<Socket> Reservations = [];
+    private static readonly ConcurrentDictionary<int, Socket> Reservations = [];
 
     /// <exception cref="InvalidOperationException">Every port of the range is reserved or in use.</exception>
     public static int Take()
@@ -33,6 +33,12 @@ public static class FreePort
 
     public static int[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Take())];
 
+    internal static void Release(int port)
+    {
+        if (Reservations.TryRemove(port, out var reservation))
+            reservation.Dispose();
+    }
+
     private static bool TryReserve(int port)
     {
         var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -42,7 +48,7 @@ public static class FreePort
             // It does not listen: a child process that is being forked would keep a listener open for a moment.
             using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            Reservations.Add(reservation);
+            Reservations[port] = reservation;
             return true;
         }
         catch (SocketException)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Failover.Node.Tests;
+namespace Failover.Manual.Tests;
 
 public sealed partial class ManualTests
 {
