@@ -186,31 +186,26 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
 
     private ITimer ExpireAfter(string key, TimeSpan ttl)
     {
-        var (clock, longestTimer) = (time ?? TimeProvider.System, TimeSpan.FromDays(40));
+        var clock = time ?? TimeProvider.System;
+        var start = clock.GetTimestamp();
         ITimer? timer = null;
-        timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Arm();
-        return timer;
-
-        void Arm()
-        {
-            var next = ttl < longestTimer ? ttl : longestTimer;
-            ttl -= next;
-            timer!.Change(next, Timeout.InfiniteTimeSpan);
-        }
+        return timer = clock.CreateTimer(_ => OnTimer(), null, Capped(ttl), Timeout.InfiniteTimeSpan);
 
         void OnTimer()
         {
             lock (_gate)
             {
-                if (_entries.GetValueOrDefault(key)?.Expiry != timer)
+                if (timer is null || _entries.GetValueOrDefault(key)?.Expiry != timer)
                     return;
-                if (ttl > TimeSpan.Zero)
-                    Arm();
+                if (ttl - clock.GetElapsedTime(start) is var left && left > TimeSpan.Zero)
+                    timer.Change(Capped(left), Timeout.InfiniteTimeSpan);
                 else
                     Set(key, null);
             }
         }
+
+        // A timer waits at most 49 days.
+        static TimeSpan Capped(TimeSpan wait) => wait.TotalDays < 49 ? wait : TimeSpan.FromDays(49);
     }
 
     private void Set(string key, Stored? stored)

@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Failover.Messages;
 using Failover.Node;
 using Failover.Node.Api;
+using Failover.Node.Configuration;
 using Failover.Node.Hosting;
 using Failover.Node.Membership;
 using Microsoft.AspNetCore.Builder;
@@ -56,9 +57,7 @@ internal sealed class RunningNode(WebApplication app)
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.AddFailover(null, [.. Patient, .. settings]);
-        configure(builder);
-        if (builder.Services.Count(service => service.ServiceType == typeof(NodeHost)) > 1)
-            throw new InvalidOperationException("Configure must not call AddFailover: the test formation has done so.");
+        Configure(builder, configure);
         var app = builder.Build();
         try
         {
@@ -102,5 +101,21 @@ internal sealed class RunningNode(WebApplication app)
         }
 
         await app.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static void Configure(WebApplicationBuilder builder, Action<WebApplicationBuilder> configure)
+    {
+        const string AddedTwice = "Configure must not call AddFailover: the test formation has done so.";
+        try
+        {
+            configure(builder);
+        }
+        catch (SettingsException incomplete)
+        {
+            throw new InvalidOperationException(AddedTwice, incomplete);
+        }
+
+        if (builder.Services.Count(service => service.ServiceType == typeof(NodeHost)) > 1)
+            throw new InvalidOperationException(AddedTwice);
     }
 }

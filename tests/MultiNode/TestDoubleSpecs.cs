@@ -115,7 +115,7 @@ public sealed class TestDoubleSpecs
             }
             catch (Exception failed) when (failed is MapException or JsonException)
             {
-                results.Add($"{(failed as MapException)?.Reason}: {failed.Message}");
+                results.Add((failed as MapException)?.Reason ?? failed.Message);
             }
         }
 

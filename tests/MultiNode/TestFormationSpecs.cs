@@ -66,16 +66,17 @@ public sealed class TestFormationSpecs
     [Fact]
     public async Task A_named_lease_is_switched_over_alone()
     {
+        Assert.NotEqual(Formation.P0, Core.Store.HashSlot.OfLease("mail", 8));
         await using var formation = await TestFormation.StartAsync(
             new TestFormationOptions
             {
                 Settings = ["failover.partitions = 8"],
-                Configure = builder => builder.AddPrimaryService<Worker>("billing").Services.AddSingleton(_events),
+                Configure = builder => builder.AddPrimaryService<Worker>("mail").Services.AddSingleton(_events),
             }
         );
-        var (other, first) = (await formation.WaitForPrimaryAsync(), await formation.WaitForPrimaryAsync("billing"));
+        var (other, first) = (await formation.WaitForPrimaryAsync(), await formation.WaitForPrimaryAsync("mail"));
 
-        var second = await formation.SwitchOverAsync(lease: "billing");
+        var second = await formation.SwitchOverAsync(lease: "mail");
 
         Assert.NotSame(first, second);
         await formation.WaitUntilAsync("the service has moved", () => _events.LastOrDefault() == $"{second} starts");
