@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using Failover.Node.Metrics;
 using OpenTelemetry;
@@ -20,6 +22,7 @@ internal static partial class TraceExport
         var node = app.Services.GetRequiredService<NodeSettings>().Node;
         try
         {
+            SampleEarly();
             return Start(node);
         }
         catch (Exception invalid) when (invalid is ArgumentException or FormatException or InvalidOperationException)
@@ -41,6 +44,25 @@ internal static partial class TraceExport
     private static partial void LogInvalid(ILogger log, string error);
 
     private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 };
+
+    /// <summary>Gives requests the decision that the SDK would make. Any other or invalid sampler is left to the SDK alone.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void SampleEarly()
+    {
+        var argument = Environment.GetEnvironmentVariable("OTEL_TRACES_SAMPLER") switch
+        {
+            "always_off" or "parentbased_always_off" => "0",
+            "traceidratio" or "parentbased_traceidratio" => Environment.GetEnvironmentVariable(
+                "OTEL_TRACES_SAMPLER_ARG"
+            ),
+            _ => null,
+        };
+        if (!double.TryParse(argument, CultureInfo.InvariantCulture, out var ratio) || ratio is not (>= 0 and < 1))
+            return;
+        var sampler = new TraceIdRatioBasedSampler(ratio);
+        RequestTrace.SamplesRoot = trace =>
+            sampler.ShouldSample(new(default, trace, "", ActivityKind.Client)).Decision != SamplingDecision.Drop;
+    }
 
     /// <summary>Not inlined, so that a node without an endpoint does not load the exporter.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -10,19 +10,33 @@ internal sealed class RequestTrace
     /// <summary>A request retries for as long as its partition is down.</summary>
     private const int MostEvents = 16;
 
-    private readonly ActivityContext _parent = Activity.Current?.Context ?? default;
+    private readonly ActivityContext _parent;
     private readonly DateTimeOffset _start = TimeProvider.System.GetUtcNow();
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly List<(DateTimeOffset At, NodeId Node)> _events = [];
     private int _attempts;
     private NodeId? _target;
 
-    private RequestTrace() { }
+    private RequestTrace(ActivityContext parent) => _parent = parent;
+
+    /// <summary>The sampler's decision on a new trace. Only the node programs can tell it, because they own their sampler.</summary>
+    public static Func<ActivityTraceId, bool>? SamplesRoot { get; set; }
 
     private DateTimeOffset Now => _start + Stopwatch.GetElapsedTime(_startedAt);
 
-    /// <returns>Null while nothing listens, so an untraced request allocates nothing.</returns>
-    public static RequestTrace? Begin() => NodeTraces.Source.HasListeners() ? new() : null;
+    /// <returns>Null unless the request may be sampled. Recording takes another thread, and costs a third of a <c>GET</c>.</returns>
+    public static RequestTrace? Begin()
+    {
+        if (!NodeTraces.Source.HasListeners())
+            return null;
+        // A parent without a source is ASP.NET Core's own, which no sampler has seen.
+        if (Activity.Current is { } parent)
+            return parent.Recorded || parent.Source.Name is "" ? new(parent.Context) : null;
+        if (SamplesRoot is not { } samples)
+            return new(default);
+        var trace = ActivityTraceId.CreateRandom();
+        return samples(trace) ? new(new ActivityContext(trace, spanId: default, ActivityTraceFlags.Recorded)) : null;
+    }
 
     public void Attempt(NodeId node)
     {
