@@ -24,7 +24,7 @@ public sealed class ArchitectureTests
     /// <param name="layers">The lowest first. Folders of one layer do not use each other.</param>
     [Theory]
     [InlineData("Storage", "Disk", "Legacy")]
-    [InlineData("Transport", "Loop Tls", "Peers Clients")]
+    [InlineData("Transport", "Loop", "Sockets", "Tls", "Peers Clients")]
     [InlineData(
         "Redis",
         "Protocol",

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Kestrel's connections; those of Redis' clients without TLS are on the thread of the replicas. From the node's own ports no more are taken than <see cref="ConnectionLimit"/> lets in, and a few that are
+/// Kestrel's connections; those of Redis' clients are on the thread of the replicas. From the node's own ports no more are taken than <see cref="ConnectionLimit"/> lets in, and a few that are
 /// told so: all others wait in the kernel, where they cost the process no file.
 /// </summary>
 internal sealed class BoundedTransport(

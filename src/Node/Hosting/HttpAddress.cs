@@ -5,6 +5,8 @@ using System.Text;
 using Failover.Node.Http;
 using Failover.Node.Redis;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
@@ -123,7 +125,7 @@ internal sealed class HttpAddress
                 {
                     _listeningToRedis = listening;
                     if (_isRedisSecure)
-                        Secure(listening);
+                        listening.Use(SecureOnLoop);
                     listening.Use(_redisClients.Guard);
                     // Made with the first connection: the server itself is a part of what it needs.
                     listening.Run(client =>
@@ -175,8 +177,8 @@ internal sealed class HttpAddress
             server.ListenAnyIP(url.Port, Configure);
     }
 
-    /// <summary>Whether clients are connected on the thread that carries their requests out. With TLS they would hold it up.</summary>
-    public bool IsOnLoop(EndPoint endpoint) => !_isRedisSecure && endpoint == _listeningToRedis?.EndPoint;
+    /// <summary>Whether clients are connected on the thread that carries their requests out.</summary>
+    public bool IsOnLoop(EndPoint endpoint) => endpoint == _listeningToRedis?.EndPoint;
 
     /// <returns>Null for a port that the program around the node has added.</returns>
     public ConnectionLimit? LimitOf(EndPoint endpoint) =>
@@ -191,6 +193,15 @@ internal sealed class HttpAddress
             $$"""{"title":"Service Unavailable","status":503,"detail":"too many clients are connected to {{settings.Node}}; try another node","reason":"too-many-connections"}""";
         return $"HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/problem+json\r\nContent-Length: {Encoding.UTF8.GetByteCount(body)}\r\nRetry-After: 1\r\nConnection: close\r\n\r\n{body}";
     }
+
+    private ConnectionDelegate SecureOnLoop(ConnectionDelegate next) =>
+        async client =>
+        {
+            var stopping = client.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+            var options = new SslServerAuthenticationOptions { ServerCertificateContext = Certificate!.Shown };
+            if (await ((LoopClient)client).TrySecure(options, stopping.ConnectionClosedRequested))
+                await next(client);
+        };
 
     /// <summary>Each connection is shown the certificate that the file has by then.</summary>
     private void Secure(ListenOptions listening) =>

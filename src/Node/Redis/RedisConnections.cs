@@ -73,7 +73,7 @@ internal sealed class RedisConnections
     /// <summary>Serves one client until it disconnects or the node stops.</summary>
     public async Task Serve(ConnectionContext context)
     {
-        var link = context as IClientLink ?? new PipeLink(context.Transport, Server.Loop);
+        var link = (IClientLink)context;
         var connection = new RedisConnection(Server, link, context.RemoteEndPoint, context.LocalEndPoint);
         var served = link.Run(connection);
         var stopping = context

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Failover.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
@@ -8,11 +9,14 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Failover.Transport.Clients;
 
 /// <summary>A client's socket that the event loop reads and writes directly.</summary>
-internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionContext, IClientLink
+internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionContext, IClientLink
 {
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
     [ThreadStatic]
     private static byte[]? _buffer;
 
+    private readonly Socket _socket = link.Socket;
     private readonly CancellationTokenSource _disposed = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IClientProtocol? _protocol;
@@ -23,18 +27,14 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
-    public override EndPoint? RemoteEndPoint { get; set; } = socket.RemoteEndPoint;
-    public override EndPoint? LocalEndPoint { get; set; } = socket.LocalEndPoint;
+    public override EndPoint? RemoteEndPoint { get; set; } = link.Socket.RemoteEndPoint;
+    public override EndPoint? LocalEndPoint { get; set; } = link.Socket.LocalEndPoint;
     public override CancellationToken ConnectionClosed => _disposed.Token;
 
     /// <summary>For middleware that refuses the connection instead of calling <see cref="Run"/>.</summary>
     public override IDuplexPipe Transport
     {
-        get =>
-            field ??= new Pipes(
-                PipeReader.Create(new NetworkStream(socket)),
-                PipeWriter.Create(new NetworkStream(socket))
-            );
+        get => field ??= PipesOf(link.Secured ?? Plain());
         set;
     }
 
@@ -46,35 +46,54 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
             if (field == value || _closed.Task.IsCompleted)
                 return;
             field = value;
-            loop.Unwatch(socket);
+            loop.Unwatch(_socket);
             if (value)
-                loop.Watch(socket, Receive);
+                loop.Watch(_socket, Receive);
             if (_isFull)
-                loop.WatchRoom(socket, OnWritable);
+                link.WatchRoom(OnWritable);
         }
     }
 
-    public bool IsEnding =>
-        _closed.Task.IsCompleted || (socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0);
+    public bool IsEnding => _closed.Task.IsCompleted || link.IsEnding;
+
+    /// <summary>Performs the TLS handshake on the thread pool. Call it before <see cref="Run"/>.</summary>
+    /// <returns>False if the client has failed it, left or taken too long.</returns>
+    public async Task<bool> TrySecure(SslServerAuthenticationOptions options, CancellationToken stopping)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        timeout.CancelAfter(HandshakeTimeout);
+        var handshake = Task.Run(
+            () => link.Secure(tls => tls.AuthenticateAsServerAsync(options, timeout.Token)),
+            CancellationToken.None
+        );
+        await handshake.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return handshake.IsCompletedSuccessfully;
+    }
 
     public Task Run(IClientProtocol protocol)
     {
-        (_protocol, socket.Blocking, socket.NoDelay) = (protocol, false, true);
-        loop.Post(() => IsReading = true);
+        (_protocol, _socket.NoDelay) = (protocol, true);
+        loop.Post(() =>
+        {
+            IsReading = true;
+            // The first request may have arrived with the end of the handshake.
+            if (link.HasBuffered && !_closed.Task.IsCompleted)
+                Receive();
+        });
         return _closed.Task;
     }
 
     public int Send(ReadOnlySpan<byte> bytes)
     {
-        var sent = socket.Send(bytes, SocketFlags.None, out var error);
+        var sent = link.Send(bytes, out var error);
         if (error is not (SocketError.Success or SocketError.WouldBlock))
         {
             Abort();
         }
-        else if (sent < bytes.Length)
+        else if (sent < bytes.Length || link.HasUnsent)
         {
             _isFull = true;
-            loop.WatchRoom(socket, OnWritable);
+            link.WatchRoom(OnWritable);
         }
 
         return sent;
@@ -84,7 +103,7 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
     {
         if (_closed.Task.IsCompleted)
             return;
-        loop.Unwatch(socket);
+        loop.Unwatch(_socket);
         _closed.SetResult();
     }
 
@@ -94,32 +113,44 @@ internal sealed class LoopClient(Socket socket, ActorLoop loop) : ConnectionCont
     {
         if (_protocol is not null)
             await Linger().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        socket.Dispose();
+        link.Dispose();
         await _disposed.CancelAsync();
         await base.DisposeAsync();
+    }
+
+    private static Pipes PipesOf(Stream stream) => new(PipeReader.Create(stream), PipeWriter.Create(stream));
+
+    private NetworkStream Plain()
+    {
+        _socket.Blocking = true; // NetworkStream requires it, even for asynchronous calls.
+        return new NetworkStream(_socket);
     }
 
     /// <summary>Closing with unread input resets the connection, and the client would lose its last replies.</summary>
     private async Task Linger()
     {
-        socket.Shutdown(SocketShutdown.Send);
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        await link.Drain(limit.Token);
+        _socket.Shutdown(SocketShutdown.Send);
         using var quiet = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
         var discarded = new byte[4096];
         do
         {
             quiet.CancelAfter(TimeSpan.FromMilliseconds(250));
-        } while (await socket.ReceiveAsync(discarded, quiet.Token) > 0);
+        } while (await _socket.ReceiveAsync(discarded, quiet.Token) > 0);
     }
 
     private void Receive()
     {
         var buffer = _buffer ??= new byte[64 * 1024];
-        var count = socket.Receive(buffer.AsSpan(), SocketFlags.None, out var error);
-        if (error == SocketError.Success)
-            _protocol?.Received(buffer.AsSpan(0, count));
-        else if (error != SocketError.WouldBlock)
-            _protocol?.Close();
+        do
+        {
+            var count = link.Receive(buffer, out var error);
+            if (error == SocketError.Success)
+                _protocol?.Received(buffer.AsSpan(0, count));
+            else if (error != SocketError.WouldBlock)
+                _protocol?.Close();
+        } while (link.HasBuffered && !_closed.Task.IsCompleted);
     }
 
     private void OnWritable()

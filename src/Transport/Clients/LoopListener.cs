@@ -39,7 +39,7 @@ internal sealed class LoopListener : IConnectionListener
         {
             try
             {
-                return new LoopClient(await _listener.AcceptAsync(cancellationToken), _loop);
+                return new LoopClient(new(await _listener.AcceptAsync(cancellationToken), _loop), _loop);
             }
             catch (Exception ended)
                 when (ended

@@ -12,7 +12,7 @@ namespace Failover.Transport.Peers;
 /// A connection of <see cref="LoopTransport"/>. Each message has a 4-byte little-endian length prefix, whose top two bits
 /// are the <see cref="FrameKind"/>.
 /// </summary>
-/// <remarks>Any thread may write. Everything else runs on the loop, except that TLS reads run on the thread pool.</remarks>
+/// <remarks>Any thread may write. Everything else runs on the loop.</remarks>
 internal sealed class LoopConnection : AssociationHandle
 {
     private const int Prefix = sizeof(int);
@@ -26,8 +26,7 @@ internal sealed class LoopConnection : AssociationHandle
         MemoryBudget.OfProcess[MemoryUse.Runtime] * 3 / 7
     );
 
-    private readonly Socket _socket;
-    private readonly Stream? _secured;
+    private readonly LoopSocket _link;
     private readonly ActorLoop _loop;
     private readonly int _maxMessageBytes;
     private readonly ReplicaChannel _lines;
@@ -36,19 +35,16 @@ internal sealed class LoopConnection : AssociationHandle
     private byte[] _received = new byte[BufferBytes];
     private int _filled;
     private readonly SendQueue _toSend = new(MaxBacklogBytes);
-    private bool _isWritingTls;
     private bool _willSend;
     private Action? _send;
     private volatile bool _isClosed;
 
-    /// <param name="secured">The TLS stream; null for plain TCP.</param>
     /// <param name="maxMessageBytes">The maximum message size. A larger message closes the connection.</param>
     /// <param name="onClose">Receives the TLS error, if there was one.</param>
     public LoopConnection(
         Address local,
         Address remote,
-        Socket socket,
-        Stream? secured,
+        LoopSocket link,
         ActorLoop loop,
         int maxMessageBytes,
         ReplicaChannel lines,
@@ -56,15 +52,8 @@ internal sealed class LoopConnection : AssociationHandle
     )
         : base(local, remote)
     {
-        (_socket, _secured, _loop, _maxMessageBytes, _lines, _onClose) = (
-            socket,
-            secured,
-            loop,
-            maxMessageBytes,
-            lines,
-            onClose
-        );
-        (_socket.Blocking, _socket.NoDelay) = (secured is not null, true);
+        (_link, _loop, _maxMessageBytes, _lines, _onClose) = (link, loop, maxMessageBytes, lines, onClose);
+        link.Socket.NoDelay = true;
         // Reading starts once Akka.Remote has registered its listener.
         ReadHandlerSource.Task.ContinueWith(
             ready => _loop.Post(() => Start(ready.Result)),
@@ -111,8 +100,8 @@ internal sealed class LoopConnection : AssociationHandle
             return;
         Send();
         _isClosed = true;
-        _loop.Unwatch(_socket);
-        _socket.Dispose();
+        _loop.Unwatch(_link.Socket);
+        _link.Dispose();
         _onClose(this, reason);
         _listener?.Notify(new Disassociated(DisassociateInfo.Unknown));
     }
@@ -121,11 +110,15 @@ internal sealed class LoopConnection : AssociationHandle
     {
         _listener = listener;
         if (_isClosed)
+        {
             _listener.Notify(new Disassociated(DisassociateInfo.Unknown));
-        else if (_secured is not null)
-            _ = Receive(_secured);
-        else
-            _loop.Watch(_socket, Receive);
+            return;
+        }
+
+        _loop.Watch(_link.Socket, Receive);
+        // The first messages may have arrived with the end of the handshake.
+        if (_link.HasBuffered)
+            Receive();
     }
 
     private void Append(ReadOnlySpan<byte> message, int mark)
@@ -143,88 +136,27 @@ internal sealed class LoopConnection : AssociationHandle
 
     private void Send()
     {
-        if (_secured is not null)
-        {
-            _ = Send(_secured);
-            return;
-        }
-
         _willSend = false;
         while (!_isClosed && _toSend.Peek() is { IsEmpty: false } bytes)
         {
-            var sent = _socket.Send(bytes.Span, SocketFlags.None, out var error);
+            var sent = _link.Send(bytes.Span, out var error);
             // After an error the bytes are discarded: the next read detects the closed connection.
             _toSend.Advance(error is SocketError.Success or SocketError.WouldBlock ? sent : bytes.Length);
-            if (error == SocketError.WouldBlock)
+            if (error == SocketError.WouldBlock || _link.HasUnsent)
             {
                 _willSend = true;
-                _loop.WatchRoom(_socket, Send);
+                _link.WatchRoom(_send ??= Send);
                 return;
             }
         }
-    }
-
-    /// <summary>One write is in flight at a time; later messages form the next batch.</summary>
-    private async Task Send(Stream secured)
-    {
-        if (_isWritingTls)
-            return;
-        _willSend = false;
-        if (_toSend.Peek() is not { IsEmpty: false } bytes)
-            return;
-        _isWritingTls = true;
-        try
-        {
-            await secured.WriteAsync(bytes).ConfigureAwait(false);
-        }
-        catch (Exception lost) when (lost is IOException or ObjectDisposedException)
-        {
-            // The reader detects the closed connection.
-        }
-
-        if (_loop.IsCurrent)
-            Sent();
-        else
-            _loop.Post(Sent);
-    }
-
-    private void Sent()
-    {
-        _isWritingTls = false;
-        _toSend.Advance(_toSend.Peek().Length);
-        if (!_isClosed)
-            Send();
-    }
-
-    private async Task Receive(Stream secured)
-    {
-        string? reason = null;
-        try
-        {
-            int count;
-            do
-            {
-                count = await secured.ReadAsync(_received.AsMemory(_filled)).ConfigureAwait(false);
-                _filled += count;
-            } while (count > 0 && TakeMessages());
-        }
-        catch (Exception lost) when (lost is IOException or ObjectDisposedException)
-        {
-            reason = (lost.InnerException as AuthenticationException)?.Message;
-        }
-
-        // With TLS 1.3 this is the only sign that the peer rejected our certificate.
-        if (!HasReceived && !_isClosed)
-            reason ??= "no reason was given. It may have rejected this node's certificate: check its log";
-        await secured.DisposeAsync().ConfigureAwait(false);
-        _loop.Post(() => Close(reason));
     }
 
     private void Receive()
     {
         try
         {
-            ReceiveSome();
+            do ReceiveSome();
+            while (!_isClosed && _link.HasBuffered);
         }
         catch (OutOfMemoryException)
         {
@@ -236,13 +168,18 @@ internal sealed class LoopConnection : AssociationHandle
 
     private void ReceiveSome()
     {
-        var count = _socket.Receive(_received.AsSpan(_filled), SocketFlags.None, out var error);
+        var count = _link.Receive(_received.AsMemory(_filled), out var error);
         if (error == SocketError.WouldBlock)
             return;
         _filled += count;
         if (count == 0 || error != SocketError.Success || !TakeMessages())
-            Close();
+            Close(_link.Secured is null ? null : TlsFailure());
     }
+
+    /// <summary>With TLS 1.3, an early close is the only sign that the peer has rejected our certificate.</summary>
+    private string? TlsFailure() =>
+        (_link.Failure?.InnerException as AuthenticationException)?.Message
+        ?? (HasReceived ? null : "no reason was given. It may have rejected this node's certificate: check its log");
 
     /// <returns>False on a malformed message.</returns>
     private bool TakeMessages()

@@ -113,16 +113,15 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
     {
         try
         {
-            Stream? secured = null;
+            var link = new LoopSocket(socket, _loop);
             if (_tls is not null)
             {
                 using var timeout = new CancellationTokenSource(_connectTimeout);
-                // The handshake takes milliseconds of CPU time, so it runs off the loop.
-                secured = await Task.Run(() => _tls.Admit(socket, timeout.Token), CancellationToken.None);
+                await Task.Run(() => _tls.Admit(link, timeout.Token), CancellationToken.None);
             }
 
             var remote = new Address(SchemeIdentifier, System.Name, from.Address.ToString(), from.Port);
-            listener.Notify(new InboundAssociation(Connect(socket, secured, remote, $"{from.Address}")));
+            listener.Notify(new InboundAssociation(Connect(link, remote, $"{from.Address}")));
         }
         catch (IOException refused)
         {
@@ -161,14 +160,14 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                     throw new SocketException(error);
             }
 
-            Stream? secured = null;
+            var link = new LoopSocket(socket, _loop);
             if (_tls is not null)
             {
                 using var timeout = new CancellationTokenSource(_connectTimeout);
-                secured = await _tls.Dial(socket, remote.Host, timeout.Token);
+                await _tls.Dial(link, remote.Host, timeout.Token);
             }
 
-            var connection = Connect(socket, secured, remote, peer);
+            var connection = Connect(link, remote, peer);
             // If Akka.Remote has timed out, the connection has no reader to detect its closing, and must not be used.
             _ = connection.ReadHandlerSource.Task.ContinueWith(
                 _ => _lines.Add(remote, connection),
@@ -187,13 +186,12 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         }
     }
 
-    private LoopConnection Connect(Socket socket, Stream? secured, Address remote, string peer)
+    private LoopConnection Connect(LoopSocket link, Address remote, string peer)
     {
         var connection = new LoopConnection(
             _local!,
             remote,
-            socket,
-            secured,
+            link,
             _loop,
             (int)MaximumPayloadBytes,
             _lines,

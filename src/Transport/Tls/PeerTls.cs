@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
@@ -44,7 +43,7 @@ internal sealed class PeerTls
     }
 
     /// <summary>Performs the client handshake.</summary>
-    public Task<Stream> Dial(Socket socket, string host, CancellationToken timeout) =>
+    public Task Dial(LoopSocket socket, string host, CancellationToken timeout) =>
         Secure(
             socket,
             _checksHost ? host : null,
@@ -63,7 +62,7 @@ internal sealed class PeerTls
         );
 
     /// <summary>Performs the server handshake.</summary>
-    public Task<Stream> Admit(Socket socket, CancellationToken timeout) =>
+    public Task Admit(LoopSocket socket, CancellationToken timeout) =>
         Secure(
             socket,
             host: null,
@@ -81,23 +80,20 @@ internal sealed class PeerTls
                 )
         );
 
-    private async Task<Stream> Secure(
-        Socket socket,
+    private async Task Secure(
+        LoopSocket socket,
         string? host,
         Func<SslStream, RemoteCertificateValidationCallback, Task> authenticate
     )
     {
         string? refusal = null;
-        socket.Blocking = true; // NetworkStream requires it, even for async I/O.
-        var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
-            await authenticate(stream, Accepts).ConfigureAwait(false);
-            return stream;
+            await socket.Secure(stream => authenticate(stream, Accepts)).ConfigureAwait(false);
         }
         catch (Exception failed)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            socket.Dispose();
             var reason = failed is OperationCanceledException ? "the TLS handshake timed out" : failed.Message;
             throw new IOException(refusal ?? reason, failed);
         }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Failover.Messages;
+using Failover.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Tls;
@@ -37,10 +38,21 @@ public sealed class ReconnectTests : IDisposable
     }
 
     [Fact]
-    public Task Peers_accept_each_other_after_a_reconnect()
+    public async Task Peers_accept_each_other_after_a_reconnect()
     {
+        using var loop = new ActorLoop("peers", failure => Assert.Fail($"{failure}"));
         var (client, server) = (Peer(), Peer());
-        return Reconnect(s => client.Dial(s, Host, _timeout.Token), s => server.Admit(s, _timeout.Token));
+        await Reconnect(
+            s => Handshake(s, link => client.Dial(link, Host, _timeout.Token)),
+            s => Handshake(s, link => server.Admit(link, _timeout.Token))
+        );
+
+        async Task<Stream> Handshake(Socket socket, Func<LoopSocket, Task> secure)
+        {
+            var link = new LoopSocket(socket, loop);
+            await secure(link);
+            return link.Secured!;
+        }
     }
 
     [Fact]
@@ -63,7 +75,8 @@ public sealed class ReconnectTests : IDisposable
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
             await socket.ConnectAsync(listener.LocalEndpoint);
-            var ends = await Task.WhenAll(dial(socket), admit(await listener.AcceptSocketAsync()));
+            using var accepted = await listener.AcceptSocketAsync();
+            var ends = await Task.WhenAll(dial(socket), admit(accepted));
             await using Stream client = ends[0],
                 server = ends[1];
 

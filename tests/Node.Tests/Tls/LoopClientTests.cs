@@ -1,0 +1,166 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Failover.Messages;
+
+namespace Failover.Node.Tests.Tls;
+
+/// <summary>A client with TLS, served on the event loop by a protocol that echoes its input.</summary>
+public sealed class LoopClientTests : IDisposable
+{
+    private readonly ConcurrentQueue<Exception> _failures = new();
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
+    private readonly TestCertificates _certificates = new();
+    private readonly TcpClient _client = new() { NoDelay = true, ReceiveBufferSize = 64 << 10 };
+    private readonly ActorLoop _loop;
+    private readonly LoopListener _listener;
+
+    public LoopClientTests()
+    {
+        _loop = new ActorLoop("clients", _failures.Enqueue);
+        _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), _loop);
+    }
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task A_client_that_reads_only_after_sending_everything_gets_every_byte(SslProtocols version)
+    {
+        var (tls, server) = await Connect(version);
+        var sent = RandomNumberGenerator.GetBytes(12 << 20);
+        var served = Serve(server);
+
+        var random = new Random(1);
+        for (int at = 0, length; at < sent.Length; at += length)
+        {
+            length = Math.Min(sent.Length - at, random.Next(1, 1 << random.Next(1, 19)));
+            await tls.WriteAsync(sent.AsMemory(at, length), _timeout.Token);
+        }
+
+        await tls.ShutdownAsync();
+
+        using var received = new MemoryStream();
+        await tls.CopyToAsync(received, _timeout.Token);
+        Assert.True(sent.AsSpan().SequenceEqual(received.ToArray()), $"{received.Length} bytes came back");
+        await served;
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_departure_is_seen_before_the_loop_reads_it(bool sendsCloseNotify)
+    {
+        var (tls, server) = await Connect();
+        await using var disposed = server;
+        Assert.False(server.IsEnding);
+
+        if (sendsCloseNotify)
+            await tls.ShutdownAsync();
+        _client.Client.Shutdown(SocketShutdown.Send);
+
+        while (!server.IsEnding)
+            await Task.Delay(1, _timeout.Token);
+    }
+
+    [Fact]
+    public async Task A_corrupt_record_closes_the_connection()
+    {
+        var (tls, server) = await Connect();
+        var served = Serve(server);
+        await tls.WriteAsync("ping"u8.ToArray());
+        await tls.ReadExactlyAsync(new byte[4], _timeout.Token);
+
+        _client.Client.Send([23, 3, 3, 0, 32, .. new byte[32]]);
+
+        await served.WaitAsync(_timeout.Token);
+    }
+
+    [Theory]
+    [InlineData("PING\r\n", false)]
+    [InlineData("", true)]
+    public async Task A_client_without_TLS_fails_the_handshake_and_a_silent_one_does_not_delay_a_stop(
+        string sent,
+        bool stops
+    )
+    {
+        await using var server = await Accept();
+        using var stopping = new CancellationTokenSource();
+        var handshake = server.TrySecure(ServerOptions(), stopping.Token);
+
+        _client.Client.Send(System.Text.Encoding.ASCII.GetBytes(sent));
+        if (stops)
+            await stopping.CancelAsync();
+
+        Assert.False(await handshake.WaitAsync(TimeSpan.FromSeconds(8)));
+    }
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        Assert.True(_listener.UnbindAsync().AsTask().IsCompleted);
+        _loop.Dispose();
+        _certificates.Dispose();
+        _timeout.Dispose();
+        Assert.Empty(_failures);
+    }
+
+    private static async Task Serve(LoopClient client)
+    {
+        await using (client)
+            await client.Run(new Echo(client));
+    }
+
+    private SslServerAuthenticationOptions ServerOptions() =>
+        new()
+        {
+            ServerCertificate = X509Certificate2.CreateFromPemFile(
+                _certificates.Pem($"{_certificates.Folder}/node.pem")
+            ),
+        };
+
+    private async Task<LoopClient> Accept()
+    {
+        await _client.ConnectAsync((IPEndPoint)_listener.EndPoint);
+        return (LoopClient)(await _listener.AcceptAsync(_timeout.Token))!;
+    }
+
+    private async Task<(SslStream Client, LoopClient Server)> Connect(SslProtocols version = SslProtocols.None)
+    {
+        var server = await Accept();
+        var handshake = server.TrySecure(ServerOptions(), _timeout.Token);
+        var options = CertificateCheck.Of(_certificates.AuthorityFile).ForClient();
+        (options.TargetHost, options.EnabledSslProtocols) = ("127.0.0.1", version);
+        var tls = new SslStream(_client.GetStream());
+        await tls.AuthenticateAsClientAsync(options, _timeout.Token);
+        Assert.True(await handshake);
+        return (tls, server);
+    }
+
+    private sealed class Echo(IClientLink link) : IClientProtocol
+    {
+        private readonly ArrayBufferWriter<byte> _received = new();
+        private int _sent;
+        private bool _hasEnded;
+
+        public void Received(ReadOnlySpan<byte> bytes)
+        {
+            _received.Write(bytes);
+            link.IsReading = !(_hasEnded = bytes.IsEmpty);
+            Writable();
+        }
+
+        public void Writable()
+        {
+            _sent += link.Send(_received.WrittenSpan[_sent..]);
+            if (_hasEnded && _sent == _received.WrittenCount)
+                link.Close();
+        }
+
+        public void Close() => link.Close();
+    }
+}
