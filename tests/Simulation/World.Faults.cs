@@ -257,7 +257,7 @@ internal sealed partial class World
 
     public void StartProcess(Machine machine)
     {
-        if (machine.Process is not null || machine.IsSwitchedOff || _lost.Contains(machine))
+        if (machine.Process is not null || machine.IsSwitchedOff || _lost.Contains(machine) || machine == _dead)
             return;
         machine.Run++;
         if (Scenario.IsUpgrade && !machine.IsOutsider && !machine.Joins && machine.Run > 1)
