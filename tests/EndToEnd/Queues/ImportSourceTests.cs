@@ -37,7 +37,7 @@ public sealed class ImportSourceTests
             redis.Ask("ACL SETUSER app on >pw ~app:* &* +@all".Split(' '));
 
             var whole = await formation.Run("import", $"redis://localhost:{port}");
-            Assert.Contains("imported 2 keys", whole.Succeeded().Output, StringComparison.Ordinal);
+            Assert.Contains("imported 2 keys", whole.Output, StringComparison.Ordinal);
             Assert.Contains("the fields of key \"other:1\" will not expire", whole.Error, StringComparison.Ordinal);
 
             var blind = await formation.Run("import", $"redis://reader:pw@127.0.0.1:{port}");
@@ -46,7 +46,7 @@ public sealed class ImportSourceTests
             var partial = await formation.Run("import", $"redis://app:pw@127.0.0.1:{port}");
             Assert.Contains("imported 1 key", partial.Output, StringComparison.Ordinal);
             Assert.Contains("skipped key \"other:1\"", partial.Error, StringComparison.Ordinal);
-            Assert.Equal((1, 1), (blind.ExitCode, partial.ExitCode));
+            Assert.Equal((1, 1, 1), (whole.ExitCode, blind.ExitCode, partial.ExitCode));
         }
         finally
         {
