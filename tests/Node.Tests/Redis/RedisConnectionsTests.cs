@@ -1,6 +1,9 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Failover.Messages;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
 using Microsoft.AspNetCore.Builder;
@@ -12,19 +15,18 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Failover.Node.Tests.Redis;
 
-/// <summary>The same on the thread of a loop, as without TLS.</summary>
-public sealed class RedisOnLoopTests() : RedisConnectionsTests(isOnLoop: true);
+public sealed class PlainRedisTests() : RedisConnectionsTests(hasTls: false);
 
-/// <summary>The same on the thread pool, as with TLS.</summary>
-public sealed class RedisOnPoolTests() : RedisConnectionsTests(isOnLoop: false);
+public sealed class TlsRedisTests() : RedisConnectionsTests(hasTls: true);
 
-/// <summary>What clients send and get, byte by byte, over real connections.</summary>
-public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDisposable
+/// <summary>The exact bytes that clients send and receive over real connections.</summary>
+public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly FakeLogCollector _log = new();
     private readonly TestServer _redis = new();
+    private readonly TestCertificates _certificates = new();
     private WebApplication _server = null!;
 
     private sealed class OnLoop(ActorLoop loop) : IConnectionListenerFactory
@@ -36,17 +38,16 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDi
     public void Dispose()
     {
         _redis.Dispose();
+        _certificates.Dispose();
         GC.SuppressFinalize(this);
     }
 
     public async Task InitializeAsync()
     {
-        var connections = _redis.Connections;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(new FakeLoggerProvider(_log)).SetMinimumLevel(LogLevel.Error);
-        builder.WebHost.ConfigureKestrel(s => s.Listen(IPAddress.Loopback, 0, on => on.Run(connections.Serve)));
-        if (isOnLoop)
-            builder.Services.AddSingleton<IConnectionListenerFactory>(new OnLoop(_redis.Loop));
+        builder.WebHost.ConfigureKestrel(s => s.Listen(IPAddress.Loopback, 0, on => on.Run(Serve)));
+        builder.Services.AddSingleton<IConnectionListenerFactory>(new OnLoop(_redis.Loop));
         _server = builder.Build();
         await _server.StartAsync();
     }
@@ -71,7 +72,7 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDi
     public async Task Answers_come_in_order_until_the_client_has_to_leave(string sent, string received)
     {
         using var client = await Connect(sent);
-        using var reader = new StreamReader(new NetworkStream(client));
+        using var reader = new StreamReader(client.Stream);
 
         var all = await reader.ReadToEndAsync().WaitAsync(Patience);
         Assert.Equal(received, all.Replace("\r\n", "~", StringComparison.Ordinal));
@@ -85,26 +86,26 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDi
         _redis.Node.Topology = Topologies.Of(["app1"], Topologies.All);
         _redis.Connections.Refresh();
         using var client = await Connect(sent);
-        using var reader = new StreamReader(new NetworkStream(client));
-        while (await reader.ReadLineAsync().WaitAsync(Patience) is not ("subscribe" or "psubscribe")) { }
-        while (await reader.ReadLineAsync().WaitAsync(Patience) != ":1") { }
+        using var reader = new StreamReader(client.Stream);
+        while (await NextLine(reader) is not ("subscribe" or "psubscribe")) { }
+        while (await NextLine(reader) != ":1") { }
 
         _redis.Node.Topology = Topologies.Of(["app2"], Topologies.All);
         _redis.Node.Raise(new NodeEvent("view", default, _redis.Node.Self, "app2 is primary"));
 
-        Assert.Equal(kind, await reader.ReadLineAsync().WaitAsync(Patience));
-        while (await reader.ReadLineAsync().WaitAsync(Patience) != channel) { }
-        await reader.ReadLineAsync().WaitAsync(Patience);
-        Assert.Equal("data 127.0.0.1 7001 127.0.0.1 7002", await reader.ReadLineAsync().WaitAsync(Patience));
+        Assert.Equal(kind, await NextLine(reader));
+        while (await NextLine(reader) != channel) { }
+        await NextLine(reader);
+        Assert.Equal("data 127.0.0.1 7001 127.0.0.1 7002", await NextLine(reader));
     }
 
     [Fact]
     public async Task A_client_that_says_nothing_does_not_hold_up_the_server_and_one_that_breaks_off_is_no_error()
     {
         using var silent = await Connect("PING~");
-        await silent.ReceiveAsync(new byte[7]);
+        await silent.Stream.ReadExactlyAsync(new byte[7]);
         using (var hasty = await Connect("PING~"))
-            hasty.Close(timeout: 0);
+            hasty.Socket.Close(timeout: 0);
 
         // It would wait for its connections until this is over.
         using var patience = new CancellationTokenSource(Patience);
@@ -122,21 +123,53 @@ public abstract class RedisConnectionsTests(bool isOnLoop) : IAsyncLifetime, IDi
         _redis.Node.Put("large", $"\"{value}\"");
         using var client = await Connect(string.Concat(Enumerable.Repeat("GET large~", answers)) + "QUIT~");
 
-        using var reader = new StreamReader(new NetworkStream(client));
+        using var reader = new StreamReader(client.Stream);
         for (var i = 0; i < answers; i++)
         {
-            Assert.Equal("$100000", await reader.ReadLineAsync().WaitAsync(Patience));
-            Assert.Equal(value, await reader.ReadLineAsync().WaitAsync(Patience));
+            Assert.Equal("$100000", await NextLine(reader));
+            Assert.Equal(value, await NextLine(reader));
         }
 
-        Assert.Equal("+OK", await reader.ReadLineAsync().WaitAsync(Patience));
+        Assert.Equal("+OK", await NextLine(reader));
     }
 
-    private async Task<Socket> Connect(string sent)
+    private static async Task<string> NextLine(StreamReader reader) =>
+        await reader.ReadLineAsync().WaitAsync(Patience) ?? throw new EndOfStreamException();
+
+    private async Task Serve(ConnectionContext client)
     {
-        var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(IPAddress.Loopback, new Uri(_server.Urls.Single()).Port);
-        await client.SendAsync(Encoding.UTF8.GetBytes(sent.Replace("~", "\r\n", StringComparison.Ordinal)));
-        return client;
+        if (hasTls)
+        {
+            var file = _certificates.Pem($"{_certificates.Folder}/{client.ConnectionId}.pem");
+            var options = new SslServerAuthenticationOptions
+            {
+                ServerCertificate = X509Certificate2.CreateFromPemFile(file),
+            };
+            Assert.True(await ((LoopClient)client).TrySecure(options, CancellationToken.None));
+        }
+
+        await _redis.Connections.Serve(client);
+    }
+
+    private async Task<Client> Connect(string sent)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, new Uri(_server.Urls.Single()).Port);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        if (hasTls)
+        {
+            var (tls, options) = (new SslStream(stream), CertificateCheck.Of(_certificates.AuthorityFile).ForClient());
+            options.TargetHost = "127.0.0.1";
+            await tls.AuthenticateAsClientAsync(options);
+            stream = tls;
+        }
+
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(sent.Replace("~", "\r\n", StringComparison.Ordinal)));
+        return new Client(socket, stream);
+    }
+
+    private sealed record Client(Socket Socket, Stream Stream) : IDisposable
+    {
+        public void Dispose() => Stream.Dispose();
     }
 }
