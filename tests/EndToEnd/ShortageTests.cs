@@ -14,6 +14,7 @@ public sealed class ShortageTests(UsualFormation usual)
     {
         var (formation, before) = await usual.Whole();
         var primary = formation.Node(before.Primary()!);
+        var logged = formation.LogOf(primary.Name).Length;
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
         await writer.More(20, Patience);
 
@@ -21,7 +22,10 @@ public sealed class ShortageTests(UsualFormation usual)
         {
             // Heartbeats, votes and the log go on for some time, and are asked for everything that they need.
             await writer.More(20, Patience);
-            (await formation.Run("switchover")).Succeeded();
+            var switchover = await formation.Run("switchover", "--to", before.InSync().Single(n => n != primary.Name));
+            // A throttled primary may already have handed over by itself.
+            if (script != Shortage.Processor || !switchover.Error.Contains("is already", StringComparison.Ordinal))
+                switchover.Succeeded();
             await writer.FirstAfter(before.Epoch(), Patience);
             await writer.More(20, Patience);
         }
@@ -33,6 +37,7 @@ public sealed class ShortageTests(UsualFormation usual)
             Patience
         );
         await writer.Stop();
+        Assert.DoesNotMatch("essential actor|stopped voting", formation.LogOf(primary.Name)[logged..]);
         Assert.Equal(0, writer.Failures);
         Assert.Empty(writer.MissingFrom(await formation.StateOf("app1")));
         Assert.Empty(writer.MissingFrom(await formation.StateOf("app2")));

@@ -14,6 +14,9 @@ public static class ClusterDocument
     public static string[] InSync(this JsonElement cluster, int partition = 0) =>
         Partition(cluster, partition) is { } p ? Strings(p.GetProperty("inSync")) : [];
 
+    public static bool NamesAsSlow(this JsonElement cluster, string node) =>
+        Strings(cluster.GetProperty("alarms")).Any(a => a.StartsWith($"{node} is slow: ", StringComparison.Ordinal));
+
     /// <summary>Whether the primary serves, as far as the node that was asked knows.</summary>
     public static bool Serves(this JsonElement cluster, int partition = 0) =>
         Partition(cluster, partition)?.GetProperty("serving").GetBoolean() ?? false;

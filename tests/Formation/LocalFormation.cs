@@ -165,8 +165,8 @@ public sealed class LocalFormation : IAsyncDisposable
         await StartNodes(stopped);
         return await Until(
             "monitor1",
-            c => c.AllAreMembers() && c.InSync().Length == 2 && c.Serves(),
-            "all nodes are there and in sync",
+            c => c.AllAreMembers() && c.InSync().Length == 2 && c.Serves() && !c.InSync().Any(n => c.NamesAsSlow(n)),
+            "all nodes are there and in sync, and none is slow",
             patience
         );
     }

@@ -10,10 +10,10 @@ namespace Failover.Formation;
 /// </remarks>
 public sealed class Shortage : IAsyncDisposable
 {
-    /// <summary>The process may open no further file, socket or pipe.</summary>
+    /// <summary>The process may open no further file, socket or pipe, even after it has closed one.</summary>
     public const string Files = """
         was=$(prlimit --pid $node --nofile --output SOFT --noheadings)
-        prlimit --pid $node --nofile=$(ls /proc/$node/fd | wc -l):
+        prlimit --pid $node --nofile=3:
         echo taken; read _
         prlimit --pid $node --nofile=$((was)):
         """;

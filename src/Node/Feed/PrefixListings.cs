@@ -74,8 +74,8 @@ internal sealed class PrefixListings(History history)
             return await Task.Factory.StartNew(
                 () => Scan(parts.ToDictionary(), requests.Filters),
                 default,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
+                TaskCreationOptions.HideScheduler,
+                new OwnThreadScheduler("failover-list")
             );
         }
         finally

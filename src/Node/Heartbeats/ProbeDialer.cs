@@ -34,6 +34,8 @@ internal sealed class ProbeDialer : IDisposable
     /// <summary>A node that was met through its other port, and cannot be reached here for so long, has a firewall in the way.</summary>
     private static readonly TimeSpan SuspiciousAfter = TimeSpan.FromSeconds(3);
 
+    private static readonly OwnThreadScheduler Threads = new("failover-probe", ThreadPriority.AboveNormal);
+
     private readonly NodeInfo _peer;
     private readonly IActorRef _receiver;
     private readonly ActorLoop _loop;
@@ -90,7 +92,7 @@ internal sealed class ProbeDialer : IDisposable
         _loop.Post(() => _connection?.Close());
     }
 
-    private void Dial() => HeartbeatThread.Start($"probe-{_peer.Node}", ConnectWithPatience);
+    private void Dial() => Threads.Run(ConnectWithPatience);
 
     private void ConnectWithPatience()
     {

@@ -15,14 +15,14 @@ namespace Failover.Node.Heartbeats;
 /// The host of this node's <see cref="Voter"/>: heartbeats, votes, proposals. It has a thread and connections of its own, so that
 /// load on the data path cannot starve it.
 /// </summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "PostStop disposes the writer.")]
 internal sealed class VoterActor : ReceiveActor, IVoterHost
 {
-    private const string FormationSave = "formation-save";
-
     private static readonly TimeSpan SaidAgainAfter = TimeSpan.FromMinutes(10);
 
     private readonly VoterSetup _setup;
     private readonly VoterStation _voter;
+    private readonly VoteWriter _writer;
     private readonly Dictionary<NodeId, ProbeDialer> _dialers = [];
     private readonly Dictionary<DeciderStation, IActorRef> _deciders = [];
     private readonly List<IActorRef> _observers = [];
@@ -31,8 +31,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     private readonly IActorRef _self = Context.Self;
     private readonly Passport _passport = Passport.Of(Context.System);
     private (RegisterMessage? Message, byte[] Frame) _encoded = (null, []);
-    private Thread? _saving;
-    private Thread? _savingFormation;
+    private bool _isSavingFormation;
     private ProbeGarbage? _garbage;
     private Instant _garbageSaidAt;
 
@@ -43,6 +42,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
             new Voter(setup.Options, setup.Board, setup.Memory.Votes, setup.Memory.Formation, setup.Clock.Now),
             this
         );
+        _writer = new VoteWriter(setup.Memory, _self);
 
         Receive<VoterInput>(_voter.Tell);
         Receive<RegisterEnvelope>(m => _voter.Tell(new VoterInput.Received(m.From, m.Message)));
@@ -60,8 +60,8 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 m.Node
             )
         );
-        Receive<HeartbeatThread.Done>(OnFormationSaved, done => done.Name == FormationSave);
-        Receive<HeartbeatThread.Done>(OnSaved);
+        Receive<VoteWriter.FormationWritten>(OnFormationSaved);
+        Receive<VoteWriter.VotesWritten>(OnSaved);
         Receive<Terminated>(m => Forget(m.ActorRef));
     }
 
@@ -71,7 +71,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
 
     TimeSpan? IVoterHost.SyncTime => _setup.Memory.SyncTime;
 
-    bool IVoterHost.IsSavingFormation => _savingFormation is not null;
+    bool IVoterHost.IsSavingFormation => _isSavingFormation;
 
     protected override void PreStart()
     {
@@ -86,9 +86,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         _setup.Loop.Alarm(null);
         foreach (var dialer in _dialers.Values)
             dialer.Dispose();
-        // A node that ends must not write behind its own back: the file may belong to the next process already.
-        _saving?.Join();
-        _savingFormation?.Join();
+        _writer.Dispose();
     }
 
     public void Tell(PartitionId partition, ReplicaInput input) => _setup.Replica(partition)?.Tell(input);
@@ -127,17 +125,14 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 Send(send.To, send.Message);
                 break;
             case VoterEffect.SaveVotes save:
-                _saving = HeartbeatThread.Start("votes-save", () => _setup.Memory.Save(save.State), _self);
+                _writer.Save(save.State);
                 break;
             case VoterEffect.StartReplica start:
                 _setup.PartitionHost.Tell(start);
                 break;
             case VoterEffect.SaveFormation save:
-                _savingFormation = HeartbeatThread.Start(
-                    FormationSave,
-                    () => _setup.Memory.Save(save.Formation),
-                    _self
-                );
+                _isSavingFormation = true;
+                _writer.Save(save.Formation);
                 break;
             case VoterEffect.StateLearned learned:
                 Context.System.EventStream.Publish(new StateLearned(learned.State));
@@ -212,17 +207,16 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         _log.Warning("closed a heartbeat connection: {0}", garbage.What);
     }
 
-    private void OnFormationSaved(HeartbeatThread.Done saved)
+    private void OnFormationSaved(VoteWriter.FormationWritten saved)
     {
         if (saved.Failure is { } failure)
             ExceptionDispatchInfo.Throw(failure);
-        _savingFormation = null;
+        _isSavingFormation = false;
         _voter.FormationSaved();
     }
 
-    private void OnSaved(HeartbeatThread.Done saved)
+    private void OnSaved(VoteWriter.VotesWritten saved)
     {
-        _saving = null;
         switch (saved.Failure)
         {
             case null:

@@ -5,7 +5,7 @@ namespace Failover.Node.Heartbeats;
 
 /// <summary>
 /// The memory of this node's voter: its votes, and which formation the node belongs to. Epochs and ballots of two
-/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time saves each of the two.
+/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time saves.
 /// </summary>
 internal sealed class VoterMemory
 {

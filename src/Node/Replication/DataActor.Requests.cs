@@ -178,8 +178,8 @@ internal sealed partial class DataActor
                 }
             },
             CancellationToken.None,
-            TaskContinuationOptions.LongRunning,
-            TaskScheduler.Default
+            TaskContinuationOptions.HideScheduler,
+            new OwnThreadScheduler("failover-slow")
         );
         if (isRead)
             _slowReads = task;

@@ -53,12 +53,7 @@ internal sealed class ServiceTerm
     public ServiceTerm(ServiceSetup setup, Epoch epoch)
     {
         (_setup, Epoch) = (setup, epoch);
-        new Thread(Watch)
-        {
-            Name = "failover-term",
-            IsBackground = true,
-            Priority = ThreadPriority.AboveNormal,
-        }.Start();
+        new OwnThreadScheduler("failover-term", ThreadPriority.AboveNormal).Run(Watch);
     }
 
     public Epoch Epoch { get; }

@@ -6,8 +6,15 @@ namespace Failover.Storage.Disk;
 internal class StorageException(string operation, string path, string reason, Exception? innerException = null)
     : IOException($"{operation} of {path} failed: {reason}", innerException)
 {
+    private const int SystemFileLimit = 23; // ENFILE
+    private const int ProcessFileLimit = 24; // EMFILE
+
+    /// <summary>Whether a file could not be opened for lack of a descriptor. Unlike a failed sync, this is safe to retry.</summary>
+    public bool IsOutOfDescriptors => (InnerException ?? this).HResult is SystemFileLimit or ProcessFileLimit;
+
+    /// <remarks>On Unix, .NET's own I/O errors also carry the number as their <see cref="Exception.HResult"/>.</remarks>
     public static StorageException FromErrno(string operation, string path, int errno) =>
-        new(operation, path, Marshal.GetPInvokeErrorMessage(errno));
+        new(operation, path, Marshal.GetPInvokeErrorMessage(errno)) { HResult = errno };
 
     /// <summary>Whether this is an I/O error from .NET that has not been wrapped yet.</summary>
     public static bool ShouldWrap(Exception e) =>

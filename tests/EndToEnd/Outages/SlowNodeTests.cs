@@ -23,9 +23,7 @@ public sealed class SlowNodeTests
         {
             await formation.Until(
                 Entry,
-                c =>
-                    !c.InSync().Contains(slow.Name)
-                    && AlarmsOf(c).Any(a => a.StartsWith($"{slow.Name} is slow: ", StringComparison.Ordinal)),
+                c => !c.InSync().Contains(slow.Name) && c.NamesAsSlow(slow.Name),
                 "the slow node is out of the in-sync set, with an alarm",
                 Patience
             );
@@ -51,7 +49,4 @@ public sealed class SlowNodeTests
             writer.MissingFrom(await formation.StateOf((await formation.ClusterFrom(Entry))!.Value.Primary()!))
         );
     }
-
-    private static IEnumerable<string> AlarmsOf(JsonElement cluster) =>
-        cluster.GetProperty("alarms").EnumerateArray().Select(alarm => $"{alarm}");
 }
