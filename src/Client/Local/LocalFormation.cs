@@ -7,7 +7,7 @@ namespace Failover.Client.Local;
 
 /// <summary>Starts, stops and kills the processes of one local formation, and keeps <c>formation.json</c> true.</summary>
 /// <param name="directory">Absolute.</param>
-internal sealed class LocalFormation(string directory)
+internal sealed class LocalFormation(string directory, TimeProvider? time = null)
 {
     public const string DefaultDirectory = ".failover";
 
@@ -23,6 +23,8 @@ internal sealed class LocalFormation(string directory)
 
     /// <summary>Each poll lists every replica, and would otherwise take the CPU time that the nodes need to start.</summary>
     private static readonly TimeSpan PollPausePerPartition = TimeSpan.FromMilliseconds(0.75);
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     public string Directory => directory;
 
@@ -202,6 +204,7 @@ internal sealed class LocalFormation(string directory)
     }
 
     /// <summary>Waits until these nodes answer and one of them tells what is wanted.</summary>
+    /// <remarks>The time limit restarts whenever a node reports progress in loading its data.</remarks>
     /// <returns>Its answer. When the time is up, a formation that at least accepts writes counts, too.</returns>
     /// <exception cref="CommandException">A node died, or the time was up; the message says which and why.</exception>
     public async Task<ClusterDocument> WaitAsync(
@@ -211,7 +214,8 @@ internal sealed class LocalFormation(string directory)
         CancellationToken cancel
     )
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = _time.GetTimestamp();
+        HashSet<ProblemDocument> progress = [];
         var partitions = TryRead()?.Partitions ?? 0;
         var patience = StartPatience + (StartPatiencePerPartition * partitions);
         while (true)
@@ -231,12 +235,22 @@ internal sealed class LocalFormation(string directory)
             ];
             if (told.Length == nodes.Count && told.FirstOrDefault(isWanted) is { } wanted)
                 return wanted;
-            if (Stopwatch.GetElapsedTime(start) > patience)
+            ProblemDocument[] loading =
+            [
+                .. answers
+                    .Select(answer => answer is { Status: 503 } ? answer.Problem : null)
+                    .OfType<ProblemDocument>()
+                    .Where(problem => problem.Reason == "loading"),
+            ];
+            if (!progress.IsSupersetOf(loading))
+                start = _time.GetTimestamp();
+            progress.UnionWith(loading);
+            if (_time.GetElapsedTime(start) > patience)
                 return told.FirstOrDefault(cluster =>
                         cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
                     )
                     ?? throw new CommandException(
-                        $"not ready after {patience.TotalSeconds:0} s: {told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
+                        $"not ready after {patience.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
             await Task.Delay(PollEvery + (PollPausePerPartition * partitions), cancel);
         }

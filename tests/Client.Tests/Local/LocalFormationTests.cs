@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Failover.Client.Api;
 using Failover.Client.Local;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Client.Tests.Local;
 
@@ -170,6 +171,22 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_node_may_load_its_data_for_as_long_as_it_makes_progress()
+    {
+        var cluster = await WaitWhileLoadingAsync(10, 20, 30, 40, 50, 60, 70, 80, 90);
+
+        Assert.Equal("f", cluster.Formation);
+    }
+
+    [Fact]
+    public async Task A_node_whose_loading_has_stalled_is_reported_with_its_progress()
+    {
+        var failure = await Assert.ThrowsAsync<CommandException>(() => WaitWhileLoadingAsync(10, 20, 20, 20));
+
+        Assert.StartsWith("not ready after 30 s: loading, 20%; ", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Fresh_discards_what_was_left_and_nothing_else()
     {
         await UpAsync(Stubborn);
@@ -194,6 +211,21 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         );
         await File.WriteAllTextAsync(file, written);
         return formation;
+    }
+
+    /// <summary>The node reports each percentage 20 s after the previous one, and is then ready.</summary>
+    private async Task<ClusterDocument> WaitWhileLoadingAsync(params int[] percentages)
+    {
+        var (time, left) = (new FakeTimeProvider(), new Queue<int>(percentages));
+        await using var http = await FakeNode.StartAsync(_ =>
+        {
+            time.Advance(TimeSpan.FromSeconds(20));
+            return left.TryDequeue(out var done) ? FakeAnswer.Problem(503, $"loading, {done}%", "loading") : Cluster;
+        });
+        await UpAsync(Stubborn, http);
+        using var client = new FormationClient([http.Endpoint]);
+        var local = new LocalFormation(_local.Directory, time);
+        return await local.WaitAsync(client, [local.Read().Nodes[0]], _ => true, default);
     }
 
     private async Task AllEndAsync()
