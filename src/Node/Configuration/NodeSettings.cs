@@ -122,7 +122,11 @@ internal sealed record NodeSettings
                 Durable: failover.OneOf("replication.durability", "disk", "memory") == "disk",
                 MinInSync: failover.Int("replication.min-in-sync", 1, 9),
                 ReplicaTimeout: failover.Duration("replication.replica-timeout"),
-                SnapshotAfter: failover.Bytes("replication.snapshot-after", "64 KiB", "1 TiB"),
+                SnapshotAfter: new(
+                    failover.Text("replication.snapshot-after") == "auto"
+                        ? null
+                        : failover.Bytes("replication.snapshot-after", "64 KiB", "1 TiB")
+                ),
                 SwitchoverTimeout: failover.Duration("replication.switchover-timeout")
             ),
             AbsenceTimeout = failover.Duration("monitor.absence-timeout"),
@@ -299,7 +303,7 @@ internal sealed record NodeSettings
 // csharpier-ignore-start
 
 internal sealed record ReplicationSettings(
-    bool Durable, int MinInSync, TimeSpan ReplicaTimeout, long SnapshotAfter, TimeSpan SwitchoverTimeout);
+    bool Durable, int MinInSync, TimeSpan ReplicaTimeout, CheckpointPolicy SnapshotAfter, TimeSpan SwitchoverTimeout);
 
 /// <summary>The service whose primary this formation decides, by its clients' name for it.</summary>
 internal sealed record ServiceSettings(string Name, int Port);

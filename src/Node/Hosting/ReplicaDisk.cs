@@ -42,7 +42,10 @@ internal sealed partial class ReplicaDisk : IDisposable
         };
         try
         {
-            var options = new StorageOptions(LogBytes: 2 * settings.Replication.SnapshotAfter) { Loading = loading };
+            var options = new StorageOptions(LogBytes: settings.Replication.SnapshotAfter.PinnedLogBytes)
+            {
+                Loading = loading,
+            };
             _store = NodeStore.Open(disk.Root, options, callbacks);
         }
         catch (OutOfMemoryException)

@@ -29,10 +29,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private readonly IActorRef _self = Context.Self;
     private readonly WakeUp _wakeUp;
     private readonly PartitionFeed _feed;
-
-    /// <summary>How long the log was when the last snapshot could not be written.</summary>
-    private long _checkpointFailedAt;
-    private bool _isCheckpointDue;
+    private readonly Checkpoints? _checkpoints;
     private long _tokens;
 
     /// <param name="content">It is emptied: the actor's <see cref="Props"/> would keep the data of the start alive for ever.</param>
@@ -51,6 +48,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             setup.Clock.Now
         );
         _replica.Changes = this;
+        _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
         _waiting = new WaitQueues(() => Now);
         _sweep = new WakeUp(Context.System.Scheduler, setup.Clock, _self, new Sweep());
         _feed = setup.Feed.History.Attach(
@@ -76,8 +74,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
         Receive<Sweep>(OnSweep);
         Receive<ReplySent>(OnReplySent);
-        Receive<CheckpointDue>(_ => OnCheckpointDue());
-        Receive<CheckpointEnded>(OnCheckpointEnded);
+        Receive<CheckpointDue>(_ => _checkpoints?.Request());
+        Receive<Checkpoints.Ended>(OnCheckpointEnded);
         Receive<ListItems>(m =>
             Sender.Tell(PartitionListing.Of(_replica.Entries, Current().Time, _replica.LastApplied, m.Key))
         );
@@ -95,8 +93,6 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     );
 
     private sealed record ListItems(Bytes? Key);
-
-    private sealed record CheckpointEnded(Exception? Failure);
 
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
@@ -181,8 +177,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         if (input is ReplicaInput.Write)
             return;
         _store?.Commit(_replica.Commit);
-        if (_isCheckpointDue || _store?.LogBytesSinceSnapshot >= _checkpointFailedAt + CheckpointAfter)
-            TakeCheckpoint();
+        _checkpoints?.StartIfDue();
         _size.Set(_replica.Count, _replica.Size);
     }
 
@@ -342,45 +337,19 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             _context.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
     }
 
-    /// <summary>A start reads all of the log since the last snapshot, and a snapshot writes the whole map: the smaller it is, the sooner.</summary>
-    private long CheckpointAfter => Math.Clamp(_replica.Size / 2, _setup.SnapshotAfter / 4, _setup.SnapshotAfter);
-
-    private void OnCheckpointDue()
+    private void OnCheckpointEnded(Checkpoints.Ended ended)
     {
-        _isCheckpointDue = true;
-        TakeCheckpoint();
-    }
-
-    private void TakeCheckpoint()
-    {
-        if (_store is null || !_replica.Memory.TryStartCheckpoint())
-            return;
-        _store
-            .Checkpoint(_replica.TakeSnapshot())
-            .PipeTo(_self, success: _ => new CheckpointEnded(null), failure: e => new CheckpointEnded(e));
-    }
-
-    private void OnCheckpointEnded(CheckpointEnded ended)
-    {
-        _replica.Memory.OnCheckpointEnded();
-        (_checkpointFailedAt, _isCheckpointDue) = (0, false);
-        if (ended.Failure is not { } failure)
-            return;
-        // The log goes on without it, only longer: try again when it has grown by as much once more.
-        _checkpointFailedAt = _store!.LogBytesSinceSnapshot;
-        _log.Warning("failed to write a snapshot of partition {0}: {1}", _setup.Options.Partition, failure.Message);
+        _checkpoints!.OnEnded(ended);
+        if (ended.Failure is { } failure)
+            _log.Warning("failed to write a snapshot of partition {0}: {1}", _setup.Options.Partition, failure.Message);
     }
 }
-
-/// <inheritdoc cref="StorageCallbacks.CheckpointDue"/>
-internal sealed record CheckpointDue;
 
 /// <summary>The reader of the other site's log, or of this one for the other site; answered with an <see cref="Answer"/>.</summary>
 internal sealed record OtherSiteAsks(Func<RequestToken, ReplicaInput.BetweenSites> Make);
 
 /// <summary>The parts of the node that a replica's actor uses.</summary>
 /// <param name="Patience">How long one proposal may take.</param>
-/// <param name="SnapshotAfter">Bytes of log after which a snapshot is written, at the latest.</param>
 internal sealed record DataSetup(
     ReplicaOptions Options,
     PeerDirectory Directory,
@@ -389,7 +358,7 @@ internal sealed record DataSetup(
     IActorRef Voter,
     FailoverMetrics Metrics,
     TimeSpan Patience,
-    long SnapshotAfter,
+    CheckpointPolicy SnapshotAfter,
     TailFiles Tails
 )
 {

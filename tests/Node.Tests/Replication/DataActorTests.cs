@@ -66,7 +66,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
             _voter,
             new FailoverMetrics(_metrics),
             TimeSpan.FromSeconds(5),
-            1 << 20,
+            new CheckpointPolicy(1 << 20),
             new TailFiles("unused")
         )
         {

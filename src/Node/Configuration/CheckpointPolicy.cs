@@ -1,0 +1,18 @@
+namespace Failover.Node.Configuration;
+
+/// <summary>How much log a replica writes between snapshots (<c>failover.replication.snapshot-after</c>).</summary>
+/// <remarks>
+/// A restart replays the log since the last snapshot, and a snapshot rewrites all data. An interval in proportion to the data keeps both
+/// costs linear. With a fixed interval, the bytes written during a bulk load grow with the square of its size.
+/// </remarks>
+/// <param name="Limit">The longest interval; null for <c>auto</c>, which has none.</param>
+internal readonly record struct CheckpointPolicy(long? Limit)
+{
+    private const long AutoBytes = 64 << 20;
+
+    /// <summary>The log that any replica may pin, however little data it has.</summary>
+    public long PinnedLogBytes => 2 * (Limit ?? AutoBytes);
+
+    public long IntervalFor(long dataBytes) =>
+        Math.Clamp(dataBytes / 2, (Limit ?? AutoBytes) / 4, Limit ?? long.MaxValue);
+}

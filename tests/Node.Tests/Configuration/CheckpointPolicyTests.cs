@@ -1,0 +1,27 @@
+using Failover.Node.Configuration;
+
+namespace Failover.Node.Tests.Configuration;
+
+public sealed class CheckpointPolicyTests
+{
+    [Theory]
+    [InlineData(128)]
+    [InlineData(1_280)]
+    [InlineData(128_000)]
+    public void A_bulk_load_rewrites_its_data_a_bounded_number_of_times(long mebibytes)
+    {
+        var (policy, total, written) = (new CheckpointPolicy(null), mebibytes << 20, 0L);
+
+        for (var size = policy.IntervalFor(0); size < total; size += policy.IntervalFor(size))
+            written += size;
+
+        Assert.InRange(written, total, 4 * total);
+    }
+
+    [Theory]
+    [InlineData(0, 16)]
+    [InlineData(100, 50)]
+    [InlineData(1_280, 64)]
+    public void An_explicit_size_limits_the_interval(long dataMebibytes, long intervalMebibytes) =>
+        Assert.Equal(intervalMebibytes << 20, new CheckpointPolicy(64 << 20).IntervalFor(dataMebibytes << 20));
+}
