@@ -48,14 +48,25 @@ internal sealed partial class DirectoryWatch(
         catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
         {
             // That file alone may have fallen victim to somebody who tidies up.
-            _isGone =
-                !Directory.Exists(settings.DataDirectory)
-                || Directory.GetFileSystemEntries(settings.DataDirectory) is [];
+            _isGone = IsEmptyOrMissing(settings.DataDirectory);
             _problem = _isGone ? $"the data directory {settings.DataDirectory} is gone: stopping the node" : null;
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
             _problem = $"cannot open files in the data directory: {refused.Message}";
+        }
+    }
+
+    /// <summary>A single listing, because the directory may be deleted between two calls.</summary>
+    private static bool IsEmptyOrMissing(string directory)
+    {
+        try
+        {
+            return Directory.GetFileSystemEntries(directory) is [];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return true;
         }
     }
 
