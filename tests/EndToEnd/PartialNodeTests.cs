@@ -53,7 +53,8 @@ public sealed class PartialNodeTests
             var own = JsonSerializer.Deserialize<Dictionary<string, string>>(
                 await Get(formation.Node(Entry), $"state?replica={node.Name}")
             )!;
-            Assert.Contains($"db0:keys={own.Count},", redis.Ask("INFO", "keyspace"), StringComparison.Ordinal);
+            // As in Redis, an empty database has no line.
+            Assert.Matches(own.Count > 0 ? $"db0:keys={own.Count}," : @"# Keyspace\s*$", redis.Ask("INFO", "keyspace"));
             hosted.AddRange(own.Keys);
         }
         Assert.Equal(keys, hosted.Order());
