@@ -11,4 +11,8 @@ internal readonly record struct AckDelay(NodeId Follower, TimeSpan Mean);
 /// <summary>Why a node counts as slow.</summary>
 /// <param name="Evidence">The measurement that decided it. It stays the same while the node is slow.</param>
 /// <param name="IsOutlier">It is much slower than all its peers, so it pays to take it out of the write path.</param>
-internal sealed record Slowness(string Evidence, bool IsOutlier);
+internal sealed record Slowness(string Evidence, bool IsOutlier)
+{
+    /// <summary>The outlier's latest measurements are normal, but its probation has not ended.</summary>
+    public bool IsRecovering { get; init; }
+}

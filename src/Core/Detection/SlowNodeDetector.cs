@@ -76,8 +76,10 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
             return;
         foreach (var node in _outliers.Keys.Union(_slowDisks.Keys).Union(SlowNodes.Keys))
         {
-            var episode = Current(_outliers, node, now) ?? Current(_slowDisks, node, now);
-            SlowNodes = episode is null ? SlowNodes.Remove(node) : SlowNodes.SetItem(node, episode.Slowness);
+            var slowness = (Current(_outliers, node, now) ?? Current(_slowDisks, node, now))?.Slowness;
+            if (slowness is { IsOutlier: true } && !IsBehindPeers(node))
+                slowness = slowness with { IsRecovering = true };
+            SlowNodes = slowness is null ? SlowNodes.Remove(node) : SlowNodes.SetItem(node, slowness);
         }
     }
 
@@ -99,6 +101,9 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
             CultureInfo.InvariantCulture,
             $"{Math.Round(time.TotalMilliseconds, time < LatencyFloor ? 1 : 0)} ms"
         );
+
+    private bool IsBehindPeers(NodeId node) =>
+        _runs.Any(run => run.Key.Node == node && run.Key.Signal != Signal.AbsoluteSync && run.Value.Count > 1);
 
     private void CompareWithPeers(Signal signal, NodeId node, TimeSpan value, Instant now)
     {

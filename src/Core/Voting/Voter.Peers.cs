@@ -238,13 +238,18 @@ public sealed partial class Voter
 
     private void ReportSlowNodes()
     {
+        var before = _board.SlowNodes;
         if (_latency.Publish(_now) is not [_, ..] changed)
             return;
         TellReplicas(_ => Replication.ReplicaInput.Flush.Instance);
         foreach (var node in changed)
         {
-            var state = SlownessOf(node) is { } slowness ? $"slow: {slowness.Evidence}" : "no longer slow";
-            _effects.Add(new VoterEffect.Noted("heartbeat", $"{node} is {state}"));
+            if (SlownessOf(node)?.Evidence is var evidence && evidence != before.GetValueOrDefault(node)?.Evidence)
+            {
+                var state = evidence is null ? "no longer slow" : $"slow: {evidence}";
+                _effects.Add(new VoterEffect.Noted("heartbeat", $"{node} is {state}"));
+            }
+
             if (node == _options.Self)
                 Tell(_itself, new Assessment(Verdict.Alive, [], _now));
             else if (_peers.GetValueOrDefault(node) is { Told: not null } peer)

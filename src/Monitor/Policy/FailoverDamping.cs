@@ -6,11 +6,17 @@ namespace Failover.Monitor.Policy;
 /// <summary>Delays failovers of a partition whose primaries fail as soon as they are promoted, and reports flapping.</summary>
 internal sealed class FailoverDamping(PolicyContext context)
 {
+    /// <summary>Enough for several latency reports. The verdict on a node lags behind its recovery by up to two of them.</summary>
+    private static readonly TimeSpan MeasuredAfter = TimeSpan.FromSeconds(1.5);
+
     private readonly PolicyOptions _options = context.Options;
     private readonly Dictionary<PartitionId, Trails> _trails = [];
 
     /// <summary>Since when the primary of this epoch has been down without interruption.</summary>
     private readonly Dictionary<PartitionId, (Epoch Epoch, Instant At)> _downSince = [];
+
+    /// <summary>When each partition's primary last changed, if this instance observed that.</summary>
+    private readonly Dictionary<PartitionId, Instant> _promotedAt = [];
 
     /// <summary>The partitions whose alarm is active.</summary>
     private readonly HashSet<PartitionId> _flapping = [];
@@ -34,8 +40,14 @@ internal sealed class FailoverDamping(PolicyContext context)
             }
         }
 
-        if (before is not null)
-            AddFolded(before, state, now);
+        if (before is null)
+            return;
+        AddFolded(before, state, now);
+        foreach (var (partition, former) in before.Views)
+        {
+            if (state.ViewOf(partition)?.Primary.Node != former.Primary.Node)
+                _promotedAt[partition] = now;
+        }
     }
 
     public void OnPrimary(PartitionId partition, Epoch epoch, bool isDown, Instant now)
@@ -58,6 +70,10 @@ internal sealed class FailoverDamping(PolicyContext context)
     /// <summary>Until when an unhealthy primary keeps the role that a failover gave it; null if no failover did.</summary>
     public Instant? StaysUntil(PartitionId partition, View view) =>
         TrailsOf(partition).Moves is { At: { } at } trail && trail.Newest == view.Epoch ? at + trail.BackOff : null;
+
+    /// <summary>Until when a slow verdict on the primary may describe the time before its promotion.</summary>
+    public Instant? UnmeasuredUntil(PartitionId partition) =>
+        _promotedAt.TryGetValue(partition, out var at) ? at + MeasuredAfter : null;
 
     /// <summary>Why a failover was delayed, for the history; null if it was not.</summary>
     public string? WhyDelayed(PartitionId partition, View view) =>

@@ -29,9 +29,9 @@ public sealed partial class MonitorPolicy
             return;
         }
 
-        if (_options.Mandate != Mandate.Monitor || state.Paused || !MayMove(partition, view, now))
-            return;
         var (primary, isSlow) = (view.Primary.Node, ReportOf(partition, view.Primary) is { Trouble: null });
+        if (_options.Mandate != Mandate.Monitor || state.Paused || !MayMove(partition, view, isSlow, now))
+            return;
         var down = new Down(trouble, [], null, ProcessIsGone: true);
         ReplicaId[] candidates =
         [
@@ -70,20 +70,22 @@ public sealed partial class MonitorPolicy
     private string? TroubleOfPrimary(PartitionId partition, View view) =>
         ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
         && report.Epoch == view.Epoch
-            ? report.Trouble ?? _context.WhySlow(view.Primary.Node)
+            ? report.Trouble ?? (_context.IsRecovering(view.Primary.Node) ? null : _context.WhySlow(view.Primary.Node))
             : null;
 
     /// <summary>
     /// An unhealthy primary still serves, so waiting costs little, and checks that fail on one node after the other must not
     /// send the role round and round: it stays for a back-off where an automatic failover has put it.
     /// </summary>
-    private bool MayMove(PartitionId partition, View view, Instant now)
+    private bool MayMove(PartitionId partition, View view, bool isSlow, Instant now)
     {
         var until = now;
         if (_moves.TryGetValue(partition, out var asked) && asked.Epoch == view.Epoch)
             until = asked.Until;
         if (_damping.StaysUntil(partition, view) is { } stays && stays > until)
             until = stays;
+        if (isSlow && _damping.UnmeasuredUntil(partition) is { } measured && measured > until)
+            until = measured;
         if (now >= until)
             return true;
         _context.WakeAt(until);

@@ -37,6 +37,9 @@ internal sealed class PolicyContext(PolicyOptions options)
     public string? WhySlow(NodeId node) =>
         _nodes.GetValueOrDefault(node)?.Slowness is { IsOutlier: true } slowness ? slowness.Evidence : null;
 
+    /// <summary>Whether a slow node has caught up with its peers, and only waits for the end of its probation.</summary>
+    public bool IsRecovering(NodeId node) => _nodes.GetValueOrDefault(node)?.Slowness is { IsRecovering: true };
+
     public void Observe(PolicyInput.NodeObserved observed, Instant now)
     {
         // Observations are not repeated for every heartbeat, so a Monitor counts as seen until the next one about its node.

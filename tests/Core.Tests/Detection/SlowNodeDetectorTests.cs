@@ -117,6 +117,21 @@ public sealed class SlowNodeDetectorTests
     }
 
     [Fact]
+    public void An_outlier_is_recovering_from_its_first_normal_report_until_two_slow_ones_in_a_row()
+    {
+        Reports(2_000, Healthy, Healthy, Syncs(200));
+        Assert.False(_detector.SlowNodes[C].IsRecovering);
+
+        Reports(250, Healthy, Healthy, Healthy);
+        Assert.True(_detector.SlowNodes[C].IsRecovering);
+        Reports(250, Healthy, Healthy, Syncs(200));
+        Assert.True(_detector.SlowNodes[C].IsRecovering);
+
+        Reports(250, Healthy, Healthy, Syncs(200));
+        Assert.False(_detector.SlowNodes[C].IsRecovering);
+    }
+
+    [Fact]
     public void Pauses_are_measured_by_the_lateness_of_a_timer()
     {
         var meter = new PauseMeter(At(0));

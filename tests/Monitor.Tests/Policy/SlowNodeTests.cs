@@ -37,6 +37,30 @@ public sealed class SlowNodeTests : PolicyStories
     public void A_primary_that_is_no_slower_than_its_peers_stays() =>
         Assert.Empty(IsSlow(ReplicaA, ReplicaRole.Primary, isOutlier: false));
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_switchover_to_a_slow_node_is_undone_only_if_the_node_stays_slow(bool recovers)
+    {
+        var switchover = new Change.Promote(P0, new(1), ReplicaB, DecisionKind.Switchover, [], "asked for", []);
+        Learns(Next(_state, switchover));
+        Hears(Report(ReplicaA, ReplicaRole.Standby, epoch: 2));
+        var slow = new PolicyInput.NodeObserved(
+            B,
+            Report(ReplicaB, ReplicaRole.Primary, epoch: 2),
+            new Assessment(Verdict.Alive, [], Now)
+        )
+        {
+            Slowness = new(Evidence, IsOutlier: true),
+        };
+
+        Assert.Empty(Step(slow));
+        Assert.Equal(Now + Ms(1_500), NextDeadline);
+        Assert.Empty(Step(slow with { Slowness = slow.Slowness with { IsRecovering = recovers } }));
+
+        Assert.Equal(recovers ? 0 : 1, After(1_500).OfType<PolicyEffect.MoveAway>().Count());
+    }
+
     [Fact]
     public void A_slow_primary_stays_while_automatic_failover_is_paused()
     {
