@@ -10,6 +10,7 @@ internal abstract record FeedEvent
     /// <summary>On the way from a replica to the <see cref="Watcher"/>: the bookmarks that this event advances.</summary>
     public Mark[] Marks { get; init; } = [];
 
+    /// <summary>If it came from another node, its bytes are valid only until the next event is requested.</summary>
     /// <param name="Value">Null if the key does not exist.</param>
     public sealed record Change(Bytes Key, Value? Value, long Version = 0, bool Expired = false) : FeedEvent;
 

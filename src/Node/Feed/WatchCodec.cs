@@ -46,11 +46,9 @@ internal static class WatchCodec
         switch (next)
         {
             case FeedEvent.Change change:
-                buffer.Write((byte)Kind.Change);
-                buffer.Write(change.Key);
+                WriteBeforeValue(buffer, change);
                 buffer.Write(change.Value?.ToJson() ?? default);
-                buffer.Write(change.Version);
-                Write(buffer, change.Expired);
+                WriteAfterValue(buffer, change);
                 break;
             case FeedEvent.Unavailable fault:
                 buffer.Write((byte)Kind.Unavailable);
@@ -76,6 +74,28 @@ internal static class WatchCodec
                 );
                 break;
         }
+    }
+
+    /// <summary>The same encoding of a change, without rendering its value whole. Each piece is valid until the next is requested.</summary>
+    /// <remarks>The length precedes the value, which is therefore rendered twice. The pieces of the first pass are empty.</remarks>
+    public static IEnumerable<Bytes> InPieces(FeedEvent.Change change, Value value)
+    {
+        var length = 0L;
+        foreach (var piece in value.ToJsonPieces())
+        {
+            length += piece.Length;
+            yield return default;
+        }
+
+        var buffer = new PackedBuffer();
+        Write(buffer, change.Marks);
+        WriteBeforeValue(buffer, change);
+        buffer.Write(length);
+        yield return buffer.Take();
+        foreach (var piece in value.ToJsonPieces())
+            yield return piece;
+        WriteAfterValue(buffer, change);
+        yield return buffer.Take();
     }
 
     public static List<FeedEvent> DecodeEvents(Bytes encoded)
@@ -110,6 +130,18 @@ internal static class WatchCodec
             ),
             var kind => throw new InvalidDataException($"unknown watch event kind ({kind})"),
         };
+
+    private static void WriteBeforeValue(PackedBuffer buffer, FeedEvent.Change change)
+    {
+        buffer.Write((byte)Kind.Change);
+        buffer.Write(change.Key);
+    }
+
+    private static void WriteAfterValue(PackedBuffer buffer, FeedEvent.Change change)
+    {
+        buffer.Write(change.Version);
+        Write(buffer, change.Expired);
+    }
 
     private static void Write(PackedBuffer buffer, bool flag) => buffer.Write((byte)(flag ? 1 : 0));
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 
 namespace Failover.Node.Feed;
@@ -41,9 +42,15 @@ internal sealed class WatchServer : ReceiveActor
 
         private static readonly TimeSpan AbandonedAfter = TimeSpan.FromSeconds(70);
 
+        /// <summary>A reply is sent after this time even if it is empty, so that the peer keeps waiting for a very large value.</summary>
+        private static readonly TimeSpan RenderFor = TimeSpan.FromMilliseconds(100);
+
         private readonly WatchStream _stream;
         private readonly PackedBuffer _batch = new(maxRetainedBytes: 1024);
         private ReadOnlyMemory<byte> _unsent;
+
+        /// <summary>The rest of the batch's last event, if its value is large.</summary>
+        private IEnumerator<Bytes>? _pieces;
         private bool _hasEnded;
 
         public Session(WatchStream stream)
@@ -60,10 +67,10 @@ internal sealed class WatchServer : ReceiveActor
         private async Task Reply(WatchMessage request)
         {
             if (_unsent.IsEmpty && !_hasEnded)
-                _unsent = await NextBatch();
+                _unsent = _pieces is null ? await NextBatch() : NextPieces(_pieces);
             var part = _unsent[..Math.Min(PartBytes, _unsent.Length)];
             _unsent = _unsent[part.Length..];
-            var step = _unsent.IsEmpty ? WatchStep.Events : WatchStep.Part;
+            var step = _unsent.IsEmpty && _pieces is null ? WatchStep.Events : WatchStep.Part;
             Sender.Tell(new WatchMessage(request.Session, step, new Bytes(part)));
         }
 
@@ -75,9 +82,24 @@ internal sealed class WatchServer : ReceiveActor
             while (!_hasEnded && _batch.Length < PartBytes && _stream.Ready.IsCompleted)
             {
                 var next = await _stream.Take();
+                if (next is FeedEvent.Change { Value: { Collection.Size: > PartBytes } value } change)
+                    return NextPieces(WatchCodec.InPieces(change, value).GetEnumerator());
                 WatchCodec.Write(_batch, next);
                 _hasEnded = next is FeedEvent.Interrupted;
             }
+            return _batch.Take().Memory;
+        }
+
+        private ReadOnlyMemory<byte> NextPieces(IEnumerator<Bytes> pieces)
+        {
+            var (started, hasMore) = (Stopwatch.GetTimestamp(), true);
+            while (
+                _batch.Length < PartBytes / 2
+                && Stopwatch.GetElapsedTime(started) < RenderFor
+                && (hasMore = pieces.MoveNext())
+            )
+                _batch.Add(pieces.Current.Span);
+            _pieces = hasMore ? pieces : null;
             return _batch.Take().Memory;
         }
     }

@@ -208,6 +208,7 @@ internal sealed partial class NodeActors : IDisposable
             BeginRecovery = BeginRecovery,
             Local = _local,
             Memory = Memory,
+            DataDirectory = _settings.DataDirectory,
         };
 
     private SiteService StartSite(SiteSettings site)

@@ -78,7 +78,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
             {
                 if (next is not FeedEvent.Change change)
                     continue;
-                var json = change.Value?.ToJson();
+                var json = change.Value is { } value ? new Bytes(value.ToJson().Memory.ToArray()) : (Bytes?)null;
                 if (last != (change.Version, json))
                     yield return Entry<T>(key, json is { } text ? new StoredValue(text, change.Version) : null);
                 last = (change.Version, json);

@@ -33,6 +33,9 @@ internal sealed record NodeParts(
 
     public NodeMemory Memory { get; init; } = new(MemoryBudget.OfProcess);
 
+    /// <summary>Also holds temporary files.</summary>
+    public string DataDirectory { get; init; } = Path.GetTempPath();
+
     /// <summary>The state on disk when this process started. It may not have been committed.</summary>
     public FormationState? Remembered { get; init; }
 

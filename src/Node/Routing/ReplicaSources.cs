@@ -49,10 +49,8 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
         var (server, lost) = (parts.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
         var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / LongestHeartbeat);
         var opening = WatchCodec.Encode(request with { Heartbeat = heartbeat });
-        var (message, batch) = (
-            new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening),
-            new PackedBuffer(0)
-        );
+        var message = new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening);
+        using var batch = new IncomingBatch(parts.DataDirectory);
         try
         {
             while (
@@ -60,8 +58,17 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
             )
             {
                 message = new(message.Session, WatchStep.Next);
-                batch.Add(reply.Payload.Span);
-                foreach (var next in reply.Step == WatchStep.Events ? WatchCodec.DecodeEvents(batch.Take()) : [])
+                if (Receive(batch, reply, out var events) is { } failure)
+                {
+                    batch.Dispose();
+                    yield return new FeedEvent.Unavailable(
+                        $"cannot receive a large value from {node}: {failure.Message}"
+                    );
+                    await Task.Delay(LongestHeartbeat, cancel).ConfigureAwait(false);
+                    break;
+                }
+
+                foreach (var next in events)
                     yield return next is FeedEvent.Unavailable fault
                         ? new FeedEvent.Unavailable($"{node}: {fault.Detail}")
                         : next;
@@ -71,6 +78,23 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
         finally
         {
             server.Tell(new WatchMessage(message.Session, WatchStep.Close), ActorRefs.NoSender);
+        }
+    }
+
+    /// <param name="events">Empty until the batch is complete.</param>
+    private static IOException? Receive(IncomingBatch batch, WatchMessage reply, out List<FeedEvent> events)
+    {
+        events = [];
+        try
+        {
+            batch.Add(reply.Payload.Span);
+            if (reply.Step == WatchStep.Events)
+                events = WatchCodec.DecodeEvents(batch.Take());
+            return null;
+        }
+        catch (IOException failure)
+        {
+            return failure;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text;
 
 namespace Failover.EndToEnd.Execution;
 
@@ -41,6 +42,50 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
                 if ((i == 0 ? client.Say(pipeline) : client.Read()) is var reply && reply != expected)
                     Assert.Equal(expected, reply);
             }
+        }
+    }
+
+    /// <summary>JSON writes a control character as six, so the list takes 30 MB and each event 180 MB.</summary>
+    [Fact]
+    public async Task A_large_list_can_be_watched_through_a_node_without_a_replica()
+    {
+        const int Elements = 3_000;
+        var cluster = await shared.Whole();
+        using var client = await shared.Connect(cluster.Primary());
+        var element = new string('\u0002', 10_000);
+        for (var length = 10; length <= Elements; length += 10)
+            Assert.Equal($":{length}", client.Ask(["RPUSH", "{b}watched", .. Enumerable.Repeat(element, 10)]));
+        try
+        {
+            var url = $"{shared.Formation.Node(Entry).Http}/events?prefix={{b}}watched";
+            var escapes = await Task.WhenAll(CountEscapes(url), CountEscapes(url)).WaitAsync(Patience);
+
+            Assert.All(escapes, count => Assert.Equal(Elements * element.Length, count));
+            Assert.All(
+                shared.Formation.Nodes,
+                node => Assert.DoesNotContain("OutOfMemory", shared.Formation.LogOf(node.Name))
+            );
+        }
+        finally
+        {
+            client.Ask("DEL", "{b}watched");
+        }
+
+        // Up to the end of the listing.
+        async Task<int> CountEscapes(string url)
+        {
+            await using var events = await shared.Formation.Http.GetStreamAsync(url);
+            var (buffer, tail, count) = (new byte[1 << 16], "", 0);
+            while (!tail.Contains("event: complete", StringComparison.Ordinal))
+            {
+                var read = await events.ReadAsync(buffer);
+                Assert.NotEqual(0, read);
+                count += buffer.AsSpan(0, read).Count((byte)'\\');
+                var kept = Math.Min(read, 1_000);
+                tail = tail[Math.Max(0, tail.Length - 100)..] + Encoding.ASCII.GetString(buffer, read - kept, kept);
+            }
+
+            return count;
         }
     }
 

@@ -1,0 +1,43 @@
+using Failover.Core.Store;
+using Failover.Node.Feed;
+
+namespace Failover.Node.Tests.Feed;
+
+public sealed class IncomingBatchTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public void Small_and_large_changes_arrive_whole_and_leave_no_file()
+    {
+        using var batch = new IncomingBatch(_directory.FullName);
+        foreach (var fields in (int[])[3, 20_000, 3, 9_000, 20_000])
+        {
+            Bytes[] arguments = [.. Enumerable.Range(0, 2 * fields).Select(i => new Bytes($"{i:d20}"))];
+            var value = DataType.Hash.Edit(default, Core.Store.Hashes.HashType.Set, arguments);
+            var sent = new FeedEvent.Change("key", value, Version: fields) { Marks = [new(2, default)] };
+
+            foreach (var piece in WatchCodec.InPieces(sent, value))
+                batch.Add(piece.Span);
+
+            var received = Assert.IsType<FeedEvent.Change>(Assert.Single(WatchCodec.DecodeEvents(batch.Take())));
+            Assert.Equal((sent.Key, sent.Version, sent.Marks[0]), (received.Key, received.Version, received.Marks[0]));
+            Assert.Equal(value.ToJson(), received.Value?.ToJson());
+            Assert.Empty(_directory.GetFiles());
+        }
+    }
+
+    [Fact]
+    public void A_large_batch_cannot_be_read_after_the_next_one_has_begun()
+    {
+        using var batch = new IncomingBatch(_directory.FullName);
+        batch.Add(new byte[1 << 20]);
+        var taken = batch.Take();
+
+        batch.Add([1]);
+
+        Assert.Throws<ObjectDisposedException>(() => taken.Span.Length);
+    }
+}
