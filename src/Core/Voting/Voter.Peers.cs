@@ -119,6 +119,9 @@ public sealed partial class Voter
         if (heartbeat.Latency is { } latency)
             _latency.Detector.Observe(peer.Health.Node, latency, _now);
         Judge(peer);
+        // This replaces the timer, so all periodic work has to run.
+        if (ClaimsOf(peer, heartbeat.Report) is not [] && _schedule.OnClaim(_now))
+            OnDeadline();
     }
 
     /// <returns>False if it says nothing about any peer: it is late, repeated, of a process that was not met, or of another formation.</returns>
@@ -161,6 +164,19 @@ public sealed partial class Voter
         }
 
         Judge(peer);
+    }
+
+    /// <summary>Peers are judged with each heartbeat, so an idle node would suspect one later than a busy node.</summary>
+    private bool IsVerdictImminent()
+    {
+        var latest = _now + _schedule.LongestGap;
+        foreach (var peer in _peers.Values)
+        {
+            if (peer.Health.VerdictAt(latest) != peer.ToldVerdict)
+                return true;
+        }
+
+        return false;
     }
 
     private void JudgeAll()

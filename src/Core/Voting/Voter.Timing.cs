@@ -27,9 +27,6 @@ public sealed partial class Voter
     /// <summary>The wall clock, which the owner reads before each step, and an instant before that reading.</summary>
     internal (Instant NotBefore, WallTime Wall)? WallReading { get; set; }
 
-    /// <summary>More often than configured while the register does not permit the configured reliance.</summary>
-    private TimeSpan ClaimEvery => _options.Lease.ClaimEvery.AtMost(_terms.Reliance / 2);
-
     /// <summary>
     /// How long a sync of the votes takes, from an owner that times the syncs themselves. If it is null, the time is estimated from
     /// whole writes, which also include encoding and waiting for a CPU.
@@ -91,6 +88,7 @@ public sealed partial class Voter
         if (!_peers.TryGetValue(votes.Voter, out var peer))
             return;
         peer.Health.RoundTrips.Replied(votes.SentAt, _now);
+        _schedule.OnDelay(_now - votes.SentAt, _now);
         CheckClock(peer, votes);
         if (votes.Wall is not { } wall || votes.Run != peer.Incarnation)
             return;

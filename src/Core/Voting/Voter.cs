@@ -50,12 +50,6 @@ public sealed partial class Voter
     /// <summary>Settings are larger than the rest of a heartbeat, and constant.</summary>
     private static readonly TimeSpan SettingsEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>Role changes beyond <see cref="MostUrgentBeats"/> in a row share one heartbeat per period.</summary>
-    private static readonly TimeSpan CoalesceFor = TimeSpan.FromMilliseconds(5);
-
-    /// <summary>Enough for a failover or switchover of one partition.</summary>
-    private const int MostUrgentBeats = 4;
-
     private readonly VoterOptions _options;
     private readonly ReportCache _reports;
     private readonly StatusBoard _board;
@@ -63,15 +57,12 @@ public sealed partial class Voter
     private readonly Acceptor _acceptor;
     private readonly Proposer _proposer;
     private readonly LatencyWatch _latency;
+    private readonly HeartbeatSchedule _schedule;
     private FormationId? _formation;
     private Electorate _voters;
     private FormationState? _state;
     private bool _monitors;
-    private Instant _nextBeat;
-    private Instant _lastBeat;
     private Instant? _settingsSentAt;
-    private int _urgentBeats;
-    private bool _hasUnsentChange;
 
     // Of the step that is being taken.
     private Instant _now;
@@ -88,7 +79,7 @@ public sealed partial class Voter
         _formation = formation;
         // The configured list founds a formation. Later the voters may be others.
         _voters = recovered.State?.Electorate ?? options.Voters;
-        _nextBeat = now;
+        _schedule = new HeartbeatSchedule(options, now);
         _latency = new LatencyWatch(options, board, now);
         _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
         _itself = new Peer(options.Self, options.Detection);
@@ -121,7 +112,7 @@ public sealed partial class Voter
             var next = _proposer.NextDeadline;
             if (!_writes.IsInFlight && !_votesLost)
                 next = Instant.Earliest(next, _acceptor.NextDeadline);
-            return next < _nextBeat ? next.Value : _nextBeat;
+            return next < _schedule.Next ? next.Value : _schedule.Next;
         }
     }
 
@@ -163,7 +154,8 @@ public sealed partial class Voter
                 _latency.Detector.Forget(forgotten.Node);
                 break;
             case VoterInput.ReplicaChanged:
-                OnReplicaChanged();
+                if (_schedule.OnRoleChanged())
+                    Beat();
                 break;
             case VoterInput.MonitorRuns monitor:
                 _monitors = monitor.Running;
@@ -201,11 +193,9 @@ public sealed partial class Voter
             StepProposer(new ProposerInput.DeadlineReached());
         if (_acceptor.NextDeadline <= _now)
             StepAcceptor(AcceptorInput.DeadlineReached.Instance);
-        if (_now >= _nextBeat)
+        if (_now >= _schedule.Next)
         {
-            _latency.OnHeartbeatTimer(_now - _nextBeat);
-            if (!_hasUnsentChange)
-                _urgentBeats = 0;
+            _latency.OnHeartbeatTimer(_schedule.OnDue(_now));
             Beat();
             JudgeAll();
         }
@@ -213,20 +203,6 @@ public sealed partial class Voter
         // A node that joins learns the voters from its peers.
         if ((_mustRead || HasAbandonedState) && !_reading && !_voters.Voters.IsEmpty)
             ReadFromMajority();
-    }
-
-    private void OnReplicaChanged()
-    {
-        if (_urgentBeats < MostUrgentBeats)
-        {
-            _urgentBeats++;
-            Beat();
-            return;
-        }
-
-        _hasUnsentChange = true;
-        if (_lastBeat + CoalesceFor < _nextBeat)
-            _nextBeat = _lastBeat + CoalesceFor;
     }
 
     /// <summary>Tells everybody how this node stands. With it the node claims the leases of what it leads, from itself as well.</summary>
@@ -237,10 +213,10 @@ public sealed partial class Voter
         NoteSlowDisk();
         var report = Report();
         var leads = Array.Exists(ClaimsOf(_itself, report), claim => !claim.Released);
-        _hasUnsentChange = false;
-        _nextBeat = _now + (leads ? ClaimEvery : _options.Lease.Interval);
-        // No two are sent at the same instant: the others take the second one for a repetition.
-        _lastBeat = _now > _lastBeat ? _now : _lastBeat + TimeSpan.FromTicks(1);
+        var before = _itself.Report;
+        if (before?.Replicas != report.Replicas || before.Version != report.Version || IsVerdictImminent())
+            _schedule.OnActivity(_now);
+        var sentAt = _schedule.Advance(leads ? _terms.Reliance : null, _now);
         var sent = report;
         if (_now - _settingsSentAt < SettingsEvery)
             sent = report with { Settings = report.Settings.Clear() };
@@ -250,9 +226,8 @@ public sealed partial class Voter
         var latency = reportsLatency
             ? _latency.TakeReport(_peers.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)), _now)
             : null;
-        _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, _lastBeat) { Terms = _terms, Latency = latency }));
+        _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, sentAt) { Terms = _terms, Latency = latency }));
         ShowToAcceptor(_itself, report, _terms, _now);
-        var before = _itself.Report;
         _itself.Report = report;
         TellIfNews(_itself, new Assessment(Verdict.Alive, [], _now));
         if (before?.Replicas != report.Replicas)

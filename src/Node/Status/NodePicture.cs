@@ -194,6 +194,9 @@ internal sealed class NodePicture
         return views.ToImmutable();
     }
 
+    /// <summary>An idle primary renews its lease this much later than a busy one, which must not make it look unready more often.</summary>
+    private TimeSpan TolerableLapse => _parts.LiveReport(_parts.Self)?.Timing?.Interval / 2 ?? TimeSpan.Zero;
+
     private TimeSpan? LeaseLeft(ReplicaReport report) =>
         _parts.Board.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
         && lease.Epoch == report.Epoch
@@ -240,7 +243,7 @@ internal sealed class NodePicture
             && primary.Epoch == view.Epoch
             && !view.Follows
             && _parts.Board.SiteHeldUntil > _now
-            && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > TimeSpan.Zero)
+            && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > -TolerableLapse)
             && HasMajority(_parts.Knowledge.State!);
         return new PartitionView(
             partition,

@@ -1,0 +1,97 @@
+namespace Failover.Core.Voting;
+
+/// <summary>Decides when a node sends its next heartbeat.</summary>
+/// <remarks>
+/// An idle node sends about half as many. The lease terms and the silence that causes a suspicion stay the same, so the margin for
+/// delays is smaller, and a delay restores the full rate.
+/// </remarks>
+internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
+{
+    /// <summary>Role changes beyond <see cref="MaxUrgent"/> in a row share one heartbeat per period.</summary>
+    private static readonly TimeSpan CoalesceFor = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Enough for a failover or switchover of one partition.</summary>
+    private const int MaxUrgent = 4;
+
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer intervals cost little already, and stretching them would let measurements expire.</summary>
+    private static readonly TimeSpan LongestStretchedInterval = TimeSpan.FromMilliseconds(50);
+
+    private Instant _activeAt = start;
+    private Instant _lastSentAt;
+    private Instant? _followsClaimFrom;
+    private int _urgent;
+    private bool _hasUnsentChange;
+
+    public Instant Next { get; private set; } = start;
+
+    /// <summary>The longest time between two heartbeats.</summary>
+    public TimeSpan LongestGap => Interval * 2.5;
+
+    private TimeSpan Interval => options.Lease.Interval;
+
+    /// <summary>Keeps the full rate for a while.</summary>
+    public void OnActivity(Instant now) => _activeAt = now;
+
+    /// <summary>Records a late timer or a round trip. An idle primary's lease has a margin of a third of an interval for both.</summary>
+    public void OnDelay(TimeSpan delay, Instant now)
+    {
+        if (delay >= Interval / 6)
+            OnActivity(now);
+    }
+
+    /// <returns>Whether to send the change at once. Otherwise it goes with the next heartbeat, which is brought forward.</returns>
+    public bool OnRoleChanged()
+    {
+        if (_urgent < MaxUrgent)
+        {
+            _urgent++;
+            return true;
+        }
+
+        _hasUnsentChange = true;
+        if (_lastSentAt + CoalesceFor < Next)
+            Next = _lastSentAt + CoalesceFor;
+        return false;
+    }
+
+    /// <summary>An idle node's heartbeat goes out with its reply to a primary's claim, which saves each node a wake-up.</summary>
+    /// <returns>Whether the heartbeat is now due.</returns>
+    public bool OnClaim(Instant now)
+    {
+        if (_followsClaimFrom is not { } from || now < from)
+            return false;
+        if (now < Next)
+            Next = now;
+        return true;
+    }
+
+    /// <summary>Call it before a periodic heartbeat.</summary>
+    /// <returns>How late that is.</returns>
+    public TimeSpan OnDue(Instant now)
+    {
+        if (!_hasUnsentChange)
+            _urgent = 0;
+        var lateness = (now - Next).AtLeast(TimeSpan.Zero);
+        OnDelay(lateness, now);
+        return lateness;
+    }
+
+    /// <summary>Records that a heartbeat is sent, and schedules the next.</summary>
+    /// <param name="reliance">Of the lease that it claims; null if it claims none.</param>
+    /// <returns>Its send time. No two are equal, because peers would take the second for a replay.</returns>
+    public Instant Advance(TimeSpan? reliance, Instant now)
+    {
+        var isIdle = now - _activeAt >= IdleAfter && Interval <= LongestStretchedInterval;
+        (_hasUnsentChange, _followsClaimFrom) = (false, null);
+        // The register may permit less than the configured reliance.
+        if (reliance is { } claimed)
+            Next = now + (isIdle ? Interval.AtMost(claimed * 0.75) : options.Lease.ClaimEvery.AtMost(claimed / 2));
+        else if (isIdle && LongestGap * 3 <= options.Detection.SilenceAllowed)
+            (_followsClaimFrom, Next) = (now + LongestGap - Interval, now + LongestGap);
+        else
+            Next = now + Interval;
+        return _lastSentAt = now > _lastSentAt ? now : _lastSentAt + TimeSpan.FromTicks(1);
+    }
+}
