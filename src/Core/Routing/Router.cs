@@ -239,6 +239,8 @@ public sealed class Router(
     private void End(Errand errand, RoutedAnswer answer, ICollection<RouterEffect> effects)
     {
         _errands.Remove(errand.Id);
+        if (_errands.Count == 0)
+            _lookAt = null;
         effects.Add(new RouterEffect.End(errand, answer));
     }
 

@@ -107,8 +107,12 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     /// <summary>Those who are told something and look at the picture must find it there.</summary>
     public void Stepped(List<VoterEffect> effects)
     {
-        if (effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
-            _setup.Sights.Publish(_voter.Voter.CopySights(Now));
+        if (!effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
+            return;
+        var now = Now;
+        var sights = _voter.Voter.CopySights(now);
+        _setup.Sights.Publish(sights);
+        _setup.PeerLimits.Update(sights, now);
     }
 
     public void Perform(VoterEffect effect)
@@ -312,6 +316,7 @@ internal sealed record VoterSetup(
     VoterMemory Memory,
     StatusBoard Board,
     PeerSights Sights,
+    PeerLimitUpdater PeerLimits,
     PeerDirectory Directory,
     MonotonicClock Clock,
     ActorLoop Loop,

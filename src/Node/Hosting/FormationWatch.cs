@@ -36,21 +36,15 @@ internal sealed partial class FormationWatch(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         await Task.WhenAll(
-            Repeat("Detecting outages", OutageDetector.StepEvery, Detect, stop.Token),
-            Repeat(
-                "Comparing memory",
-                MemoryWatch.UpdateEvery,
-                () => MemoryWatch.UpdatePeerLimits(host.Actors.Parts),
-                stop.Token
-            ),
-            Repeat("Updating alarms", UpdateAlarmsEvery, UpdateAlarms, stop.Token),
-            Repeat("Sampling for the dashboard", LastHour.LookEvery, Sample, stop.Token)
+            Repeat("Detecting outages", () => _detector?.NextStepIn ?? OutageDetector.StepEvery, Detect, stop.Token),
+            Repeat("Updating alarms", () => UpdateAlarmsEvery, UpdateAlarms, stop.Token),
+            Repeat("Sampling for the dashboard", () => LastHour.LookEvery, Sample, stop.Token)
         );
     }
 
-    private async Task Repeat(string task, TimeSpan period, Action step, CancellationToken stop)
+    private async Task Repeat(string task, Func<TimeSpan> period, Action step, CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(period, time);
+        using var timer = new PeriodicTimer(period(), time);
         using var stopping = stop.Register(timer.Dispose);
         var isFailing = false;
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
@@ -59,11 +53,13 @@ internal sealed partial class FormationWatch(
             {
                 step();
                 isFailing = false;
+                if (timer.Period != period())
+                    timer.Period = period();
             }
             catch (Exception failure)
             {
                 // Monitoring must not stop a node that serves.
-                if (!isFailing)
+                if (!isFailing && !stop.IsCancellationRequested)
                     LogFailed(task, failure);
                 isFailing = true;
             }

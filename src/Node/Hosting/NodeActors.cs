@@ -263,6 +263,7 @@ internal sealed partial class NodeActors : IDisposable
             _memory,
             _board,
             _sights,
+            new PeerLimitUpdater(_settings.Node, Memory),
             _directory,
             _clock,
             _loop,

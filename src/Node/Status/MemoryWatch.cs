@@ -1,6 +1,4 @@
-using Failover.Core.Detection;
 using Failover.Core.Memory;
-using Failover.Core.Voting;
 using Failover.Monitor.Policy;
 using Failover.Node.Routing;
 
@@ -9,17 +7,6 @@ namespace Failover.Node.Status;
 /// <summary>Relates this node's memory to that of its peers.</summary>
 internal static class MemoryWatch
 {
-    /// <summary>The writes of one interval must fit into a node's reserve.</summary>
-    public static readonly TimeSpan UpdateEvery = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>Lets primaries on this node refuse a write that one of their standbys could not hold.</summary>
-    public static void UpdatePeerLimits(NodeParts parts)
-    {
-        var reports = parts.Sights.Peers.Values.Where(sight => sight.Verdict == Verdict.Alive).Select(s => s.Report);
-        if (parts.LiveReport(parts.Self) is { } own)
-            parts.Memory.PeerLimits = PeerLimits.Of(own, reports.OfType<NodeReport>());
-    }
-
     /// <summary>The partitions, in groups that each fit into this node's memory besides its own data.</summary>
     public static List<SnapshotGroup> SnapshotGroups(NodeParts parts)
     {

@@ -26,6 +26,9 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
     /// <summary>The worst first. Null from start-up until all partitions are free of faults, or one has an outage.</summary>
     public IReadOnlyList<Outage>? Outages { get; private set; }
 
+    /// <summary>Twice <see cref="StepEvery"/> while all is well, if an outage then still shows in time.</summary>
+    public TimeSpan NextStepIn { get; private set; } = StepEvery;
+
     /// <param name="roundTrip">To the farthest live peer.</param>
     public void Step(Evidence evidence, TimeSpan roundTrip, Instant now, WallTime wallNow)
     {
@@ -59,6 +62,9 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         ];
         if (Outages is not null || outages is not [] || (views is not null && _faults.Count == 0))
             Outages = outages;
+        // Several partitions take turns, and already wait longer for their reads.
+        var isCalm = Outages is [] && _faults.Count == 0 && count == 1 && grace + StepEvery <= LongestGrace;
+        NextStepIn = isCalm && probes.HasAnswered(default) ? StepEvery * 2 : StepEvery;
     }
 
     /// <summary>Reads would pile up at a primary that is known to hold them back.</summary>

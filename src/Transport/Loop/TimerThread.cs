@@ -12,6 +12,8 @@ namespace Failover.Transport.Loop;
 /// </summary>
 internal class TimerThread : SchedulerBase, IDisposable
 {
+    private static readonly TimeSpan LongestAlignedInterval = TimeSpan.FromSeconds(2);
+
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly AutoResetEvent _sooner = new(false);
@@ -34,6 +36,18 @@ internal class TimerThread : SchedulerBase, IDisposable
     {
         _hasEnded = true;
         _sooner.Set();
+    }
+
+    /// <summary>
+    /// A frequent timer moves toward the multiples of its interval, by at most a tenth of it per run, so that timers share wake-ups.
+    /// </summary>
+    internal static TimeSpan NextRun(TimeSpan now, TimeSpan interval)
+    {
+        if (interval <= TimeSpan.Zero || interval > LongestAlignedInterval)
+            return now + interval;
+        var (past, slack) = (now.Ticks % interval.Ticks, interval.Ticks / 10);
+        var shift = past <= interval.Ticks / 2 ? -Math.Min(past, slack) : Math.Min(interval.Ticks - past, slack);
+        return now + interval + TimeSpan.FromTicks(shift);
     }
 
     protected override void InternalScheduleTellOnce(
@@ -75,16 +89,18 @@ internal class TimerThread : SchedulerBase, IDisposable
 
     private void Add(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
     {
-        var timer = new Timer(action, interval, cancelable);
-        bool isFirst;
+        if (Enqueue(new Timer(action, interval, cancelable), HighResMonotonicClock + delay))
+            _sooner.Set();
+    }
+
+    /// <returns>Whether it is the next one due.</returns>
+    private bool Enqueue(Timer timer, TimeSpan at)
+    {
         lock (_gate)
         {
-            _timers.Enqueue(timer, (HighResMonotonicClock + delay, _order++));
-            isFirst = ReferenceEquals(_timers.Peek(), timer);
+            _timers.Enqueue(timer, (at, _order++));
+            return ReferenceEquals(_timers.Peek(), timer);
         }
-
-        if (isFirst)
-            _sooner.Set();
     }
 
     private void Run()
@@ -104,7 +120,7 @@ internal class TimerThread : SchedulerBase, IDisposable
             }
 
             if (timer.Interval is { } interval)
-                Add(interval, interval, timer.Action, timer.Cancelable);
+                Enqueue(timer, NextRun(HighResMonotonicClock, interval));
         }
     }
 

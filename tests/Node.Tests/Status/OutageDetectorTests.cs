@@ -139,7 +139,7 @@ public sealed class OutageDetectorTests : HealthStories
         HashSet<OutageCause> causes = [];
         for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end; )
         {
-            _now += OutageDetector.StepEvery;
+            _now += _detector.NextStepIn;
             foreach (var read in _reads.Where(read => _answers(read.Partition) && _now - read.At >= _roundTrip))
                 read.Reply.TrySetResult(true);
             _detector.Step(Evidence, _roundTrip, _now, default);

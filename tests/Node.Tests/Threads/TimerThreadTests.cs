@@ -65,6 +65,19 @@ public sealed class TimerThreadTests : IDisposable
         Assert.Equal(["after it"], Next(1));
     }
 
+    [Theory]
+    [InlineData(1000, 200, 1200)]
+    [InlineData(1003, 200, 1200)]
+    [InlineData(1050, 200, 1230)]
+    [InlineData(1150, 200, 1370)]
+    [InlineData(1190, 200, 1400)]
+    [InlineData(1050, 60_000, 61_050)]
+    public void A_frequent_timer_moves_toward_the_multiples_of_its_interval(int now, int interval, int next) =>
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(next),
+            TimerThread.NextRun(TimeSpan.FromMilliseconds(now), TimeSpan.FromMilliseconds(interval))
+        );
+
     private void After(int milliseconds, string what) =>
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(milliseconds), () => _heard.Add(what));
 
