@@ -90,6 +90,13 @@ Scenario[] scenarios =
         Upgrade.Run
     ),
     new("cost", "what one write costs each node, with 1, 16 and 64 clients; * is the primary", 3, 1, Cost.Run),
+    new(
+        "idle",
+        "the CPU time and memory of an idle node, beside the previous release or --beside COMMIT",
+        5,
+        1,
+        Idle.Run
+    ),
     new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
     new("spread", "each node's share of the data and of the log, with 6 nodes and 2 copies", 2, 16, Spread.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
