@@ -154,7 +154,13 @@ internal sealed class MembershipPlanner(PolicyContext context)
         {
             if (member.Stage == MemberStage.Leaving && HasStopped(state, node, now) && !state.DependsOn(node))
                 return new Change.FinishRemoval(node);
-            if (member.Stage == MemberStage.Joining && context.IsUp(node) && !plan.IsReceiving(node))
+            // The voters are chosen only while a member is changing.
+            if (
+                member.Stage == MemberStage.Joining
+                && context.IsUp(node)
+                && !plan.IsReceiving(node)
+                && !roster.IsJoiningWithoutVotes(node)
+            )
                 return new Change.FinishJoin(node);
         }
 

@@ -40,6 +40,10 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
 
     public bool Stays(NodeId node) => state.Members.GetValueOrDefault(node) is not { Stays: false };
 
+    /// <summary>A node that starts with an empty data directory cannot vote until it has heard from a majority of the voters.</summary>
+    public bool IsJoiningWithoutVotes(NodeId node) =>
+        state.StageOf(node) == MemberStage.Joining && IsUp(node) && reportOf(node)!.HasNoVotes;
+
     public string ZoneOf(NodeId node) => state.Members.GetValueOrDefault(node)?.Zone ?? "";
 
     /// <summary>Whether a running process has this replica, complete and in sync.</summary>
@@ -54,9 +58,7 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     public ImmutableArray<NodeId> WantedVoters()
     {
         var staying = state.Voters.Where(Stays).ToList();
-        var candidates = staying
-            .Union(state.Members.Keys.Where(n => Stays(n) && IsUp(n) && !reportOf(n)!.HasNoVotes))
-            .ToList();
+        var candidates = staying.Union(state.Members.Keys.Where(n => Stays(n) && IsUp(n) && CanVoteSoon(n))).ToList();
         var count = Math.Min(candidates.Count, Math.Max(MostVoters, staying.Count));
         List<NodeId> chosen = [];
         while (chosen.Count < (count <= 2 ? count : (count - 1) | 1))
@@ -69,6 +71,8 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
         }
 
         return [.. chosen];
+
+        bool CanVoteSoon(NodeId node) => !reportOf(node)!.HasNoVotes || IsJoiningWithoutVotes(node);
     }
 
     /// <summary>Additions come first, then removals of dead voters: neither reduces the share of live ones.</summary>
@@ -77,7 +81,7 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     {
         var wanted = WantedVoters();
         foreach (var node in wanted.Except(state.Voters))
-            return new Change.AddVoter(node);
+            return IsJoiningWithoutVotes(node) ? null : new Change.AddVoter(node);
         foreach (var node in state.Voters.Except(wanted).Where(_ => !Mutant.RemoveVoterEarly).OrderBy(IsUp))
             return HasLiveMajority(state.Voters.Remove(node)) ? new Change.RemoveVoter(node) : null;
         return null;

@@ -55,6 +55,7 @@ internal static class MembersPicture
         string[] obstacles =
         [
             .. state.Members.Where(m => m.Value.Stays && !roster.IsUp(m.Key)).Select(m => $"{m.Key} is unreachable"),
+            .. state.Members.Keys.Where(roster.IsJoiningWithoutVotes).Select(node => $"{node} cannot vote yet"),
             .. state.Maintenance.Where(roster.Stays).Select(node => $"{node} is in maintenance"),
             .. roster.DataNodes.Count() < roster.FewestCopies
                 ? [$"there are fewer than {roster.FewestCopies} data nodes"]
