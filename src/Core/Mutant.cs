@@ -52,6 +52,9 @@ internal static class Mutant
     public static bool TellBeforeSaved => Is("tell-before-saved");
     public static bool VoteWithoutMemory => Is("vote-without-memory");
     public static bool IgnoreGrant => Is("ignore-grant");
+    public static bool ForgetPredecessor => Is("forget-predecessor");
+    public static bool SkipSuccession => Is("skip-succession");
+    public static bool CommitInOverlap => Is("commit-in-overlap");
     public static bool StaleRead => Is("stale-read");
     public static bool ForgetSession => Is("forget-session");
     public static bool ForgetEviction => Is("forget-eviction");

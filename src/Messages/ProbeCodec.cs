@@ -63,15 +63,8 @@ public static class ProbeCodec
             wire.AnsweredAtTicks = answeredAt.SinceStart.Ticks;
         if (known is not null && known.Answers.SequenceEqual(votes.Answers))
             wire.BaseTicks = known.SentAt.SinceStart.Ticks;
-        foreach (var (partition, epoch, granted) in wire.HasBaseTicks ? [] : votes.Answers)
-            wire.Answers.Add(
-                new LeaseAnswerPb
-                {
-                    Partition = partition.Value,
-                    Epoch = epoch.Value,
-                    Granted = granted,
-                }
-            );
+        foreach (var answer in wire.HasBaseTicks ? [] : votes.Answers)
+            wire.Answers.Add(ToWire(answer));
         return Encode(new ProbeFramePb { Votes = wire });
     }
 
@@ -128,14 +121,7 @@ public static class ProbeCodec
                             ProcessId.Of(new(wire.Votes.Voter), new(wire.Votes.Run)),
                             At(wire.Votes.BaseTicks)
                         )
-                        :
-                        [
-                            .. wire.Votes.Answers.Select(a => new LeaseAnswer(
-                                new(a.Partition),
-                                new(a.Epoch),
-                                a.Granted
-                            )),
-                        ]
+                        : [.. wire.Votes.Answers.Select(FromWire)]
                 )
                 {
                     Run = new(wire.Votes.Run),
@@ -164,6 +150,25 @@ public static class ProbeCodec
     }
 
     private static Instant At(long ticks) => new(new TimeSpan(ticks));
+
+    private static LeaseAnswerPb ToWire(LeaseAnswer answer)
+    {
+        var wire = new LeaseAnswerPb
+        {
+            Partition = answer.Partition.Value,
+            Epoch = answer.Epoch.Value,
+            Granted = answer.Granted,
+        };
+        if (answer.PredecessorEndsIn is { } remaining)
+            wire.PredecessorTicks = remaining.Ticks;
+        return wire;
+    }
+
+    private static LeaseAnswer FromWire(LeaseAnswerPb wire) =>
+        new(new(wire.Partition), new(wire.Epoch), wire.Granted)
+        {
+            PredecessorEndsIn = wire.HasPredecessorTicks ? new TimeSpan(wire.PredecessorTicks) : null,
+        };
 
     private static LatencyPb ToWire(LatencyReport report)
     {

@@ -89,6 +89,7 @@ internal static class RegisterCodec
             Epoch = lease.Epoch.Value,
             Holder = lease.Holder.Value ?? "", // A voter that has just started may not know whose lease binds it.
             RemainingTicks = lease.Remaining.Ticks,
+            MayOverlap = lease.MayOverlap,
         };
         if (lease.Known is { } known)
             wire.Known = known;
@@ -99,5 +100,6 @@ internal static class RegisterCodec
         new(new(lease.Partition), new(lease.Epoch), new(lease.Holder), new(lease.RemainingTicks))
         {
             Known = lease.HasKnown ? lease.Known : null,
+            MayOverlap = lease.MayOverlap,
         };
 }

@@ -242,7 +242,8 @@ internal static class Arbitrary
             from partition in Partition
             from epoch in AnyEpoch
             from granted in Bool
-            select new LeaseAnswer(partition, epoch, granted)
+            from predecessor in Maybe(Duration)
+            select new LeaseAnswer(partition, epoch, granted) { PredecessorEndsIn = predecessor }
         )
         from reliance in Maybe(Duration)
         from answered in Maybe(Duration.Select(d => new Instant(d)))

@@ -127,7 +127,8 @@ internal static class ArbitraryRegister
         from epoch in AnyEpoch
         from holder in Node
         from remaining in Duration
-        select new HeldLease(partition, epoch, holder, remaining);
+        from mayOverlap in Bool
+        select new HeldLease(partition, epoch, holder, remaining) { MayOverlap = mayOverlap };
 
     public static readonly Gen<RegisterMessage> ToRegister = Gen.OneOf<RegisterMessage>(
         AnyBallot.Select(b => (RegisterMessage)new RegisterMessage.Prepare(b)),

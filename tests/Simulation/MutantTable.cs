@@ -107,8 +107,23 @@ internal static class MutantTable
         // Leases
         new("ignore-grant", Promise: "1 (reads), 2",
             "a voter deposes a primary whose lease it has granted",
-            "No successor is accepted while the old primary may serve",
+            "Outside an overlap, no successor is accepted while the old primary may serve",
             "Core.Views.AcceptorLeaseTests.A_granted_lease_refuses_the_deposing_state_until_it_runs_out")
+            { Scenario = ("Restarted_voters_honor_a_long_lease", "no answer after deposition") },
+        new("forget-predecessor", Promise: "1 (reads), 2",
+            "a successor's claim erases the grant to its predecessor",
+            "A successor commits only after the old primary has stopped serving",
+            "Core.Views.OverlapTests.The_successor_learns_how_long_the_grant_lasts")
+            { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
+        new("skip-succession", Promise: "1 (reads), 2",
+            "a new primary does not wait for its predecessor's grants",
+            "A successor commits only after the old primary has stopped serving",
+            "Core.Voting.SuccessionTests.A_successor_waits_until_the_grants_of_a_majority_have_ended")
+            { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
+        new("commit-in-overlap", Promise: "1 (reads), 2",
+            "a new primary commits while its predecessor may serve",
+            "A successor commits only after the old primary has stopped serving",
+            "Core.Replication.PromotionTests.A_stored_barrier_commits_only_after_the_predecessor_has_stopped")
             { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
         new("own-lease-terms", Promise: "1 (reads), 5",
             "a voter sizes a grant by its own settings",

@@ -336,6 +336,7 @@ internal sealed partial class World
     {
         if (!_refusing.Add(machine))
             return;
+        machine.Process?.HasLookedDead = true;
         CutThenHeal(machine, FaultKind.CutOff, duration);
         foreach (var other in Others(machine))
             Deliver(other, other.Run, RandomDelay(), p => p.OnConnectionClosed(machine, machine.Run));

@@ -142,7 +142,8 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
                 node != looked.Self
                 && !_others.Contains(node)
                 && _ledAt.TryGetValue(node, out var at)
-                && now - at < limits.StopsWithin
+                && limits.StopsWithin > TimeSpan.Zero
+                && now - at < limits.StopsWithin + Leases.Overlap.Bound(state)
             )
                 _others = _others.Add(node);
         }

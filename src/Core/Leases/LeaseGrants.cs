@@ -2,7 +2,7 @@ using Failover.Core.Views;
 
 namespace Failover.Core.Leases;
 
-/// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder.</summary>
+/// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder, except in an <see cref="Overlap"/>.</summary>
 /// <remarks>
 /// Volatile by design. A voter that has just started does not know what it promised before, so it refuses every
 /// deposition for the longest reliance that the register permits any node. One owner drives it.
@@ -11,6 +11,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 {
     private readonly Dictionary<PartitionId, Grant> _grants = [];
     private readonly Dictionary<NodeId, Incarnation> _newest = [];
+    private readonly Predecessors _predecessors = new(unknownSince);
 
     /// <summary>Processes that claim every <see cref="LeaseOptions.ClaimEvery"/>.</summary>
     private readonly Dictionary<NodeId, Incarnation> _frequent = [];
@@ -28,7 +29,8 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         Instant SentAt,
         Instant Binds,
         Instant Ends,
-        FormationState? Checked
+        FormationState? Checked,
+        bool HasExited = false
     );
 
     /// <summary>Notes a process that claims every <see cref="LeaseOptions.ClaimEvery"/>: a grant to it may end sooner after its death.</summary>
@@ -41,7 +43,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         if (_newest.TryGetValue(node, out var known) && known >= incarnation)
             return false;
         _newest[node] = incarnation;
-        return Shorten(grant => grant.Holder == node && grant.Incarnation < incarnation);
+        return Shorten(grant => grant.Holder == node && grant.Incarnation < incarnation, hasExited: false);
     }
 
     /// <summary>The primary of <paramref name="epoch"/> renews its lease without stating terms: this voter's settings apply.</summary>
@@ -95,6 +97,8 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
         if (isRenewal && grant.Epoch == epoch && grant.Binds > binds)
             binds = grant.Binds;
+        if (isRenewal && grant.Epoch < epoch && grant.Binds > now)
+            _predecessors.Add(partition, grant.Holder, epoch, grant.Known, grant.Binds);
         _grants[partition] = new Grant(
             holder,
             incarnation,
@@ -107,6 +111,11 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         );
         return true;
     }
+
+    /// <inheritdoc cref="Predecessors.Confirm" path="/summary"/>
+    /// <returns>For how long an earlier one may still rely on this voter; null if it has restarted too recently to know.</returns>
+    internal TimeSpan? Confirm(PartitionId partition, Epoch epoch, FormationState accepted, Instant now) =>
+        QuarantineEnds(accepted, isRenewed: true) > now ? null : _predecessors.Confirm(partition, epoch, now);
 
     /// <summary>Whether a voter that has accepted <paramref name="state"/> may grant the claim.</summary>
     internal static bool Allows(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch, long known) =>
@@ -149,17 +158,17 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// <summary>The kernel says that the process is gone: its connections closed and its port refuses.</summary>
     /// <returns>Whether anything that it held ends earlier now.</returns>
     public bool ProcessGone(NodeId node, Incarnation incarnation) =>
-        Shorten(grant => grant.Holder == node && grant.Incarnation == incarnation);
+        Shorten(grant => grant.Holder == node && grant.Incarnation == incarnation, hasExited: true);
 
     /// <summary>It may seem gone and live: what it was granted ends when it can rely on it no more.</summary>
-    private bool Shorten(Func<Grant, bool> isOfTheDead)
+    private bool Shorten(Func<Grant, bool> isOfTheDead, bool hasExited)
     {
         var shortened = false;
         foreach (var (partition, grant) in _grants.ToArray())
         {
             if (!isOfTheDead(grant) || grant.Binds >= grant.Ends)
                 continue;
-            _grants[partition] = grant with { Ends = grant.Binds };
+            _grants[partition] = grant with { Ends = grant.Binds, HasExited = hasExited };
             shortened = true;
         }
 
@@ -174,11 +183,14 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         HeldLease? longest = null;
         foreach (var lease in Held(accepted, next, now))
         {
-            if (next.ViewOf(lease.Partition)?.Epoch > lease.Epoch && !(longest?.Remaining >= lease.Remaining))
+            if (lease.Forbids(next) && !(longest?.Remaining >= lease.Remaining))
                 longest = lease;
         }
 
-        return longest ?? BlockedOutdated(next, accepted, now) ?? BlockedUnseen(next, accepted, now);
+        return longest
+            ?? BlockedOutdated(next, accepted, now)
+            ?? BlockedUnseen(next, accepted, now)
+            ?? _predecessors.BlocksRollback(next, accepted, now);
     }
 
     /// <summary>
@@ -244,6 +256,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         List<HeldLease> held = [];
         if (Mutant.IgnoreGrant)
             return held;
+        held.AddRange(_predecessors.Held(now));
         foreach (var (partition, grant) in _grants)
         {
             if (grant.Ends > now)
@@ -251,6 +264,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                     new HeldLease(partition, grant.Epoch, grant.Holder, grant.Ends - now)
                     {
                         Known = grant.Known < accepted?.VotersSince ? grant.Known : null,
+                        MayOverlap = grant.HasExited && grant.Ends - now <= Overlap.Longest,
                     }
                 );
         }

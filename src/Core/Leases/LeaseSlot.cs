@@ -17,6 +17,13 @@ public sealed class LeaseSlot
     private Lease _lease = Lease.None;
     private int _awaited;
 
+    /// <summary>The previous primary may still be serving. Set before the replica learns of its promotion.</summary>
+    internal bool AwaitsPredecessor
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public Lease Current => Volatile.Read(ref _lease);
 
     /// <summary>In force for every step of the replica that begins after this returned.</summary>

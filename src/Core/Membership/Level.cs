@@ -18,7 +18,10 @@ public readonly record struct Level(int Value) : IComparable<Level>
     /// <summary>Primaries execute commands, and log their effects with the replicated clock.</summary>
     public static readonly Level Executed = new(3);
 
-    public static readonly Level Newest = Executed;
+    /// <summary>A successor is chosen while the lease of an exited primary runs out, and waits for that before it serves.</summary>
+    internal static readonly Level Overlapped = new(4);
+
+    public static readonly Level Newest = Overlapped;
 
     public int CompareTo(Level other) => Value.CompareTo(other.Value);
 

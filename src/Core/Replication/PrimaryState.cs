@@ -177,7 +177,8 @@ internal sealed class PrimaryState
     public void TryCommit()
     {
         var isPromoting = _context.Role == ReplicaRole.Promoting;
-        if (isPromoting && AwaitsWallTime)
+        // A commit would show watches and stale reads entries that the predecessor's linearizable reads still lack.
+        if (isPromoting && (AwaitsWallTime || _context.AwaitsPredecessor))
             return;
 
         // A standby site's primary has no barrier, so it may have nothing to commit before it serves.

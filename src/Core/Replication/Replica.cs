@@ -41,8 +41,8 @@ public sealed class Replica
     )
     {
         _data = new ReplicaData(options, recovered, entries, now);
-        _context = new ReplicaContext(options, _data);
         _leaseSlot = lease ?? new LeaseSlot();
+        _context = new ReplicaContext(options, _data, _leaseSlot);
         _handover = new Handover(_context);
         _sites = new SiteReplication(_context);
         _roles = new ReplicaRoles(_context, _handover, _sites);

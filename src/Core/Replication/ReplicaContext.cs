@@ -1,5 +1,6 @@
 using Failover.Core.Detection;
 using Failover.Core.Execution;
+using Failover.Core.Leases;
 using Failover.Core.Sites;
 using Failover.Core.Store;
 using Failover.Core.Views;
@@ -7,7 +8,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Replication;
 
 /// <summary>What all parts of a <see cref="Replica"/> share: its view, role and data, and the time and effects of the current step.</summary>
-internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data)
+internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, LeaseSlot lease)
 {
     private ICollection<ReplicaEffect> _effects = [];
     private View? _view;
@@ -29,6 +30,9 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data)
     public LatencyMeters? Latencies { get; set; }
 
     public ImmutableDictionary<NodeId, Slowness> SlowNodes { get; set; } = ImmutableDictionary<NodeId, Slowness>.Empty;
+
+    /// <inheritdoc cref="LeaseSlot.AwaitsPredecessor"/>
+    public bool AwaitsPredecessor => lease.AwaitsPredecessor && !Mutant.CommitInOverlap;
 
     public bool HasView => _view is not null;
 

@@ -60,10 +60,18 @@ public abstract record AcceptorInput
 }
 
 /// <param name="Released">The lease is given back rather than renewed.</param>
-public readonly record struct LeaseClaim(PartitionId Partition, Epoch Epoch, bool Released);
+public readonly record struct LeaseClaim(PartitionId Partition, Epoch Epoch, bool Released)
+{
+    /// <summary>The claimant has not committed its barrier, and may be waiting for its predecessor.</summary>
+    internal bool IsPromoting { get; init; }
+}
 
 /// <param name="Granted">Whether the lease is granted.</param>
-public readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, bool Granted);
+public readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, bool Granted)
+{
+    /// <summary>For how long earlier epochs may still rely on the voter. Null unless it knows, and the claimant is being promoted.</summary>
+    internal TimeSpan? PredecessorEndsIn { get; init; }
+}
 
 public abstract record AcceptorEffect
 {
@@ -289,7 +297,11 @@ public sealed class Acceptor(
                     State.State,
                     now
                 );
-            answers[i] = new LeaseAnswer(partition, epoch, granted);
+            answers[i] = new LeaseAnswer(partition, epoch, granted)
+            {
+                PredecessorEndsIn =
+                    granted && claimed.Claims[i].IsPromoting ? Confirm(claimed, partition, epoch, now) : null,
+            };
         }
 
         effects.Add(
@@ -300,6 +312,14 @@ public sealed class Acceptor(
         );
         return freed;
     }
+
+    /// <summary>Only an epoch on disk keeps the voter from granting an earlier one after a restart.</summary>
+    private TimeSpan? Confirm(AcceptorInput.Claimed claimed, PartitionId partition, Epoch epoch, Instant now) =>
+        State.State is { } accepted
+        && accepted.ViewOf(partition)?.Epoch == epoch
+        && (claimed.Durable ?? State).State?.ViewOf(partition)?.Epoch == epoch
+            ? grants.Confirm(partition, epoch, accepted, now)
+            : null;
 
     /// <summary>
     /// A grant does not wait for a write in flight, so both the old and the new state must allow it. The new one must, because its

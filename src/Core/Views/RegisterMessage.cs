@@ -54,6 +54,15 @@ public readonly record struct HeldLease(PartitionId Partition, Epoch Epoch, Node
     /// <summary>The newest version that the holder knows, if it is older than what the acceptor has accepted; null: it stands in no later version's way.</summary>
     public long? Known { get; init; }
 
+    /// <summary>The holder has exited, and the grant is short enough for its successor to wait it out.</summary>
+    internal bool MayOverlap { get; init; }
+
     /// <summary>Whether a state deposes the holder, or counts on voters that it does not know yet.</summary>
-    public bool Forbids(FormationState state) => state.ViewOf(Partition)?.Epoch > Epoch || Known < state.LeasesNeed;
+    public bool Forbids(FormationState state) =>
+        Known < state.LeasesNeed
+        || (
+            state.ViewOf(Partition) is { } view
+            && view.Epoch > Epoch
+            && !(MayOverlap && view.Epoch == Epoch.Next && Leases.Overlap.Applies(state, view))
+        );
 }

@@ -13,6 +13,8 @@ public sealed partial class Voter
 
     private readonly Dictionary<PartitionId, LeaseHold> _leases = [];
 
+    private readonly Successions _successions;
+
     /// <summary>Since when each primary on this node has had no lease.</summary>
     private readonly Dictionary<PartitionId, Instant> _lapses = [];
 
@@ -62,6 +64,8 @@ public sealed partial class Voter
         // An epoch of an earlier term ends first.
         if (_state?.Site is { } site && lease.Epoch < site.FirstEpoch)
             until = null;
+        if (_board.LeaseOf(partition).AwaitsPredecessor)
+            until = null;
         if (_published.Epoch != lease.Epoch || _published.HeldUntil != until)
             _published = new Lease(lease.Epoch, until);
         if (_board.LeaseOf(partition).Publish(_published))
@@ -89,7 +93,12 @@ public sealed partial class Voter
         foreach (var replica in report.Replicas)
         {
             if (replica.Released || replica.Claims(hungAfter))
-                claims.Add(new LeaseClaim(replica.Partition, replica.Epoch, replica.Released));
+                claims.Add(
+                    new LeaseClaim(replica.Partition, replica.Epoch, replica.Released)
+                    {
+                        IsPromoting = replica.Role == ReplicaRole.Promoting,
+                    }
+                );
         }
 
         peer.Claims = (report.Replicas, hungAfter, [.. claims]);
@@ -142,7 +151,21 @@ public sealed partial class Voter
             if (!answer.Granted || !_leases.TryGetValue(answer.Partition, out var lease))
                 continue;
             lease.Granted(votes.Voter, answer.Epoch, votes.SentAt, votes.Reliance);
+            _successions.OnGranted(votes.Voter, answer, _voters, _now);
             Publish(answer.Partition, lease);
+        }
+
+        EndSuccessions();
+    }
+
+    private void EndSuccessions()
+    {
+        if (!(_successions.NextDeadline <= _now))
+            return;
+        foreach (var partition in _successions.TakeEnded(_now))
+        {
+            Publish(partition, LeaseOf(partition));
+            TellReplica(partition, ReplicaInput.Flush.Instance);
         }
     }
 

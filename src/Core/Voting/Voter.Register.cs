@@ -285,6 +285,7 @@ public sealed partial class Voter
         _voters = state.Electorate;
         if (_limits is null && state.Level >= Level.Measured)
             _board.LimitsArePending = _options.Application != default;
+        _successions.OnLearned(before, state, _now);
         // The next heartbeat says that this node counts by these voters: no replica may rely on others then.
         PublishAll();
         StepProposer(new ProposerInput.Learned(state));

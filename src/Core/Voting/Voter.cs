@@ -76,6 +76,7 @@ public sealed partial class Voter
         _options = options;
         _board = board;
         _reports = new ReportCache(board, options.Detection.HungAfter, UnlessItRests);
+        _successions = new Successions(options.Self, board);
         _formation = formation;
         // The configured list founds a formation. Later the voters may be others.
         _voters = recovered.State?.Electorate ?? options.Voters;
@@ -109,7 +110,7 @@ public sealed partial class Voter
     {
         get
         {
-            var next = _proposer.NextDeadline;
+            var next = Instant.Earliest(_proposer.NextDeadline, _successions.NextDeadline);
             if (!_writes.IsInFlight && !_votesLost)
                 next = Instant.Earliest(next, _acceptor.NextDeadline);
             return next < _schedule.Next ? next.Value : _schedule.Next;
@@ -189,6 +190,7 @@ public sealed partial class Voter
 
     private void OnDeadline()
     {
+        EndSuccessions();
         if (_proposer.NextDeadline <= _now)
             StepProposer(new ProposerInput.DeadlineReached());
         if (_acceptor.NextDeadline <= _now)

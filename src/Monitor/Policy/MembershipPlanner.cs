@@ -171,8 +171,9 @@ internal sealed class MembershipPlanner(PolicyContext context)
     private bool HasStopped(FormationState state, NodeId node, Instant now)
     {
         var limits = state.Limits.GetValueOrDefault(node);
+        var overlap = limits == default ? TimeSpan.Zero : Overlap.Bound(state);
         return now - _ledAt.GetValueOrDefault(node, context.StartedAt)
-                >= (limits.Reliance + limits.StopsWithin) * LeaseOptions.Margin
+                >= ((limits.Reliance + limits.StopsWithin) * LeaseOptions.Margin) + overlap
             || Mutant.RemoveWhileStopping;
     }
 

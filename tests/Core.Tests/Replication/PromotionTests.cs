@@ -31,6 +31,21 @@ public sealed class PromotionTests : ReplicaStories
     }
 
     [Fact]
+    public void A_stored_barrier_commits_only_after_the_predecessor_has_stopped()
+    {
+        Lease.AwaitsPredecessor = true;
+        GivenPromoting();
+        Persisted(2, 4);
+        Acks(ReplicaC, 4, epoch: 2);
+        Assert.Equal((ReplicaRole.Promoting, 2), (Replica.Role, Replica.Commit));
+
+        Lease.AwaitsPredecessor = false;
+        Step(ReplicaInput.Flush.Instance);
+
+        Assert.Equal((ReplicaRole.Primary, 4), (Replica.Role, Replica.Commit));
+    }
+
+    [Fact]
     public void With_its_barrier_committed_a_primary_serves()
     {
         GivenPromoting();

@@ -54,13 +54,22 @@ internal sealed partial class PartitionLedger
             throw new Violation("only the epoch's primary answers", $"{shell.Self} in epoch {epoch}");
         if (epoch < _newestAcknowledged)
             throw new Violation("older epochs are silent", $"{shell.Self} in {epoch} after {_newestAcknowledged}");
-        // Stronger than the promise, but what leases are for: nobody is deposed while he may still answer.
-        if (_newest!.Epoch > epoch)
+        // Stronger than the promise, but what leases are for: a primary is not deposed while it may still answer.
+        if (_newest!.Epoch > epoch && !IsInOverlap(shell, epoch))
             throw new Violation("no answer after deposition", $"{shell.Self} in {epoch}, the register says {_newest}");
         if (entered.ChosenAt < world.MachineOf(shell.Self.Node).Process!.StartedAt)
             throw new Violation("no serving on old memory", $"{shell.Self} in epoch {epoch} of an earlier process");
         _newestAcknowledged = epoch;
     }
+
+    /// <summary>A primary that a firewall makes look dead may use up its lease, until its successor commits anything.</summary>
+    private bool IsInOverlap(ReplicaDriver shell, Epoch epoch) =>
+        _newest!.Epoch == epoch.Next
+        && _newestServing <= epoch
+        && _forced <= epoch
+        && world.Register.Newest?.Level >= Core.Membership.Level.Overlapped
+        && world.MachineOf(shell.Self.Node).Process is { HasLookedDead: true }
+        && world.Now - _views[epoch.Next].ChosenAt <= Core.Leases.Overlap.EndsWithin;
 
     private void OnAcknowledged(ReplicaDriver shell, ReplicaInput.Write write, CommandResult result)
     {

@@ -23,6 +23,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     private readonly Dictionary<SessionStamp, long> _acknowledged = [];
     private View? _newest;
     private Epoch _newestAcknowledged;
+    private Epoch _newestServing;
     private long _lastAcknowledged;
 
     /// <summary>An operator accepted data loss, and the replica he chose has not led yet: its log says what was lost.</summary>
@@ -71,6 +72,9 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             return;
         foreach (var entry in replica.Data.AppliedInStep)
             _everCommitted.TryAdd(entry.Position, entry);
+        var commits = replica.Role is ReplicaRole.Promoting && replica.Data.AppliedInStep.Count > 0;
+        if ((commits || replica.Role is ReplicaRole.Primary or ReplicaRole.Draining) && replica.Epoch > _newestServing)
+            _newestServing = replica.Epoch;
         // After a restore, a new primary may begin its next handover in the step of its promotion.
         if (
             !_reconciled

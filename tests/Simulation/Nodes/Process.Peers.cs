@@ -9,6 +9,9 @@ internal sealed partial class Process
 {
     private readonly Dictionary<NodeId, VoterInput.NodeMet> _met = [];
 
+    /// <summary>A firewall has told its peers that this process has exited.</summary>
+    public bool HasLookedDead { get; set; }
+
     /// <summary>To whoever was met under that name. It is heard if the receiver has met this process, too.</summary>
     public void Send(NodeId to, Action<Process> deliver)
     {

@@ -25,7 +25,41 @@ internal static class LeaseScenarios
             {
                 UntilLeaseLasts(c, Ms(30));
                 c.World.Reset(c.A, Ms(2_000));
-                c.Until(() => c.Primary == c.B);
+                c.Until(() => c.Serves(c.B));
+                ExpectNoRead(c);
+            }
+        );
+
+    /// <summary>A grant that is longer than the overlap first blocks the decision, and then only the successor's commit.</summary>
+    public static ScriptedScenario A_failover_overlaps_with_the_lease_of_a_primary_that_looks_dead =>
+        new(
+            ThreeNodes with
+            {
+                HasLongLease = true,
+            },
+            c =>
+            {
+                UntilLeaseLasts(c, Ms(1_300));
+                c.World.Reset(c.A, Ms(5_000));
+                c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Promoting });
+                c.RunFor(Ms(30));
+                Expect(!c.Serves(c.B), "a successor waits for its predecessor's grants");
+                c.Within(Ms(120), "a successor waits no longer than the grants last", () => c.Serves(c.B));
+                ExpectNoRead(c);
+            }
+        );
+
+    /// <summary>The voter that could tell how long its grant lasts has forgotten it.</summary>
+    public static ScriptedScenario A_voter_restarts_after_it_accepts_the_successor_of_a_live_primary =>
+        new(
+            ThreeNodes,
+            c =>
+            {
+                UntilLeaseLasts(c, Ms(30));
+                c.World.Reset(c.A, Ms(2_000));
+                c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Promoting });
+                c.Restart(c.Monitor);
+                c.Until(() => c.Serves(c.B));
                 ExpectNoRead(c);
             }
         );

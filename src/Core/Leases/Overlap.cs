@@ -1,0 +1,27 @@
+using Failover.Core.Membership;
+using Failover.Core.Views;
+
+namespace Failover.Core.Leases;
+
+/// <summary>
+/// When a successor may be chosen while grants to an exited primary are still valid. The voters track those grants
+/// (<see cref="Predecessors"/>), and the successor waits for them before it commits (<see cref="Succession"/>).
+/// </summary>
+internal static class Overlap
+{
+    /// <summary>The most that may remain of such a grant. It is part of the protocol, so it cannot be a setting.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>After this time on any node's clock, the former primary has stopped serving.</summary>
+    public static readonly TimeSpan EndsWithin = Longest * LeaseOptions.Margin;
+
+    /// <summary>How long a primary may serve after the register has named its successor.</summary>
+    public static TimeSpan Bound(FormationState state) => state.Level >= Level.Overlapped ? EndsWithin : TimeSpan.Zero;
+
+    /// <summary>Whether the view may be accepted early. An unclean primary could lack what its predecessor acknowledges meanwhile.</summary>
+    public static bool Applies(FormationState state, View view) =>
+        state.Level >= Level.Overlapped
+        && view.Epoch > Epoch.None.Next
+        && !view.Follows
+        && !view.Unclean.Contains(view.Epoch);
+}
