@@ -1,3 +1,4 @@
+using System.Buffers;
 using Akka.Actor;
 using Failover.Core.Membership;
 using Google.Protobuf;
@@ -57,6 +58,17 @@ public sealed class Passport : IExtension
         message.WriteTo(bytes.AsSpan(0, size));
         issue?.Seal(bytes, kind, default);
         return bytes;
+    }
+
+    /// <summary>Appends the message with its seal.</summary>
+    internal void Seal(byte kind, IMessage message, IBufferWriter<byte> buffer)
+    {
+        var (issue, size) = (_issue, message.CalculateSize());
+        var length = size + (issue?.SealBytes ?? 0);
+        var bytes = buffer.GetSpan(length)[..length];
+        message.WriteTo(bytes[..size]);
+        issue?.Seal(bytes, kind, default);
+        buffer.Advance(length);
     }
 
     /// <param name="to">The only process that may read it.</param>

@@ -19,6 +19,9 @@ public static class ProbeCodec
     /// <summary>No heartbeat comes near this; a longer frame is not of this protocol. A message between two voters may be longer.</summary>
     public const int MaxFrameBytes = 1 << 20;
 
+    /// <summary>Skips the authentication trailer, which is an unknown field.</summary>
+    private static readonly MessageParser<ProbeFramePb> Parser = ProbeFramePb.Parser.WithDiscardUnknownFields(true);
+
     /// <summary>The frame with its length in front, ready to be sent.</summary>
     public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
 
@@ -98,7 +101,7 @@ public static class ProbeCodec
     {
         try
         {
-            var wire = ProbeFramePb.Parser.ParseFrom(body);
+            var wire = Parser.ParseFrom(body);
             return wire.FrameCase switch
             {
                 ProbeFramePb.FrameOneofCase.Heartbeat => new Heartbeat(

@@ -9,6 +9,10 @@ public sealed class Secrets
     /// <summary>Of each signature so many bytes travel.</summary>
     public const int SignatureBytes = 16;
 
+    /// <summary>Setting up a key costs more than signing a small message.</summary>
+    [ThreadStatic]
+    private static (byte[] Key, IncrementalHash Mac)? _lastUsed;
+
     private readonly byte[][] _keys;
 
     private Secrets(byte[][] keys) => _keys = keys;
@@ -47,7 +51,15 @@ public sealed class Secrets
     private static void Sign(byte[] key, ReadOnlySpan<byte> bytes, Span<byte> signature)
     {
         Span<byte> whole = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        HMACSHA256.HashData(key, bytes, whole);
+        if (_lastUsed is not { } last || last.Key != key)
+        {
+            last = (key, IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key));
+            _lastUsed?.Mac.Dispose();
+            _lastUsed = last;
+        }
+
+        last.Mac.AppendData(bytes);
+        last.Mac.GetHashAndReset(whole);
         whole[..SignatureBytes].CopyTo(signature);
     }
 }

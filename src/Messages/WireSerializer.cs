@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
@@ -24,6 +25,15 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
     private const string ActorMessageManifest = "E";
     private const string WatchManifest = "W";
 
+    // The authentication trailer is an unknown field, and keeping it would cost several allocations per message.
+    private static readonly MessageParser<Wire.ReplicaEnvelopePb> ReplicaParser =
+        Wire.ReplicaEnvelopePb.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<Wire.RequestPb> RequestParser =
+        Wire.RequestPb.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<Wire.AnswerPb> AnswerParser = Wire.AnswerPb.Parser.WithDiscardUnknownFields(
+        true
+    );
+
     private readonly Passport _passport = Passport.Of(system);
 
     public override int Identifier => 7301;
@@ -47,6 +57,9 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
         };
 
     public override byte[] ToBinary(object obj) => _passport.Seal((byte)Manifest(obj)[0], ToWire(obj));
+
+    internal void Write(IWireMessage message, IBufferWriter<byte> to) =>
+        _passport.Seal((byte)Manifest(message)[0], ToWire(message), to);
 
     private IMessage ToWire(object obj) =>
         obj switch
@@ -79,7 +92,10 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
 
     /// <returns>The message; as <see cref="FromOutside"/> if this node does not listen to its sender.</returns>
     /// <exception cref="SerializationException">The manifest or the bytes are not of this protocol.</exception>
-    public override object FromBinary(byte[] bytes, string manifest)
+    public override object FromBinary(byte[] bytes, string manifest) => Read(bytes, manifest);
+
+    /// <inheritdoc cref="FromBinary(byte[], string)"/>
+    internal object Read(ReadOnlySpan<byte> bytes, string manifest)
     {
         var message = Parse(bytes, manifest);
         return message is Introduction || _passport.Hears(bytes, (byte)manifest[0])
@@ -87,20 +103,20 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
             : new FromOutside(message);
     }
 
-    private IWireMessage Parse(byte[] bytes, string manifest)
+    private IWireMessage Parse(ReadOnlySpan<byte> bytes, string manifest)
     {
         try
         {
             return manifest switch
             {
-                ReplicaManifest => ReplicaCodec.FromWire(Wire.ReplicaEnvelopePb.Parser.ParseFrom(bytes)),
+                ReplicaManifest => ReplicaCodec.FromWire(ReplicaParser.ParseFrom(bytes)),
                 RegisterManifest => RegisterCodec.FromWire(Wire.RegisterEnvelopePb.Parser.ParseFrom(bytes)),
                 IntroductionManifest => IntroductionCodec.FromWire(
                     Wire.IntroductionPb.Parser.ParseFrom(bytes),
                     _passport.Trusts(bytes, (byte)manifest[0])
                 ),
-                RequestManifest => RequestCodec.FromWire(Wire.RequestPb.Parser.ParseFrom(bytes)),
-                AnswerManifest => RequestCodec.FromWire(Wire.AnswerPb.Parser.ParseFrom(bytes)),
+                RequestManifest => RequestCodec.FromWire(RequestParser.ParseFrom(bytes)),
+                AnswerManifest => RequestCodec.FromWire(AnswerParser.ParseFrom(bytes)),
                 MapPartManifest => RequestCodec.FromWire(Wire.MapPartPb.Parser.ParseFrom(bytes)),
                 RequestPartManifest => RequestCodec.FromWire(Wire.RequestPartPb.Parser.ParseFrom(bytes)),
                 NextPartManifest => new NextPart(Wire.MoreOfMapPb.Parser.ParseFrom(bytes).Id),

@@ -22,11 +22,10 @@ try
         return 0;
     }
 
-    EndGuard.Start();
     // A node that the others took out of the cluster can join again, but only as a new run.
     var ending = Ending.Removed;
-    while (ending == Ending.Removed && !asked.IsCancellationRequested)
-        ending = await Run(commandLine, asked.Token);
+    for (var run = 0; ending == Ending.Removed && !asked.IsCancellationRequested; run++)
+        ending = await Run(commandLine, isFirst: run == 0, asked.Token);
     if (ending != Ending.Broken)
         return 0;
     Console.Error.WriteLine("error: the node stopped unexpectedly; see its log");
@@ -70,7 +69,7 @@ void End(PosixSignalContext signal)
     asked.Cancel();
 }
 
-static async Task<Ending> Run(CommandLine commandLine, CancellationToken asked)
+static async Task<Ending> Run(CommandLine commandLine, bool isFirst, CancellationToken asked)
 {
     if (!asked.IsCancellationRequested)
         EndGuard.CallOff();
@@ -80,6 +79,12 @@ static async Task<Ending> Run(CommandLine commandLine, CancellationToken asked)
     builder.AddFailover(commandLine.ConfigFile, commandLine.Settings);
     builder.AddNodeLogging();
     await using var app = builder.Build();
+    if (isFirst)
+    {
+        await WarmUpFormation.Run(app.Services.GetRequiredService<NodeSettings>(), app.Logger, asked);
+        EndGuard.Start();
+    }
+
     using var traces = app.StartTraceExport();
     app.MapFailover();
     await app.StartAsync(asked);

@@ -31,6 +31,8 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
 
     private TimeSpan Interval => options.Lease.Interval;
 
+    public bool IsIdle(Instant now) => now - _activeAt >= IdleAfter && Interval <= LongestStretchedInterval;
+
     /// <summary>Keeps the full rate for a while.</summary>
     public void OnActivity(Instant now) => _activeAt = now;
 
@@ -83,7 +85,7 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     /// <returns>Its send time. No two are equal, because peers would take the second for a replay.</returns>
     public Instant Advance(TimeSpan? reliance, Instant now)
     {
-        var isIdle = now - _activeAt >= IdleAfter && Interval <= LongestStretchedInterval;
+        var isIdle = IsIdle(now);
         (_hasUnsentChange, _followsClaimFrom) = (false, null);
         // The register may permit less than the configured reliance.
         if (reliance is { } claimed)

@@ -30,6 +30,9 @@ public sealed partial class Voter
     /// <summary>How often everybody who watches is told of every node. News are told at once.</summary>
     private static readonly TimeSpan TellEvery = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Added to that while all nodes are alive and idle, because each round wakes the thread pool.</summary>
+    private static readonly TimeSpan IdleTellDelay = TimeSpan.FromMilliseconds(750);
+
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly Peer _itself;
     private Instant _tellAllAt;
@@ -179,9 +182,20 @@ public sealed partial class Voter
         return false;
     }
 
+    private bool IsQuiet()
+    {
+        foreach (var peer in _peers.Values)
+        {
+            if (peer.ToldVerdict != Verdict.Alive || peer.Report?.Replicas != peer.Told?.Report?.Replicas)
+                return false;
+        }
+
+        return _schedule.IsIdle(_now);
+    }
+
     private void JudgeAll()
     {
-        var tellsAll = _now >= _tellAllAt;
+        var tellsAll = _now >= _tellAllAt && (_now >= _tellAllAt + IdleTellDelay || !IsQuiet());
         if (tellsAll)
             _tellAllAt = _now + TellEvery;
         foreach (var peer in _peers.Values)

@@ -29,7 +29,7 @@ internal static class DeveloperSettings
         ];
     }
 
-    private static int FreePort()
+    public static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

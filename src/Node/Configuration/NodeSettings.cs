@@ -60,6 +60,8 @@ internal sealed record NodeSettings
     /// <summary>Where questions over DNS are taken, on the host of HTTP; 0: nowhere.</summary>
     public required int DnsPort { get; init; }
     public bool HugePages { get; init; }
+
+    public TimeSpan WarmUp { get; init; }
     public required MemoryBudget Memory { get; init; }
     public required TimeSpan ScriptTime { get; init; }
     public required ServiceSettings Service { get; init; }
@@ -166,6 +168,7 @@ internal sealed record NodeSettings
             Memory = ReadMemory(failover),
             ScriptTime = failover.Duration("limits.script-time", "10 ms"),
             HugePages = failover.Bool("huge-pages"),
+            WarmUp = failover.Duration("warm-up", "0 s", "1 m"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
             Site = SiteSettings.Read(failover),

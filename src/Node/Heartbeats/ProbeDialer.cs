@@ -29,7 +29,7 @@ internal sealed class ProbeDialer : IDisposable
     /// </summary>
     private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan FirstRetryIn = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan FirstRetryIn = TimeSpan.FromMilliseconds(1);
 
     /// <summary>A node that was met through its other port, and cannot be reached here for so long, has a firewall in the way.</summary>
     private static readonly TimeSpan SuspiciousAfter = TimeSpan.FromSeconds(3);

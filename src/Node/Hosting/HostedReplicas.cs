@@ -119,6 +119,21 @@ internal sealed partial class HostedReplicas(
             actor.Tell(message, ActorRefs.NoSender);
     }
 
+    /// <summary>Delivers a request that another node has forwarded.</summary>
+    public void Deliver(Request request, IActorRef sender)
+    {
+        if (Find(request.Partition) is not { } actor)
+            return;
+        if (
+            request is Request.Write write
+            && local.Loop is { IsCurrent: true }
+            && local.Replicas[request.Partition.Value] is { } replica
+        )
+            replica.OnForwarded(write, sender);
+        else
+            actor.Tell(request, sender);
+    }
+
     private IActorRef StartReplica(PartitionId partition)
     {
         var (store, recovered, attach) = disk.Open(partition);

@@ -5,8 +5,9 @@ using System.Runtime.InteropServices;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Backs a large heap with transparent huge pages, to keep failover fast. Linux frees a killed process's memory before it
+/// Backs the heap with transparent huge pages, to keep failover fast. Linux frees a killed process's memory before it
 /// closes its sockets, which delays detection by about 90 ms per GB with 4 KiB pages, and a tenth of that with huge ones.
+/// Writes also get faster, because they miss the TLB less often.
 /// </summary>
 /// <remarks>
 /// MADV_HUGEPAGE does not help: the garbage collector commits memory in steps smaller than a huge page. MADV_COLLAPSE
@@ -16,7 +17,7 @@ internal static partial class HugePages
 {
     private const int Collapse = 25;
     private const long PageBytes = 2 << 20;
-    private const long MinHeapBytes = 128 << 20;
+    private const long MinHeapBytes = 32 << 20;
     private const long GrowthBytes = 16 << 20;
 
     /// <summary>The collector also releases and commits memory while the heap's size stays the same.</summary>
@@ -50,16 +51,19 @@ internal static partial class HugePages
 
     private static void Run()
     {
-        var (collapsed, skipped) = (0L, 0);
+        var (collapsed, skipped, collections) = (0L, 0, 0);
         while (true)
         {
             Thread.Sleep(CheckInterval);
             try
             {
+                // The heap's size is that of the last collection, and an idle node has few.
+                if (GC.CollectionCount(0) == collections)
+                    continue;
                 var heap = GC.GetGCMemoryInfo().TotalCommittedBytes;
                 if (heap < MinHeapBytes || (Math.Abs(heap - collapsed) < GrowthBytes && ++skipped < MaxSkippedChecks))
                     continue;
-                (collapsed, skipped) = (heap, 0);
+                (collapsed, skipped, collections) = (heap, 0, GC.CollectionCount(0));
                 // MADV_COLLAPSE would override the administrator's choice.
                 if (
                     !File.ReadAllText("/sys/kernel/mm/transparent_hugepage/enabled")

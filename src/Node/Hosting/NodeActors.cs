@@ -145,7 +145,7 @@ internal sealed partial class NodeActors : IDisposable
         }
 
         ReplicaChannel.Of(system).Received = _replicas.Deliver;
-        ReplicaChannel.Of(system).Asked = (request, sender) => _replicas.Find(request.Partition)?.Tell(request, sender);
+        ReplicaChannel.Of(system).Asked = _replicas.Deliver;
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();

@@ -90,6 +90,7 @@ internal sealed partial class NodeHost(
             );
         _system = StartSystem();
         WarmUp.Run(_system);
+        WarmUp.PrepareHosts();
         var loading = new LoadProgress(settings.Memory);
         await using (new LoadingListener(settings, http, loading, TimeProvider.System, _log))
             _actors = new NodeActors(
@@ -120,6 +121,11 @@ internal sealed partial class NodeHost(
         if (settings.Redis.Port > 0)
             _system.ActorOf(PeerMessages.Connect(_actors.Parts, _actors.PubSub), PeerMessages.Name);
         _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
+        var cluster = Akka.Cluster.Cluster.Get(_system);
+        (_system.Scheduler as TimerThread)?.IsClusterSettled = new SettledCluster(
+            () => cluster.State,
+            _actors.Parts.Sights
+        ).IsSettled;
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");

@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Failover.Core.Detection;
 using Failover.Core.Nodes;
@@ -54,6 +56,47 @@ internal sealed class WarmUp
         return rehearsal.WriteSomething() is not null;
     }
 
+    /// <summary>Loads the code that reacts to a failover on a real node, and that cannot run here without side effects.</summary>
+    public static void PrepareHosts()
+    {
+        const BindingFlags Declared =
+            BindingFlags.DeclaredOnly
+            | BindingFlags.Public
+            | BindingFlags.NonPublic
+            | BindingFlags.Instance
+            | BindingFlags.Static;
+        Type[] hosts =
+        [
+            typeof(Heartbeats.ProbeConnection),
+            typeof(Heartbeats.ProbeDialer),
+            typeof(LoopConnection),
+            typeof(ReplicaChannel),
+            typeof(Monitor.MonitorActor),
+            typeof(PartitionLog),
+            typeof(ObserverActor),
+            typeof(Replication.DataActor),
+            typeof(Router),
+        ];
+        foreach (
+            var method in hosts
+                .SelectMany(type => type.GetMethods(Declared))
+                .Where(m => !m.IsAbstract && !m.ContainsGenericParameters)
+        )
+            RuntimeHelpers.PrepareMethod(method.MethodHandle);
+
+        NodeInfo[] nodes = [Node("a"), Node("b")];
+        var (sentinel, subscribers) = (
+            new Redis.SentinelEvents(nodes[1].Node, "warm-up"),
+            new Failover.Redis.Server.PubSub()
+        );
+        for (var dead = 0; dead < nodes.Length; dead++)
+            sentinel.Step(new(default, dead, [nodes[dead].Node], [.. nodes[dead..]]), hasMajority: true, TimeSpan.Zero);
+        subscribers.Deliver([], []);
+
+        static NodeInfo Node(string name) =>
+            new(new(name), Player.Run, ["data"], "", "", "", 0, "") { Redis = "redis://127.0.0.1:1" };
+    }
+
     /// <returns>The primary that has acknowledged the write; null if none did.</returns>
     private Player? WriteSomething()
     {
@@ -103,7 +146,12 @@ internal sealed class WarmUp
             (_stage, Node) = (stage, node);
             var board = new StatusBoard(1);
             var replica = new Replica(
-                new ReplicaOptions { Self = new ReplicaId(node, new DataId(Guid.NewGuid())), Partition = Partition },
+                new ReplicaOptions
+                {
+                    Self = new ReplicaId(node, new DataId(Guid.NewGuid())),
+                    Partition = Partition,
+                    Run = Run,
+                },
                 Snapshot.Empty,
                 [],
                 board.LeaseOf(Partition)
@@ -147,9 +195,24 @@ internal sealed class WarmUp
             _replica.Tell(ReplicaInput.DeadlineReached.Instance);
             _decider.Tell(PolicyInput.DeadlineReached.Instance);
             if (_replica.Replica.Serves && !HasAcknowledged)
-                _replica.Tell(
-                    new ReplicaInput.Write(new RequestToken(++_requests), new Command.Put("key", "1"), Session: null)
-                );
+                WriteAsForwarded();
+        }
+
+        private void WriteAsForwarded()
+        {
+            var session = new SessionStamp(Node.Value, ++_requests, 1) { Since = Position.Zero };
+            var write = _stage.Sent(
+                new Request.Write(_requests, Partition, new Command.Put("key", "1"), session)
+                {
+                    Deadline = new(Run, Now + Patience),
+                }
+            );
+            _replica.Tell(
+                new ReplicaInput.Write(new RequestToken(write.Id), write.Command, write.Session)
+                {
+                    Deadline = write.Deadline,
+                }
+            );
         }
 
         public void Tell(VoterInput input) => _voter.Tell(input);
@@ -170,7 +233,10 @@ internal sealed class WarmUp
                     _stage.Send(((Player)grants.Link).Node, p => p.Tell(votes));
                     break;
                 case VoterEffect.Send send:
-                    var vote = _stage.Sent(new RegisterEnvelope(Node, send.Message));
+                    var encoded = ProbeCodec.Encode(new RegisterEnvelope(Node, send.Message));
+                    var vote = (RegisterEnvelope)ProbeCodec.Decode(encoded.AsSpan(ProbeCodec.HeaderBytes));
+                    // The voter's host compares messages, to encode equal ones once.
+                    _ = vote.Message.Equals(send.Message);
                     _stage.Send(send.To, p => p.Tell(new VoterInput.Received(Node, vote.Message)));
                     break;
                 case VoterEffect.SaveVotes:
@@ -195,8 +261,8 @@ internal sealed class WarmUp
                 case ReplicaEffect.ScheduleFlush:
                     _replica.Tell(ReplicaInput.Flush.Instance);
                     break;
-                case ReplicaEffect.Answer { Outcome: RequestOutcome.Written }:
-                    HasAcknowledged = true;
+                case ReplicaEffect.Answer { Outcome: RequestOutcome.Written written }:
+                    HasAcknowledged = _stage.Sent(new Answer(_requests, written)).Outcome is RequestOutcome.Written;
                     break;
             }
         }

@@ -122,24 +122,24 @@ internal sealed partial class DataActor
         );
     }
 
-    private void OnWrite(Request.Write request)
+    public void OnForwarded(Request.Write request, IActorRef sender)
     {
         // The router sends a dropped request again.
         if (!_setup.Limits.Memory.HasRoomForForwarded(request.Command.Size))
             return;
         if (
             request.Command is not Command.Execute
-            || !_windows.TryGetValue(Sender.Path.Address, out var window)
+            || !_windows.TryGetValue(sender.Path.Address, out var window)
             || !window.IsFull
         )
         {
-            Submit(request, Sender);
+            Submit(request, sender);
             return;
         }
 
         while (window.Waiting.TryPeek(out var oldest) && Now - oldest.At > RepeatedAfter)
             window.Waiting.Dequeue();
-        window.Waiting.Enqueue((Sender, request, Now));
+        window.Waiting.Enqueue((sender, request, Now));
     }
 
     private void SendLargeReply(IActorRef receiver, long id, Bytes reply)

@@ -19,6 +19,9 @@ namespace Failover.Node.Replication;
 /// </summary>
 internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 {
+    /// <summary>Larger values go through Akka.Remote, which enforces the frame size.</summary>
+    private const int MaxDirectValueBytes = 16 * 1024;
+
     private readonly DataSetup _setup;
     private readonly ReplicaStation _station;
     private readonly Replica _replica;
@@ -62,7 +65,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
         // The hot path first: the types are tried in this order.
         Receive<ReplicaEnvelope>(m => Drive(new ReplicaInput.Received(m.From, m.Message)));
-        Receive<Request.Write>(OnWrite);
+        Receive<Request.Write>(m => OnForwarded(m, Sender));
         Receive<ReplicaInput.Persisted>(AtEndOfTurn, _ => setup.Local.Loop is not null);
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
@@ -302,10 +305,14 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         else if (outcome is RequestOutcome.ReadMany all)
             SendMap(receiver, id, all.Entries);
         else if (
-            outcome is not RequestOutcome.Written
+            outcome
+                is not (
+                    RequestOutcome.Written
+                    or RequestOutcome.ReadOne { Value: null or { Json.Length: <= MaxDirectValueBytes } }
+                )
             || !_setup.Directory.TryAnswer(receiver, new Answer(id, outcome))
         )
-            receiver.Tell(new Answer(id, outcome));
+            receiver.Tell(new Answer(id, outcome), _self);
     }
 
     private void Measure(RequestOutcome outcome, TimeSpan time)

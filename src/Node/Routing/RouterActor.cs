@@ -41,6 +41,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         };
         local.Router = _router = new RouterStation(router, this);
         ReplicaChannel.Of(Context.System).SetRouter(self, Self);
+        ReplicaChannel.Of(Context.System).Answered = m => local.Router?.Tell(new RouterInput.Answered(m.Id, m.Outcome));
         _wakeUp = new WakeUp(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
 
         Receive<Answer>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
@@ -139,7 +140,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     }
 
     private bool TrySendDirectly(RouterEffect.Ask ask, Request request) =>
-        request is Request.Write && !PartSender.IsLargeRequest(ask.Errand.Size) && _directory.TryAsk(ask.Node, request);
+        request is Request.Write or Request.Read
+        && !PartSender.IsLargeRequest(ask.Errand.Size)
+        && _directory.TryAsk(ask.Node, request);
 
     private void Send(Request request, int size, IActorRef replica)
     {

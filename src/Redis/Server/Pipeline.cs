@@ -172,16 +172,13 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
         _inFlight++;
         if (!request.IsReadOnly)
             client.BeginWait();
-        server.Formation.Submit(
-            partition,
-            request,
-            (replies, failure) =>
-            {
-                Answer(partition, end, replies.Memory, failure);
-                Completed();
-            },
-            request.IsReadOnly ? null : client.OfPipeline
-        );
+        Action<Bytes, Failure?> done = (replies, failure) =>
+        {
+            Answer(partition, end, replies.Memory, failure);
+            Completed();
+        };
+        if (!server.Reads.TryAdd(partition, request, done))
+            server.Formation.Submit(partition, request, done, request.IsReadOnly ? null : client.OfPipeline);
     }
 
     private void Answer(int partition, int end, ReadOnlyMemory<byte> replies, Failure? failure)

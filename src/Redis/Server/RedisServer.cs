@@ -65,6 +65,9 @@ internal sealed class RedisServer
     /// <summary>For use within one call on the event loop.</summary>
     public PackedBuffer Scratch { get; } = new();
 
+    public ReadCombiner Reads =>
+        field ??= new((partition, request, done) => Formation.Submit(partition, request, done), Loop.Batch);
+
     public long NextClientId() => Interlocked.Increment(ref _lastClientId);
 
     /// <summary>Call it on the thread pool, with a request of valid arity.</summary>

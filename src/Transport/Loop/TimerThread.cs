@@ -14,6 +14,8 @@ internal class TimerThread : SchedulerBase, IDisposable
 {
     private static readonly TimeSpan LongestAlignedInterval = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan SettledClusterInterval = TimeSpan.FromSeconds(2);
+
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly AutoResetEvent _sooner = new(false);
@@ -24,6 +26,12 @@ internal class TimerThread : SchedulerBase, IDisposable
     /// <summary>Called by Akka.NET, through <c>akka.scheduler.implementation</c>.</summary>
     public TimerThread(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log) => new Thread(Run) { IsBackground = true, Name = "failover-timers" }.Start();
+
+    /// <summary>
+    /// While this holds, most ticks for gossip, leader actions and reaping are skipped. Their intervals are short so that membership
+    /// changes finish quickly, and Akka.NET cannot change them at run time. The cluster's heartbeats are not affected.
+    /// </summary>
+    public Func<bool> IsClusterSettled { get; set; } = () => false;
 
     public override TimeSpan MonotonicClock => HighResMonotonicClock;
 
@@ -65,7 +73,21 @@ internal class TimerThread : SchedulerBase, IDisposable
         object message,
         IActorRef sender,
         ICancelable cancelable
-    ) => Add(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+    )
+    {
+        var isClusterTick = receiver is IActorRef { Path.Elements: ["system", "cluster", "core", "daemon"] };
+        var deliveredAt = TimeSpan.Zero;
+        Add(initialDelay, interval, Tick, cancelable);
+
+        void Tick()
+        {
+            var now = HighResMonotonicClock;
+            if (isClusterTick && now - deliveredAt < SettledClusterInterval && IsClusterSettled())
+                return;
+            deliveredAt = now;
+            receiver.Tell(message, sender);
+        }
+    }
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
         Add(delay, null, action, cancelable);

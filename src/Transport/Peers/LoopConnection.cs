@@ -26,6 +26,12 @@ internal sealed class LoopConnection : AssociationHandle
         MemoryBudget.OfProcess[MemoryUse.Runtime] * 3 / 7
     );
 
+    /// <summary>
+    /// Akka.Remote learns this much later that the peer has closed the connection. Stopping its actors takes the event loop several
+    /// milliseconds, just when a failover needs it.
+    /// </summary>
+    private static readonly TimeSpan ReportLossAfter = TimeSpan.FromMilliseconds(100);
+
     private readonly LoopSocket _link;
     private readonly ActorLoop _loop;
     private readonly int _maxMessageBytes;
@@ -77,16 +83,21 @@ internal sealed class LoopConnection : AssociationHandle
     /// <summary>The sender of the last forwarded request, and its serialized path. Only the reader uses it.</summary>
     public (byte[] Path, IActorRef Actor)? Asker { get; set; }
 
-    public override bool Write(ByteString payload) => Write(FrameKind.Akka, payload.Memory);
+    /// <summary>A closed connection drops the message, as one does whose loss is not known yet. A refusal would start Akka.Remote's retry timer.</summary>
+    public override bool Write(ByteString payload)
+    {
+        Write(FrameKind.Akka, payload.Span);
+        return true;
+    }
 
     /// <returns>False if the connection is closed.</returns>
-    public bool Write(FrameKind kind, ReadOnlyMemory<byte> message)
+    public bool Write(FrameKind kind, ReadOnlySpan<byte> message)
     {
         var mark = (int)kind << KindShift;
         if (_loop.IsCurrent)
-            Append(message.Span, mark);
+            Append(message, mark);
         else
-            _loop.Post(() => Append(message.Span, mark));
+            AppendOnLoop(message.ToArray(), mark);
         return !_isClosed;
     }
 
@@ -94,7 +105,9 @@ internal sealed class LoopConnection : AssociationHandle
     public override void Disassociate() => _loop.Post(() => Close());
 #pragma warning restore CS0672
 
-    public void Close(string? reason = null)
+    public void Close() => Close(reason: null, isLost: false);
+
+    private void Close(string? reason, bool isLost)
     {
         if (_isClosed)
             return;
@@ -103,15 +116,20 @@ internal sealed class LoopConnection : AssociationHandle
         _loop.Unwatch(_link.Socket);
         _link.Dispose();
         _onClose(this, reason);
-        _listener?.Notify(new Disassociated(DisassociateInfo.Unknown));
+        if (isLost)
+            _lines.Scheduler.ScheduleOnce(ReportLossAfter, ReportClosed);
+        else
+            ReportClosed();
     }
+
+    private void ReportClosed() => _listener?.Notify(new Disassociated(DisassociateInfo.Unknown));
 
     private void Start(IHandleEventListener listener)
     {
         _listener = listener;
         if (_isClosed)
         {
-            _listener.Notify(new Disassociated(DisassociateInfo.Unknown));
+            ReportClosed();
             return;
         }
 
@@ -120,6 +138,8 @@ internal sealed class LoopConnection : AssociationHandle
         if (_link.HasBuffered)
             Receive();
     }
+
+    private void AppendOnLoop(byte[] message, int mark) => _loop.Post(() => Append(message, mark));
 
     private void Append(ReadOnlySpan<byte> message, int mark)
     {
@@ -164,6 +184,12 @@ internal sealed class LoopConnection : AssociationHandle
             EndGuard.End("error: no memory is left for messages from another node: terminating the process\n"u8);
             throw;
         }
+        catch
+        {
+            // A receiver has failed, and the next read would deliver the same messages again.
+            Close();
+            throw;
+        }
     }
 
     private void ReceiveSome()
@@ -173,7 +199,7 @@ internal sealed class LoopConnection : AssociationHandle
             return;
         _filled += count;
         if (count == 0 || error != SocketError.Success || !TakeMessages())
-            Close(_link.Secured is null ? null : TlsFailure());
+            Close(_link.Secured is null ? null : TlsFailure(), isLost: true);
     }
 
     /// <summary>With TLS 1.3, an early close is the only sign that the peer has rejected our certificate.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using System.Text;
@@ -24,7 +25,7 @@ internal enum FrameKind
 }
 
 /// <summary>
-/// Sends replication messages, forwarded writes and their answers over Akka.Remote's connections, bypassing its
+/// Sends replication messages, forwarded requests and their answers over Akka.Remote's connections, bypassing its
 /// envelopes, acknowledgements and queues, which would dominate the cost of small writes.
 /// </summary>
 /// <remarks>
@@ -34,16 +35,21 @@ internal enum FrameKind
 /// </remarks>
 internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 {
+    private const int MaxScratchBytes = 512 * 1024;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _scratch;
+
     private readonly ConcurrentDictionary<(string?, int?), LoopConnection> _dialed = new();
 
     /// <summary>The connection that brought each peer's last replication message.</summary>
     private readonly ConcurrentDictionary<NodeId, LoopConnection> _inbound = new();
-    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _askers = new();
+    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _askers = new(ReferenceEqualityComparer.Instance);
     private readonly WireSerializer _wire = new(system);
     private readonly Passport _passport = Passport.Of(system);
     private volatile Router? _router;
 
-    private sealed record Router(NodeId Node, IActorRef Actor, byte[] Head);
+    private sealed record Router(NodeId Node, byte[] Head);
 
     private sealed class Provider : ExtensionIdProvider<ReplicaChannel>
     {
@@ -55,8 +61,13 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     /// <summary>Receives a forwarded request and its sender.</summary>
     public Action<Request, IActorRef> Asked { get; set; } = (_, _) => { };
 
+    /// <summary>Receives the answer to a forwarded request, on the event loop.</summary>
+    public Action<Answer> Answered { get; set; } = _ => { };
+
     /// <inheritdoc cref="Passport.IsIsolated"/>
     public bool IsIsolated => _passport.IsIsolated;
+
+    public IAdvancedScheduler Scheduler => system.Scheduler.Advanced;
 
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
@@ -65,7 +76,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     {
         // The path includes the actor's uid, so a late reply through Akka.Remote cannot reach a later process.
         var path = Encoding.UTF8.GetBytes(router.Path.ToSerializationFormatWithAddress(system.Provider.DefaultAddress));
-        _router = path.Length <= byte.MaxValue ? new Router(self, router, [(byte)path.Length, .. path]) : null;
+        _router = path.Length <= byte.MaxValue ? new Router(self, [(byte)path.Length, .. path]) : null;
     }
 
     /// <returns>False if the message must go through Akka.Remote.</returns>
@@ -78,7 +89,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
             // Older releases close the connection when they receive such a message.
             : _passport.Level >= Level.Named ? Dialed(address)
             : null;
-        return connection?.Write(FrameKind.Replica, _wire.ToBinary(message)) == true;
+        return connection?.Write(FrameKind.Replica, Encode(message)) == true;
     }
 
     /// <summary>Forwards a small request of this node's router.</summary>
@@ -87,11 +98,11 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         _passport.Level >= Level.Executed
         && _router is { } router
         && Shared(router.Node, to, address) is { } connection
-        && connection.Write(FrameKind.Request, (byte[])[.. router.Head, .. _wire.ToBinary(request)]);
+        && connection.Write(FrameKind.Request, Encode(request, router.Head));
 
     /// <returns>False unless the receiver's requests come through this channel, and their connection is open.</returns>
     public bool TryAnswer(IActorRef receiver, Answer answer) =>
-        _askers.TryGetValue(receiver, out var connection) && connection.Write(FrameKind.Answer, _wire.ToBinary(answer));
+        _askers.TryGetValue(receiver, out var connection) && connection.Write(FrameKind.Answer, Encode(answer));
 
     /// <summary>Delivers a message, or drops it if its sender is not admitted.</summary>
     /// <returns>False on a malformed message.</returns>
@@ -108,7 +119,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         object message;
         try
         {
-            message = _wire.FromBinary(frame[head..].ToArray(), manifest);
+            message = _wire.Read(frame[head..], manifest);
         }
         catch (SerializationException)
         {
@@ -126,7 +137,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
                 Asked(request, AskerOn(from, frame[1..head]));
                 break;
             case Answer answer:
-                _router?.Actor.Tell(answer, ActorRefs.NoSender);
+                Answered(answer);
                 break;
         }
         return true;
@@ -139,6 +150,17 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         _dialed.TryRemove(new((peer.Host, peer.Port), connection));
         foreach (var asker in _askers.Where(asker => asker.Value == connection))
             _askers.TryRemove(asker);
+    }
+
+    /// <returns>Valid until this thread's next call.</returns>
+    private ReadOnlySpan<byte> Encode(IWireMessage message, ReadOnlySpan<byte> head = default)
+    {
+        var buffer = _scratch ?? new();
+        buffer.ResetWrittenCount();
+        buffer.Write(head);
+        _wire.Write(message, buffer);
+        _scratch = buffer.Capacity <= MaxScratchBytes ? buffer : null;
+        return buffer.WrittenSpan;
     }
 
     private LoopConnection? Shared(NodeId self, NodeId peer, Address address) =>

@@ -1,0 +1,27 @@
+using Akka.Cluster;
+using Failover.Core.Detection;
+using Failover.Node.Heartbeats;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>Tells whether Akka.NET's membership has nothing to do. One thread calls it.</summary>
+internal sealed class SettledCluster(Func<ClusterEvent.CurrentClusterState> membership, PeerSights sights)
+{
+    private ClusterEvent.CurrentClusterState? _checked;
+    private bool _hasConverged;
+
+    /// <summary>Our heartbeats miss a peer long before the cluster's do, so the cluster is back at its full rate in time.</summary>
+    public bool IsSettled()
+    {
+        var (state, peers) = (membership(), sights.Peers);
+        if (!ReferenceEquals(state, _checked))
+            (_checked, _hasConverged) = (state, HasConverged(state));
+        return _hasConverged
+            && peers.Count == state.Members.Count
+            && peers.Values.All(peer => peer.Verdict == Verdict.Alive);
+    }
+
+    private static bool HasConverged(ClusterEvent.CurrentClusterState state) =>
+        state.Unreachable.IsEmpty
+        && state.Members.All(member => member.Status == MemberStatus.Up && state.SeenBy.Contains(member.Address));
+}

@@ -1,0 +1,105 @@
+using System.Security.Cryptography;
+using Failover.Node.Http;
+
+namespace Failover.Node.Hosting;
+
+/// <summary>
+/// Two disposable nodes in this process, which serve <see cref="WarmUpLoad"/> before the real node starts (<c>failover.warm-up</c>).
+/// The runtime optimizes only code that has run thousands of times.
+/// </summary>
+/// <remarks>They listen on loopback, with a random secret and token, and share no settings or files with the real node.</remarks>
+internal static partial class WarmUpFormation
+{
+    /// <summary>A failure is logged, and the node then starts cold.</summary>
+    public static async Task Run(NodeSettings settings, ILogger log, CancellationToken stop)
+    {
+        var duration = settings.WarmUp;
+        if (duration == TimeSpan.Zero || !settings.HasData || NodeDirectory.MayHaveCrashed(settings.DataDirectory))
+            return;
+        LogBegins(log, duration.TotalSeconds);
+        using var time = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        time.CancelAfter(duration);
+        try
+        {
+            var requests = await Serve(time.Token);
+            LogEnded(log, requests);
+        }
+        catch (Exception failed)
+        {
+            LogFailed(log, failed.Message);
+        }
+
+        // Stopping the two nodes has set a deadline for the process.
+        if (!stop.IsCancellationRequested)
+            EndGuard.CallOff();
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
+    private static async Task<long> Serve(CancellationToken stop)
+    {
+        var directory = Directory.CreateTempSubdirectory("failover-warm-up-");
+        var (secret, seed) = (RandomNumberGenerator.GetHexString(32), DeveloperSettings.FreePort());
+        List<WebApplication> nodes = [];
+        try
+        {
+            foreach (var name in (string[])["a", "b"])
+            {
+                var node = Build(
+                    $"failover.node={name}",
+                    "failover.voters=[a, b]",
+                    $"failover.data-dir={Path.Combine(directory.FullName, name)}",
+                    $"failover.secret={secret}",
+                    $"failover.http.auth-token={secret}",
+                    $"failover.redis.port={DeveloperSettings.FreePort()}",
+                    "failover.huge-pages=off",
+                    "failover.replication.switchover-timeout=1 ms",
+                    "akka.loglevel=OFF",
+                    "akka.stdout-loglevel=OFF",
+                    $"akka.remote.dot-netty.tcp.port={(nodes is [] ? seed : 0)}",
+                    "akka.cluster.roles=[data, monitor]",
+                    $"akka.cluster.seed-nodes=[\"akka.tcp://failover@127.0.0.1:{seed}\"]"
+                );
+                await node.StartAsync(CancellationToken.None);
+                nodes.Add(node);
+            }
+
+            var loads = nodes.Select(node =>
+                new WarmUpLoad(secret).Run(
+                    node.Services.GetRequiredService<HttpAddress>().Url.Port,
+                    node.Services.GetRequiredService<NodeSettings>().Redis.Port,
+                    stop
+                )
+            );
+            return (await Task.WhenAll(loads)).Sum();
+        }
+        finally
+        {
+            await Task.WhenAll(nodes.Select(node => node.StopAsync(CancellationToken.None)));
+            foreach (var node in nodes)
+                await node.DisposeAsync();
+            directory.Delete(recursive: true);
+        }
+    }
+
+    private static WebApplication Build(params string[] settings)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder
+            .Services.AddRoutingCore()
+            .AddSingleton<IHostLifetime, NoSignals>()
+            .AddNode(new EmbeddedSettings(builder, file: null, settings));
+        var node = builder.Build();
+        node.MapHttpInterface("", node.Services.GetRequiredService<NodeSettings>().Http.BodyBytes);
+        return node;
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "Warming up for {Seconds} s")]
+    private static partial void LogBegins(ILogger log, double seconds);
+
+    [LoggerMessage(2, LogLevel.Information, "Warmed up with {Requests} requests")]
+    private static partial void LogEnded(ILogger log, long requests);
+
+    [LoggerMessage(3, LogLevel.Warning, "The warm-up failed, so the first requests will be slower: {Reason}")]
+    private static partial void LogFailed(ILogger log, string reason);
+}

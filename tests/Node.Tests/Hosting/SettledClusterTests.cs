@@ -1,0 +1,40 @@
+using Akka.Cluster;
+using Failover.Core.Detection;
+using Failover.Core.Voting;
+using Failover.Node.Heartbeats;
+using Failover.Node.Hosting;
+
+namespace Failover.Node.Tests.Hosting;
+
+public sealed class SettledClusterTests()
+    : Akka.TestKit.Xunit2.TestKit(
+        "akka { actor.provider = cluster, remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 } }"
+    )
+{
+    [Fact]
+    public async Task It_is_settled_only_while_every_known_node_is_a_live_member()
+    {
+        var (cluster, sights) = (Cluster.Get(Sys), new PeerSights());
+        var settled = new SettledCluster(() => cluster.State, sights);
+        Sees(Verdict.Alive);
+        Assert.False(settled.IsSettled());
+
+        await cluster.JoinAsync(cluster.SelfAddress);
+        await AwaitAssertAsync(() => Assert.True(settled.IsSettled()), TimeSpan.FromSeconds(30));
+
+        Sees(Verdict.Suspected);
+        Assert.False(settled.IsSettled());
+        Sees(Verdict.Alive, Verdict.Alive);
+        Assert.False(settled.IsSettled());
+
+        void Sees(params Verdict[] verdicts) =>
+            sights.Publish(
+                verdicts
+                    .Index()
+                    .ToDictionary(
+                        v => new NodeId($"n{v.Index}"),
+                        v => new PeerSight(null, null, 0, ProbeState.Connected, v.Item)
+                    )
+            );
+    }
+}
