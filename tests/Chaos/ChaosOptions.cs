@@ -25,6 +25,8 @@ internal sealed record ChaosOptions(
     /// <summary>What <c>fill</c> stores, one type after the other; empty for one that the seed selects.</summary>
     public ImmutableArray<FillType> Types { get; init; } = [];
 
+    public bool Tls { get; init; }
+
     public static string Usage =>
         $"""
             usage: {Command} [options]
@@ -37,6 +39,7 @@ internal sealed record ChaosOptions(
                 ", ",
                 FillType.All.Select(type => type.Name)
             )} [default: one of them]
+              --tls on|off        TLS for clients and between nodes, and a cluster secret [default: off]
               --set KEY=VALUE     a setting for every node; repeatable
             faults:
             {string.Join('\n', Fault.All.Select(fault => $"  {fault.Name, -18}  {fault.Description}"))}
@@ -46,6 +49,7 @@ internal sealed record ChaosOptions(
         $"{Command} --seed {Seed} --duration {Duration.TotalSeconds:0} --partitions {Partitions}"
         + $" --faults {string.Join(',', Faults.Select(fault => fault.Name))}"
         + $" --heap {Heap}"
+        + (Tls ? " --tls on" : "")
         + (Types.IsEmpty ? "" : $" --types {string.Join(',', Types.Select(type => type.Name))}")
         + string.Concat(Settings.Select(setting => $" --set '{setting}'"));
 
@@ -63,6 +67,8 @@ internal sealed record ChaosOptions(
                 "--partitions" => options with { Partitions = Number(pair, 1, 1024) },
                 "--heap" => options with { Heap = Number(pair, 128, 1 << 20) },
                 "--types" => options with { Types = [.. Value(pair).Split(',').Select(TypeNamed)] },
+                "--tls" when Value(pair) is "on" or "off" => options with { Tls = pair[1] == "on" },
+                "--tls" => throw new FormatException($"--tls takes on or off, not '{pair[1]}'"),
                 "--set" when Value(pair).Contains('=') => options with { Settings = options.Settings.Add(pair[1]) },
                 "--set" => throw new FormatException($"--set takes KEY=VALUE, not '{pair[1]}'"),
                 var unknown => throw new FormatException($"unknown option '{unknown}'"),

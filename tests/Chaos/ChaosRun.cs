@@ -19,6 +19,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
     private readonly Findings _findings = new(output);
     private readonly Stopwatch _clock = new();
     private readonly List<IWorkload> _round = [];
+    private readonly ResourceTrend _resources = new();
     private int _faults;
     private long _acknowledged;
 
@@ -28,6 +29,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
     public async Task<bool> Run(CancellationToken interrupted)
     {
         output.WriteLine($"seed {options.Seed}");
+        using var tls = options.Tls ? new FormationTls() : null;
         LocalFormation? formation = null;
         try
         {
@@ -36,6 +38,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             _clock.Start();
             await RunRounds(formation, interrupted);
             _findings.CheckCoverage();
+            _resources.Check(_findings, output);
         }
         catch (Exception failed)
         {
@@ -76,6 +79,7 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
                 await (fault.Inject is { } inject ? Inject(formation, fault, inject) : InjectFill(formation));
                 if (HasFailed)
                     return;
+                _resources.Sample(formation);
             }
 
             using var redis = await RespConnection.Open(formation.Nodes[0].Redis);

@@ -64,6 +64,7 @@ internal sealed partial class Incident
         [
             "--partitions",
             $"{options.Partitions}",
+            .. FormationTls.Current?.UpOptions ?? [],
             .. options.Settings.SelectMany(setting => new[] { "--set", setting }),
         ];
 

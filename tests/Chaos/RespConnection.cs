@@ -1,16 +1,17 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 
 namespace Failover.Chaos;
 
 /// <summary>A plain Redis connection for ASCII values. A client library would decide what is pipelined, retried and rerouted.</summary>
-internal sealed class RespConnection(Socket socket) : IDisposable
+internal sealed class RespConnection(Stream stream) : IDisposable
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(20);
 
-    private readonly StreamReader _replies = new(new NetworkStream(socket, ownsSocket: true));
+    private readonly StreamReader _replies = new(stream);
 
     public static async Task<RespConnection> Open(string address)
     {
@@ -18,7 +19,12 @@ internal sealed class RespConnection(Socket socket) : IDisposable
         try
         {
             await socket.ConnectAsync(IPEndPoint.Parse(address));
-            return new RespConnection(socket);
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            if (FormationTls.Current is null)
+                return new RespConnection(plain);
+            var secured = new SslStream(plain);
+            await secured.AuthenticateAsClientAsync($"{IPEndPoint.Parse(address).Address}");
+            return new RespConnection(secured);
         }
         catch
         {

@@ -140,6 +140,7 @@ public sealed class RedisLoad : IAsyncDisposable
     {
         var options = ConfigurationOptions.Parse(string.Join(',', nodes));
         options.AbortOnConnectFail = false;
+        (options.Ssl, options.CheckCertificateRevocation) = (FormationTls.Current is not null, false);
         // Otherwise what meets a dying connection waits for that very node until it times out.
         options.BacklogPolicy = BacklogPolicy.FailFast;
         await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
