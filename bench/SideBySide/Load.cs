@@ -13,7 +13,7 @@ internal sealed record Load(IReadOnlyCollection<TimeSpan> Latencies, TimeSpan Cp
     private const int Keys = 10_000;
 
     /// <summary>So many rounds are not counted: they are for whatever compiles as it runs.</summary>
-    private const int WarmUps = 10;
+    private const int WarmUps = 20;
 
     private static readonly string Value = new('v', 100);
 

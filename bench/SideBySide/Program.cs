@@ -1,5 +1,5 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/comparison.md.
-//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|kill|freeze|others]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|tls|start|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 //   dotnet run -c Release --project bench/SideBySide -- queues [--framework NAME…] [--system NAME…] [--jobs N] [--faults K]
 using System.CommandLine;
@@ -46,7 +46,17 @@ command.SetAction(
         Measure[] possible =
             delays.Length > 0
                 ? [Measure.Kill, Measure.Cut]
-                : [Measure.Disk, Measure.Memory, Measure.Kill, Measure.Freeze, Measure.Others];
+                :
+                [
+                    Measure.Disk,
+                    Measure.Memory,
+                    Measure.Tls,
+                    Measure.Start,
+                    Measure.Footprint,
+                    Measure.Kill,
+                    Measure.Freeze,
+                    Measure.Others,
+                ];
         var chosen = arguments.GetValue(measures) is { Length: > 0 } named ? named : possible;
         if (chosen.Except(possible).Any())
             return Refuse("cut needs --round-trip, which applies only to kill and cut");
@@ -69,11 +79,18 @@ static int Refuse(string reason)
 
 static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int rounds, string only, CancellationToken stop)
 {
-    if (measure is Measure.Disk or Measure.Memory)
+    if (measure is Measure.Disk or Measure.Memory or Measure.Tls or Measure.Start or Measure.Footprint)
     {
         try
         {
-            await WorkloadTable.Print(measure == Measure.Disk, rounds, only, stop);
+            await (
+                measure switch
+                {
+                    Measure.Start => StartTable.Print(rounds, only, stop),
+                    Measure.Footprint => FootprintTable.Print(stop),
+                    _ => WorkloadTable.Print(measure, rounds, only, stop),
+                }
+            );
             return true;
         }
         catch (Exception failed) when (!stop.IsCancellationRequested)

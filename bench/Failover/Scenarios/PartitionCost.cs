@@ -12,7 +12,7 @@ internal static class PartitionCost
 {
     private const int Partitions = 16;
     private const int Writes = 20_000;
-    private const int WarmUpRounds = 5;
+    private const int WarmUpRounds = 8;
 
     public static Task<Row> Run(Order order) =>
         Stage.On(

@@ -20,6 +20,15 @@ internal enum Measure
     /// <summary>The workloads beside Redis, with two copies in memory.</summary>
     Memory,
 
+    /// <summary>Some of the workloads on disk, with TLS for clients and between servers.</summary>
+    Tls,
+
+    /// <summary>Writes in the first seconds after a start, beside the same formation once it is warm.</summary>
+    Start,
+
+    /// <summary>Resident memory per key, beside Redis.</summary>
+    Footprint,
+
     /// <summary>Writes beside products that cannot be configured to give the same guarantee.</summary>
     Others,
 }

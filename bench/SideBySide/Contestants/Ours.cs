@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Failover.Client;
 using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Contestants;
@@ -27,12 +28,21 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
                 () => new Ours(speaksRedis: false, "--nodes", "3")
             ),
             new(
+                "ours, Failover.Client",
+                "three copies, acknowledged on three disks",
+                [Measure.Others],
+                () => new Ours(speaksRedis: false, "--nodes", "3") { UsesPackage = true }
+            ),
+            new(
                 "ours, RESP",
                 "two copies, acknowledged on two disks",
                 [Measure.Others],
                 () => new Ours(speaksRedis: true)
             ),
         ];
+
+    /// <summary>Whether HTTP clients use <c>Failover.Client</c>.</summary>
+    public bool UsesPackage { get; init; }
 
     public override int Servers => _nodes.Count;
 
@@ -67,8 +77,15 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
 
     public int Port(int server) => new Uri($"redis://{_nodes[server].Redis}").Port;
 
+    public string Http(int server) => _nodes[server].Http;
+
+    public int StandbyOf(int primary) =>
+        _nodes.Index().First(n => n.Index != primary && n.Item.Roles.Contains("data")).Index;
+
     public override IClient Connect(int server) =>
-        speaksRedis ? new RespClient(Port(server)) : new Client(_nodes[server].Http);
+        speaksRedis ? new RespClient(Port(server))
+        : UsesPackage ? new PackageClient(Http(server))
+        : new Client(Http(server));
 
     public override async ValueTask DisposeAsync()
     {
@@ -79,6 +96,22 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
 
     private Task<JsonElement> Reports(Func<JsonElement, bool> condition, string what, CancellationToken cancellation) =>
         Formation.Until(_nodes[0].Name, condition, what, TimeSpan.FromMinutes(1)).WaitAsync(cancellation);
+
+    /// <summary>For throughput only: the package hides epochs and failovers.</summary>
+    private sealed class PackageClient(string endpoint) : IClient
+    {
+        private readonly FailoverClient _map = new(new FailoverClientOptions { Nodes = [endpoint] });
+
+        public async Task<long?> Write(string key, string value, CancellationToken cancellation)
+        {
+            await _map.PutAsync(key, value, cancellation);
+            return 0;
+        }
+
+        public Task<IEnumerable<string>> Keys(CancellationToken cancellation) => throw new NotSupportedException();
+
+        public void Dispose() => _map.Dispose();
+    }
 
     internal sealed class Client(string endpoint) : IClient
     {

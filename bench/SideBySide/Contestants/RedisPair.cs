@@ -15,6 +15,7 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
     private const string Name = "data";
 
     private int[] _ports = [];
+    private int[] _tlsPorts = [];
 
     public static IEnumerable<Entrant> Entrants =>
         [
@@ -36,18 +37,22 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
 
     public IReadOnlyList<int> Sentinels => _ports[Servers..];
 
-    public int Port(int server) => _ports[server];
+    /// <summary>If set, <see cref="Port"/> and replication use TLS.</summary>
+    public FormationTls? Tls { get; init; }
+
+    public int Port(int server) => Tls is null ? _ports[server] : _tlsPorts[server];
 
     public override async Task<int> Start(CancellationToken cancellation)
     {
         _ports = FreePort.Take(Servers + sentinels);
+        _tlsPorts = FreePort.Take(Tls is null ? 0 : Servers);
         // By default, a replica's first synchronization starts after 5 s.
         string[] settings = ["save \"\"", "repl-diskless-sync-delay 0", persistence];
-        Start(_ports[0], settings);
+        Start(_ports[0], [.. settings, .. TlsSettings(0)]);
         await Reports(_ports[0], "PONG", "PING");
         if (await Ask(_ports[0], cancellation, "COMMAND", "INFO", "WAITAOF") == "$-1")
             throw new InvalidOperationException("set REDIS_SERVER to Redis or Valkey 7.2 or newer");
-        Start(_ports[1], [.. settings, $"replicaof 127.0.0.1 {_ports[0]}"]);
+        Start(_ports[1], [.. settings, .. TlsSettings(1), $"replicaof 127.0.0.1 {Port(0)}"]);
         // A Sentinel looks for replicas when it starts, and then only every ten seconds.
         await Reports(_ports[0], "state=online", "INFO", "replication");
 
@@ -123,6 +128,19 @@ internal sealed class RedisPair(string persistence, int sentinels = 0) : Contest
         using var client = new RespClient(port);
         return await client.Ask(cancellation, command);
     }
+
+    private string[] TlsSettings(int server) =>
+        Tls is { Folder: var folder }
+            ?
+            [
+                $"tls-port {Port(server)}",
+                "tls-replication yes",
+                "tls-auth-clients no",
+                $"tls-cert-file {folder}/tls.crt",
+                $"tls-key-file {folder}/tls.key",
+                $"tls-ca-cert-file {folder}/ca.crt",
+            ]
+            : [];
 
     private void Start(int port, string[] settings, params string[] options)
     {

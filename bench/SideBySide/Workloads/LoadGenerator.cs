@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Workloads;
 
@@ -38,36 +40,49 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
                 {
                     NoDelay = true,
                 };
-                connections.Add(socket, new());
                 socket.Connect(IPAddress.Loopback, port);
+                connections.Add(socket, new(Secure(new NetworkStream(socket, ownsSocket: true))));
             }
 
             return Measure(connections, duration);
         }
         finally
         {
-            foreach (var socket in connections.Keys)
-                socket.Dispose();
+            foreach (var connection in connections.Values)
+                connection.Stream.Dispose();
         }
+    }
+
+    private static Stream Secure(NetworkStream plain)
+    {
+        if (FormationTls.Current is null)
+            return plain;
+        var secured = new SslStream(plain);
+        secured.AuthenticateAsClient("127.0.0.1");
+        // Session tickets would otherwise make the socket readable before a reply has arrived.
+        secured.Write("PING\r\n"u8);
+        secured.ReadExactly(new byte["+PONG\r\n".Length]);
+        return secured;
     }
 
     private Throughput Measure(Dictionary<Socket, Connection> connections, TimeSpan duration)
     {
         var (latencies, ready) = (new List<TimeSpan>(), new List<Socket>());
-        using var prompter = suffix is [["WAITAOF", ..]] ? new TcpClient("127.0.0.1", port) { NoDelay = true } : null;
+        using var spare = suffix is [["WAITAOF", ..]] ? new TcpClient("127.0.0.1", port) { NoDelay = true } : null;
+        using var prompter = spare is null ? null : Secure(spare.GetStream());
         var (clock, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
-        foreach (var (socket, connection) in connections)
-            Send(socket, connection);
+        foreach (var connection in connections.Values)
+            Send(connection);
         while (clock.Elapsed < duration || _sent < workload.Keys || latencies.Count == 0)
         {
             Await(connections.Keys, ready, prompter);
             foreach (var socket in ready)
             {
                 var connection = connections[socket];
-                if (!connection.Receive(socket))
+                if (!connection.Receive())
                     continue;
                 latencies.Add(Stopwatch.GetElapsedTime(connection.SentAt));
-                Send(socket, connection);
+                Send(connection);
             }
         }
 
@@ -83,7 +98,7 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
     /// A Redis replica reports its fsync once a second, or when another client starts to wait. If all connections wait for the same
     /// fsync, Redis idles. An unsatisfiable WAIT on a spare connection then requests the report.
     /// </summary>
-    private static void Await(IEnumerable<Socket> sockets, List<Socket> ready, TcpClient? prompter)
+    private static void Await(IEnumerable<Socket> sockets, List<Socket> ready, Stream? prompter)
     {
         ready.Clear();
         for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < Timeout; )
@@ -92,26 +107,28 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
             Socket.Select(ready, null, null, prompter is null ? Timeout : Stall);
             if (ready.Count > 0)
                 return;
-            prompter?.Client.Send("WAIT 2 1\r\n"u8);
+            prompter?.Write("WAIT 2 1\r\n"u8);
         }
 
         throw new TimeoutException($"no reply within {Timeout.TotalSeconds} s");
     }
 
-    private void Send(Socket socket, Connection connection)
+    private void Send(Connection connection)
     {
         _batch.ResetWrittenCount();
         for (var i = 0; i < workload.Depth; i++)
             _batch.Write(_operations[_sent++ % _operations.Length]);
         _batch.Write(_suffix);
         connection.Expect(_replies);
-        socket.Send(_batch.WrittenSpan);
+        connection.Stream.Write(_batch.WrittenSpan);
     }
 
-    private sealed class Connection
+    private sealed class Connection(Stream stream)
     {
         private readonly ArrayBufferWriter<byte> _input = new();
         private ReplyCounter _counter;
+
+        public Stream Stream => stream;
 
         public long SentAt { get; private set; }
 
@@ -122,9 +139,9 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
         }
 
         /// <returns>Whether all replies have arrived.</returns>
-        public bool Receive(Socket socket)
+        public bool Receive()
         {
-            var length = socket.Receive(_input.GetSpan(8192));
+            var length = stream.Read(_input.GetSpan(8192));
             _input.Advance(length > 0 ? length : throw new IOException("the server closed the connection"));
             return _counter.IsComplete(_input.WrittenSpan);
         }

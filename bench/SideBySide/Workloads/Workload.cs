@@ -69,7 +69,19 @@ internal sealed record Workload(string Name, Func<int, string[][]> Operation)
                     ["HSET", "big", $"f{n % 5000}", $"{Value}{n}"],
                 ]
         ),
+        new("SET at a standby", Set) { IsAtStandby = true },
+        new("GET at a standby", Get) { Writes = false, IsAtStandby = true },
     ];
+
+    public static IReadOnlyList<Workload> WithTls { get; } =
+    [
+        new("SET", Set),
+        new("SET, one shared connection", Set) { Connections = 1, Depth = 32 },
+        new("GET", Get) { Writes = false },
+    ];
+
+    /// <summary>Our clients connect to a node that forwards their requests. Those of Redis still connect to its primary.</summary>
+    public bool IsAtStandby { get; init; }
 
     public int Connections { get; init; } = 16;
 

@@ -1,4 +1,5 @@
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Workloads;
 
@@ -8,29 +9,33 @@ internal static class WorkloadTable
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.5);
 
     /// <summary>The time that the JIT compiler needs for the paths that all workloads share.</summary>
-    private static readonly TimeSpan FirstWarmUp = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan FirstWarmUp = TimeSpan.FromSeconds(12);
 
-    public static async Task Print(bool onDisk, int rounds, string only, CancellationToken stop)
+    public static async Task Print(Measure measure, int rounds, string only, CancellationToken stop)
     {
+        var onDisk = measure != Measure.Memory;
+        using var tls = measure == Measure.Tls ? new FormationTls() : null;
         await using var ours = new Ours(
             speaksRedis: true,
-            "--set",
-            $"failover.replication.durability={(onDisk ? "disk" : "memory")}"
+            ["--set", $"failover.replication.durability={(onDisk ? "disk" : "memory")}", .. tls?.UpOptions ?? []]
         );
-        await using var redis = new RedisPair(onDisk ? RedisPair.Always : RedisPair.InMemory);
-        var (ourPort, theirPort) = (ours.Port(await ours.Start(stop)), redis.Port(await redis.Start(stop)));
+        await using var redis = new RedisPair(onDisk ? RedisPair.Always : RedisPair.InMemory) { Tls = tls };
+        var primary = await ours.Start(stop);
+        var (ourPort, theirPort) = (ours.Port(primary), redis.Port(await redis.Start(stop)));
         new LoadGenerator(Workload.All[0], ourPort).Run(FirstWarmUp);
         new LoadGenerator(Workload.All[0], theirPort).Run(Round);
 
-        Console.WriteLine(
-            $"\n{(onDisk ? Measure.Disk : Measure.Memory)}, {rounds} rounds, {await redis.Version(stop)}\n"
-        );
+        Console.WriteLine($"\n{measure}, {rounds} rounds, {await redis.Version(stop)}\n");
         Console.WriteLine("| workload | ours, ops/s | p99 | Redis, ops/s | p99 | ratio | generator CPU |");
         Console.WriteLine("| :--- | ---: | ---: | ---: | ---: | ---: | ---: |");
-        foreach (var workload in Workload.All.Where(w => w.Name.Contains(only, StringComparison.OrdinalIgnoreCase)))
+        foreach (
+            var workload in (tls is null ? Workload.All : Workload.WithTls).Where(w =>
+                w.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
+            )
+        )
         {
             var (us, them) = (
-                new LoadGenerator(workload, ourPort),
+                new LoadGenerator(workload, workload.IsAtStandby ? ours.Port(ours.StandbyOf(primary)) : ourPort),
                 new LoadGenerator(workload, theirPort, Wait(workload, onDisk))
             );
             us.Run(2 * Round);
