@@ -18,6 +18,9 @@ internal sealed class BillingNodes : IAsyncDisposable
 {
     /// <summary>In the place of a third node: what decides between two sites.</summary>
     public const int Witness = 2;
+
+    /// <summary>As in ASP.NET Core's project templates.</summary>
+    private const string NoRequestLog = "--Logging:LogLevel:Microsoft.AspNetCore=Warning";
     public static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
@@ -144,7 +147,7 @@ internal sealed class BillingNodes : IAsyncDisposable
         Directory.CreateDirectory(_nodes.FileOf("witness"));
         for (var node = 0; node < (areSites ? Witness : EmbeddedNodes.Count); node++)
         {
-            string[] command = [.. CanCut ? Network.On(node) : [], Program, "--ledger=../ledger"];
+            string[] command = [.. CanCut ? Network.On(node) : [], Program, "--ledger=../ledger", NoRequestLog];
             if (areSites)
                 Mend(node, Witness);
             _nodes.Add(command, areSites ? [node] : EmbeddedNodes.All, areSites ? SiteOf(node) : "");

@@ -37,6 +37,9 @@ public sealed partial class Voter
     private readonly Peer _itself;
     private Instant _tellAllAt;
 
+    /// <summary>Until then, a peer has just failed, and the deciders get every change of this node's log positions.</summary>
+    private Instant _tellsPositionsUntil;
+
     private sealed class Peer(NodeId node, DetectionOptions options)
     {
         public PeerHealth Health { get; } = new(node, options);
@@ -247,11 +250,26 @@ public sealed partial class Voter
     /// <summary>The decision after a death depends on what the survivors hold now.</summary>
     private void TellOfTheOthers(Peer dead)
     {
+        Tell(_itself, new Assessment(Verdict.Alive, [], _now));
+        _tellsPositionsUntil = _now + TellEvery;
         foreach (var peer in _peers.Values)
         {
             if (peer != dead && peer.ToldVerdict == Verdict.Alive)
                 Tell(peer, peer.Health.Assess(_now));
         }
+    }
+
+    /// <summary>
+    /// A stand-in leaves the promotion to a node with a longer log. If its own position were older than the one that it has sent to that
+    /// node, each could wait for the other.
+    /// </summary>
+    private void TellOfItself()
+    {
+        var alive = new Assessment(Verdict.Alive, [], _now);
+        if (_now < _tellsPositionsUntil && _itself.Report?.Replicas != _itself.Told?.Report?.Replicas)
+            Tell(_itself, alive);
+        else
+            TellIfNews(_itself, alive);
     }
 
     private void TellIfNews(Peer peer, Assessment assessment)

@@ -231,7 +231,7 @@ public sealed partial class Voter
         _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, sentAt) { Terms = _terms, Latency = latency }));
         ShowToAcceptor(_itself, report, _terms, _now);
         _itself.Report = report;
-        TellIfNews(_itself, new Assessment(Verdict.Alive, [], _now));
+        TellOfItself();
         if (before?.Replicas != report.Replicas)
             TellWhoIsGone(before, report);
         if (reportsLatency)

@@ -179,7 +179,7 @@ public sealed class VoterTests : VoterStories
         var effects = Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Refused));
 
         Assert.Equal(
-            [(C, Verdict.Alive), (B, Verdict.Dead)],
+            [(A, Verdict.Alive), (C, Verdict.Alive), (B, Verdict.Dead)],
             effects.OfType<VoterEffect.Observed>().Select(o => (o.Node, o.Assessment.Verdict))
         );
         Assert.Equal([Gone(B)], effects.OfType<VoterEffect.TellReplica>());
@@ -189,6 +189,21 @@ public sealed class VoterTests : VoterStories
             StringComparison.Ordinal
         );
         Assert.Equal(Verdict.Dead, Voter.Sights(Now)[B].Verdict);
+    }
+
+    [Fact]
+    public void An_entry_stored_just_after_a_death_reaches_the_deciders_with_the_next_heartbeat()
+    {
+        GivenStarted(formation: Formation);
+        Posts(ReplicaRole.Standby);
+        Hears(Of(B), LinkB);
+        After(25);
+        Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Refused));
+
+        Board.Post(Board.Of(P0)! with { Last = Pos(1, 8) });
+
+        var seen = Assert.Single(After(50).OfType<VoterEffect.Observed>());
+        Assert.Equal((A, Pos(1, 8)), (seen.Node, seen.Report!.Of(P0)!.Last));
     }
 
     [Fact]
