@@ -12,6 +12,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
 {
     private static readonly TimeSpan StartAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DrainFor = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _loaded = new();
     private readonly NodeSettings _settings;
@@ -47,11 +48,15 @@ internal sealed partial class LoadingListener : IAsyncDisposable
         await Task.Delay(StartAfter, time, _loaded.Token);
         // Nobody knows a port that has yet to be chosen.
         await using var server = _settings.Http.Port > 0 ? await Listen(http) : null;
-        while (true)
+        while (!_loaded.IsCancellationRequested)
         {
             LogLoading(Status);
-            await Task.Delay(LogEvery, time, _loaded.Token);
+            await Task.Delay(LogEvery, time, _loaded.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        // Disposal alone would take the services away from requests in flight, which then fail with status 500.
+        if (server is not null)
+            await server.StopAsync(CancellationToken.None);
     }
 
     /// <returns>Null if the port is taken, which the real server reports.</returns>
@@ -60,6 +65,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(http.ListenWhileLoading);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainFor);
         var server = builder.Build();
         server.Run(Answer);
         try

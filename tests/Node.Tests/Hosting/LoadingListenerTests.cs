@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Failover.Formation;
 using Failover.Node.Hosting;
 using Failover.Node.Tests.Configuration;
@@ -10,14 +11,72 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Hosting;
 
-public sealed class LoadingListenerTests
+public sealed class LoadingListenerTests : IDisposable
 {
+    private static readonly Uri Health = new("/health", UriKind.Relative);
+
+    private readonly HttpClient _http = new() { BaseAddress = new($"http://127.0.0.1:{FreePort.Take()}") };
+
+    public void Dispose() => _http.Dispose();
+
     [Fact]
     public async Task A_loading_node_is_alive_and_shows_its_progress_and_then_frees_its_port()
     {
-        var (port, time) = (FreePort.Take(1)[0], new FakeTimeProvider());
-        var defaults = SettingsTests.Read([]);
-        var settings = defaults with { Http = defaults.Http with { Host = "127.0.0.1", Port = port } };
+        await using (await Listen())
+        {
+            using var health = await _http.GetAsync(Health);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, health.StatusCode);
+            Assert.Contains(
+                "is loading its data: 25% of 4 MiB",
+                await health.Content.ReadAsStringAsync(),
+                StringComparison.Ordinal
+            );
+        }
+
+        Assert.False(await IsAlive());
+    }
+
+    [Fact]
+    public async Task Requests_at_the_end_of_loading_get_a_status_that_clients_retry()
+    {
+        for (var round = 0; round < 30; round++)
+        {
+            var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Task clients;
+            await using (await Listen())
+            {
+                clients = Task.WhenAll(Enumerable.Range(0, 32).Select(_ => AskUntilClosed(answered)));
+                await Task.WhenAny(answered.Task, clients);
+            }
+
+            await clients;
+        }
+    }
+
+    private async Task AskUntilClosed(TaskCompletionSource answered)
+    {
+        try
+        {
+            while (true)
+            {
+                using var response = await _http.GetAsync(Health);
+                Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+                answered.TrySetResult();
+            }
+        }
+        catch (Exception closed) when (closed is HttpRequestException or SocketException)
+        {
+            // Clients retry this too.
+        }
+    }
+
+    private async Task<LoadingListener> Listen()
+    {
+        var (defaults, time) = (SettingsTests.Read([]), new FakeTimeProvider());
+        var settings = defaults with
+        {
+            Http = defaults.Http with { Host = "127.0.0.1", Port = _http.BaseAddress!.Port },
+        };
         var address = new HttpAddress(
             settings,
             new(),
@@ -29,39 +88,24 @@ public sealed class LoadingListenerTests
         var progress = new LoadProgress(settings.Memory);
         progress.Expect(4 << 20);
         progress.Advance(1 << 20);
-        using var http = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}") };
+        var listener = new LoadingListener(settings, address, progress, time, NullLogger.Instance);
+        time.Advance(TimeSpan.FromSeconds(1));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (!await IsAlive())
+            await Task.Delay(10, patience.Token);
+        return listener;
+    }
 
-        await using (new LoadingListener(settings, address, progress, time, NullLogger.Instance))
+    private async Task<bool> IsAlive()
+    {
+        try
         {
-            time.Advance(TimeSpan.FromSeconds(1));
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            while (!await IsAlive())
-                await Task.Delay(10, patience.Token);
-
-            using var health = await http.GetAsync(new Uri("/health", UriKind.Relative));
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, health.StatusCode);
-            Assert.Contains(
-                "is loading its data: 25% of 4 MiB",
-                await health.Content.ReadAsStringAsync(),
-                StringComparison.Ordinal
-            );
+            var answer = await _http.GetStringAsync(new Uri("/liveness", UriKind.Relative));
+            return answer.Contains("alive", StringComparison.Ordinal);
         }
-
-        Assert.False(await IsAlive());
-
-        async Task<bool> IsAlive()
+        catch (HttpRequestException refused) when (refused.StatusCode is null)
         {
-            try
-            {
-                return (await http.GetStringAsync(new Uri("/liveness", UriKind.Relative))).Contains(
-                    "alive",
-                    StringComparison.Ordinal
-                );
-            }
-            catch (HttpRequestException refused) when (refused.StatusCode is null)
-            {
-                return false;
-            }
+            return false;
         }
     }
 }
