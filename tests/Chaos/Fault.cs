@@ -19,6 +19,9 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
     /// <summary>Long enough for the formation to act on a slow node.</summary>
     private static readonly TimeSpan SlowFor = TimeSpan.FromSeconds(4);
 
+    /// <summary>A node that has found no majority this long after its start sends its clients away.</summary>
+    private static readonly TimeSpan RefusesClientsAfter = TimeSpan.FromSeconds(5);
+
     /// <summary>To add a fault, add an entry.</summary>
     public static ImmutableArray<Fault> All { get; } =
     [
@@ -99,8 +102,18 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
     private static async Task Blackout(Incident incident)
     {
         await incident.KillVictims();
-        await incident.StartFormation();
+        var restart = Restart();
+        // After a fill, the data nodes may replay their logs for longer than that.
+        if (await Task.WhenAny(restart, Task.Delay(RefusesClientsAfter)) != restart)
+            await incident.Load.ExpectErrorsDuring(() => restart);
+        await restart;
         incident.ExpectBrokenConnections();
+
+        async Task Restart()
+        {
+            await incident.StartFormation();
+            await incident.AwaitHealthy();
+        }
     }
 
     private static async Task Wipe(Incident incident)
