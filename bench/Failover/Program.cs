@@ -98,6 +98,14 @@ Scenario[] scenarios =
         Idle.Run
     ),
     new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
+    new("traces", "GETs per second without tracing, and when they are not sampled", 9, 16, TraceCost.Run),
+    new(
+        "logs",
+        "log events stored per second in SQLite and PostgreSQL; then SIGKILL of the consumer",
+        5,
+        1,
+        LogStores.Run
+    ),
     new("spread", "each node's share of the data and of the log, with 6 nodes and 2 copies", 2, 16, Spread.Run),
     new("loaded-kill", "SIGKILL of the primary with an empty store, then with 2.5 million keys", 7, 1, LoadedKill.Run),
     new(

@@ -7,7 +7,7 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static class Actors
 {
     /// <summary>With its defaults a ClusterSingleton takes most of a minute, and hardly longer or shorter.</summary>
-    private const int FewRounds = 3;
+    private const int FewRounds = 1;
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 

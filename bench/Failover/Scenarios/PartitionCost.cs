@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
@@ -12,7 +10,6 @@ internal static class PartitionCost
 {
     private const int Partitions = 16;
     private const int Writes = 20_000;
-    private const int WarmUpRounds = 8;
 
     public static Task<Row> Run(Order order) =>
         Stage.On(
@@ -24,17 +21,14 @@ internal static class PartitionCost
     {
         var (single, several) = (await Primary(one, 1), await Primary(many, Partitions));
         var (emptyOne, emptyMany) = (Disk(one), Disk(many));
-        var rounds = new List<(double One, double Many)>();
-        for (var round = 0; round < WarmUpRounds + order.Rounds; round++)
-            rounds.Add((await Rate(single, order.Writers), await Rate(several, order.Writers)));
-        rounds.RemoveRange(0, WarmUpRounds);
+        var rates = await RatePair.Measure(single, several, "set", Writes, order);
         return new Row(
             "partition-cost",
             [
                 ("clients", Row.Number(order.Writers)),
-                ("SET/s, 1", Row.Number((long)Median(rounds.Select(r => r.One)))),
-                ($"SET/s, {Partitions}", Row.Number((long)Median(rounds.Select(r => r.Many)))),
-                ("ratio", Median(rounds.Select(r => r.Many / r.One)).ToString("0.00", CultureInfo.InvariantCulture)),
+                ("SET/s, 1", rates.First),
+                ($"SET/s, {Partitions}", rates.Second),
+                ("ratio", rates.Ratio),
                 ("disk before and after, 1", $"{emptyOne} / {Disk(one)}"),
                 ($"disk before and after, {Partitions}", $"{emptyMany} / {Disk(many)}"),
             ],
@@ -53,17 +47,6 @@ internal static class PartitionCost
         );
         return formation.Node(cluster.Primary()!);
     }
-
-    private static async Task<double> Rate(RunningNode node, int clients)
-    {
-        var port = node.Redis.Split(':')[^1];
-        var started = Stopwatch.GetTimestamp();
-        var arguments = $"-p {port} -c {clients} -n {Writes} -r 10000 -d 100 -t set -q".Split(' ');
-        (await CommandLine.Run("redis-benchmark", arguments, Stage.Patience)).Succeeded();
-        return Writes / Stopwatch.GetElapsedTime(started).TotalSeconds;
-    }
-
-    private static double Median(IEnumerable<double> values) => values.Order().ElementAt(values.Count() / 2);
 
     /// <summary>All nodes together, preallocated space included.</summary>
     private static string Disk(LocalFormation formation)
