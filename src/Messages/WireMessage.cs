@@ -82,6 +82,10 @@ public abstract record Request(long Id, PartitionId Partition) : IWireMessage
     public sealed record Read(long Id, PartitionId Partition, Bytes Key) : Request(Id, Partition)
     {
         /// <summary>A node's own health check, which request metrics leave out.</summary>
+        /// <remarks>
+        /// It and its answer go through Akka.Remote, so that they cross both connections between two nodes. Small requests
+        /// and their answers share one connection, but large values and watches need the other one too.
+        /// </remarks>
         public bool IsProbe { get; init; }
     }
 

@@ -290,7 +290,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             _setup.Metrics.Read(Now - asker.Since, "linearizable");
         else if (!asker.IsProbe)
             Measure(outcome, _setup.Clock.Now - asker.Since);
-        Reply(asker.Actor, asker.Id, outcome);
+        if (asker is { IsProbe: true, Actor: { } prober })
+            prober.Tell(new Answer(asker.Id, outcome), _self);
+        else
+            Reply(asker.Actor, asker.Id, outcome);
     }
 
     private void Reply(IActorRef? receiver, long id, RequestOutcome outcome)

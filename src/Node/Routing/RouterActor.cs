@@ -140,7 +140,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     }
 
     private bool TrySendDirectly(RouterEffect.Ask ask, Request request) =>
-        request is Request.Write or Request.Read
+        request is Request.Write or Request.Read { IsProbe: false }
         && !PartSender.IsLargeRequest(ask.Errand.Size)
         && _directory.TryAsk(ask.Node, request);
 

@@ -77,9 +77,12 @@ public sealed class OutageTests(ITestOutputHelper output)
         await formation.Roles();
     }
 
-    [Fact]
+    /// <summary>Each of two nodes dials the other. The relay cuts the connections that one node has accepted.</summary>
+    [Theory]
+    [InlineData(Entry, Entry)]
+    [InlineData("app1", "app2")]
     [Trait("Suite", "Full")]
-    public async Task A_cut_data_connection_is_reported_although_heartbeats_arrive()
+    public async Task A_cut_data_connection_is_reported_although_heartbeats_arrive(string relayed, string reporter)
     {
         await using var formation = await LocalFormation.Start(
             "--set",
@@ -88,29 +91,36 @@ public sealed class OutageTests(ITestOutputHelper output)
         await formation.Roles();
         var entry = (await formation.ClusterFrom(Entry))!
             .Value.List("nodes")
-            .Single(n => n.GetProperty("node").ValueEquals(Entry));
+            .Single(n => n.GetProperty("node").ValueEquals(relayed));
         var (announced, hidden) = (new Uri(entry.GetProperty("address").GetString()!).Port, FreePort.Take());
-        await formation.StopNode(Entry);
+        await formation.StopNode(relayed);
         using var relay = new Relay(announced, hidden);
         formation.Configure([
             .. formation.Settings,
             $"akka.remote.dot-netty.tcp.port={hidden}",
             $"akka.remote.dot-netty.tcp.public-port={announced}",
         ]);
-        await formation.StartNode(Entry);
-        var (primary, _) = await formation.Roles();
+        await formation.StartNode(relayed);
+        var (primary, standby) = await formation.Roles();
+        if (primary == reporter)
+        {
+            (await formation.Run("switchover", "--to", standby)).Succeeded();
+            primary = standby;
+            await formation.Roles();
+        }
+
         Assert.Equal(HttpStatusCode.Created, await formation.Put("k", "v"));
         var reads = await CountedReads();
 
         relay.Cut();
 
-        await InTime(formation, "no-reply", Entry);
+        await InTime(formation, "no-reply", reporter);
         await formation.Explains(
             "no-reply",
-            $"{primary} sends heartbeats but is not responding to reads from {Entry}",
-            Entry
+            $"{primary} sends heartbeats but is not responding to reads from {reporter}",
+            reporter
         );
-        Assert.Equal(503, (await formation.Get(Entry, "/readiness")).Status);
+        Assert.Equal(503, (await formation.Get(reporter, "/readiness")).Status);
         Assert.Equal(200, (await formation.Get(primary, "/health")).Status);
         relay.Restore();
         await formation.Roles();
