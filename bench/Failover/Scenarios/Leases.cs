@@ -34,6 +34,8 @@ internal static class Leases
             var pid = nodes[killed].Id;
             var at = DateTime.UtcNow;
             nodes[killed].Kill();
+            // Polling parses every file, which would take a core from the failover.
+            await Task.Delay(Settled);
             await Stage.Until(() => Now().Values.All(t => t.Pid != pid), "its services run elsewhere");
             await Task.Delay(Settled);
             foreach (var lease in LeaseNode.Leases)

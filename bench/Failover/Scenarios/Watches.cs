@@ -10,6 +10,9 @@ internal static class Watches
     private const int Watchers = 1_000;
     private static readonly TimeSpan SampleFor = TimeSpan.FromSeconds(15);
 
+    /// <summary>The runtime takes this long to optimize an idle node's heartbeat code, which uses more CPU time than the watchers.</summary>
+    private static readonly TimeSpan CompiledAfter = TimeSpan.FromSeconds(90);
+
     public static IEnumerable<Scenario> All =>
         [
             new(
@@ -49,6 +52,7 @@ internal static class Watches
         var waiting = Array.ConvertAll(watchers, watcher => watcher.MoveNextAsync().AsTask());
 
         var (near, far) = (await Latency(primary), await Latency(standby));
+        await Task.Delay(CompiledAfter);
         var watched = await CpuShare(primary);
 
         List<string> broken = [];
