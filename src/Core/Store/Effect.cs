@@ -102,6 +102,8 @@ internal readonly record struct Effect(
         {
             case EffectKind.Set:
                 return map.Set(Result(default, version));
+            case EffectKind.Deadline when map.SetDeadline(Key, Number, version) is { Exists: true } changed:
+                return changed;
             case EffectKind.AddScript:
                 map.AddScript(Key, Operand);
                 return default;
@@ -127,7 +129,7 @@ internal readonly record struct Effect(
         }
     }
 
-    /// <summary>The key's next state. The primary's overlay and every replica's map both compute it here.</summary>
+    /// <summary>The key's next state, in the primary's overlay and in every replica's map.</summary>
     /// <param name="before">The key's item, or the source of a copy.</param>
     public Item Result(in Item before, long version) =>
         Kind switch

@@ -6,8 +6,8 @@ namespace Failover.Core.Store;
 internal readonly record struct ItemAddress(int Segment, int Offset);
 
 /// <summary>
-/// Log-structured memory (Rumble et al., FAST 2014): items are appended to segments and never changed, so the garbage
-/// collector sees one object without references for hundreds of keys, and readers may keep slices.
+/// Log-structured memory (Rumble et al., FAST 2014): items are appended to segments and their keys and values never change, so the
+/// garbage collector sees one object without references for hundreds of keys, and readers may keep slices.
 /// </summary>
 /// <remarks>One owner writes. A copy shares all segments, and any thread may read it.</remarks>
 internal sealed class ItemHeap
@@ -30,6 +30,9 @@ internal sealed class ItemHeap
     private int _highest;
     private int _firstFree;
     private int _tail;
+
+    /// <summary>No copy has a record of the tail segment at or after this offset.</summary>
+    private int _unsharedFrom;
     private int _hand;
     private long _live;
     private long _garbage;
@@ -70,7 +73,7 @@ internal sealed class ItemHeap
 
     public ItemHeap Copy()
     {
-        _owner = null;
+        (_owner, _unsharedFrom) = (null, _tail == 0 ? 0 : Get(_tail).Used);
         var copy = (ItemHeap)MemberwiseClone();
         (copy._tail, copy._identity) = (0, new object());
         return copy;
@@ -139,6 +142,17 @@ internal sealed class ItemHeap
         return at;
     }
 
+    /// <summary>Changes the header of a recent record in place.</summary>
+    /// <returns>False if a copy may share the record, which is then unchanged.</returns>
+    public bool TrySetDeadline(ItemAddress at, long deadline, long version)
+    {
+        if (at.Segment != _tail || at.Offset < _unsharedFrom)
+            return false;
+        ref var header = ref HeaderAt(at);
+        (header.Deadline, header.Version) = (deadline, version);
+        return true;
+    }
+
     public void Free(ItemAddress at)
     {
         ref var header = ref HeaderAt(at);
@@ -194,7 +208,7 @@ internal sealed class ItemHeap
     private int TailFor(int length)
     {
         if (_tail == 0 || Get(_tail).Used + length > Get(_tail).Data?.Length)
-            _tail = Open(Math.Max(1, NextSegmentBytes / length) * length, null);
+            (_tail, _unsharedFrom) = (Open(Math.Max(1, NextSegmentBytes / length) * length, null), 0);
         return _tail;
     }
 

@@ -122,7 +122,7 @@ internal sealed partial class KeyTable
         var key = item.Key.Span;
         var (hash, deadline) = (Bytes.HashOf(key), item.Deadline == 0 ? long.MaxValue : item.Deadline);
         var leaf = OwnLeafOf(hash, deadline, out var shift);
-        var slot = new Slot(hash, (uint)Math.Min(deadline >> CoarseShift, uint.MaxValue), _heap.Add(item));
+        var slot = new Slot(hash, Coarse(deadline), _heap.Add(item));
         Account(item, 1);
         if (IndexOf(leaf, hash, key) is >= 0 and var index)
         {
@@ -139,6 +139,26 @@ internal sealed partial class KeyTable
         }
 
         return _heap.Read(slot.At);
+    }
+
+    /// <summary>Applications often set a deadline right after a write. That record is not stored a second time.</summary>
+    /// <param name="deadline">0: none.</param>
+    /// <returns>The changed item, if there is one.</returns>
+    public Item SetDeadline(ReadOnlySpan<byte> key, long deadline, long version)
+    {
+        var (hash, bound) = (Bytes.HashOf(key), deadline == 0 ? long.MaxValue : deadline);
+        var leaf = OwnLeafOf(hash, bound, out _);
+        if (IndexOf(leaf, hash, key) is not (>= 0 and var index))
+            return default;
+        var slot = leaf.Slots[index];
+        var before = _heap.Read(slot.At);
+        var after = before with { Version = version, Deadline = deadline };
+        if (!_heap.TrySetDeadline(slot.At, deadline, version))
+            return Set(after);
+        Account(before, -1);
+        Account(after, 1);
+        leaf.Slots[index] = slot with { CoarseDeadline = Coarse(bound) };
+        return after;
     }
 
     /// <returns>The removed item, if there was one.</returns>
@@ -287,6 +307,8 @@ internal sealed partial class KeyTable
         (leaf.Children, leaf.Slots, leaf.Count) = (children, [], 0);
         _indexBytes += children.Sum(child => child.Bytes);
     }
+
+    private static uint Coarse(long deadline) => (uint)Math.Min(deadline >> CoarseShift, uint.MaxValue);
 
     private static int ChildOf(uint hash, int shift) => (int)(hash >> shift) & ((1 << Bits) - 1);
 }

@@ -135,6 +135,10 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         return (_databases[database] ??= new KeyTable()).Set(item);
     }
 
+    /// <inheritdoc cref="KeyTable.SetDeadline"/>
+    internal Item SetDeadline(Bytes key, long deadline, long version) =>
+        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.SetDeadline(key.Span, deadline, version) : default;
+
     /// <inheritdoc cref="KeyTable.Remove"/>
     internal Item Remove(Bytes key) =>
         Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Remove(key.Span) : default;

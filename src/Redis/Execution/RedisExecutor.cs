@@ -60,7 +60,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         var (start, written) = (keys.Save(), replies.Length);
         try
         {
-            if (isReadOnly && (payload.At == 0 || payload.At == _prefetchedTo))
+            if (payload.At == 0 || payload.At == _prefetchedTo)
                 Prefetch(payload);
             var unit = Unit.Read(ref payload);
             (Database, IsResp3) = (unit.Database, unit.IsResp3);
@@ -267,9 +267,10 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             && !ahead.IsAtEnd
             && Unit.Read(ref ahead) is { Kind: UnitKind.Command, Database: 0 }
             && ahead.ReadCount() is >= 2 and <= 8 and var words
+            // SET usually does not read the key that it replaces.
+            && !ahead.ReadText().Is("SET"u8)
         )
         {
-            ahead.ReadText();
             hashes[count++] = Bytes.HashOf(ahead.ReadText().Span);
             for (; words > 2; words--)
                 ahead.ReadText();

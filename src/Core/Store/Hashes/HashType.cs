@@ -63,7 +63,7 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
         {
             case Set when arguments.Length % 2 == 0:
                 for (var i = 0; i < arguments.Length; i += 2)
-                    hash = With(hash, arguments[i], new Field(arguments[i], arguments[i + 1]));
+                    hash = With(hash, arguments[i], new Field(arguments[i], arguments[i + 1]), ownsBytes: i > 0);
                 break;
             case Remove:
                 foreach (var name in arguments)
@@ -170,12 +170,20 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
 
     /// <param name="hash">If it has a trie, the caller owns it.</param>
     /// <param name="field">Null removes it.</param>
-    private static Value With(Value hash, Bytes name, Field? field)
+    /// <param name="ownsBytes">The packed fields are the result of an earlier call, and nothing else refers to them.</param>
+    private static Value With(Value hash, Bytes name, Field? field, bool ownsBytes = false)
     {
         if (hash.Collection is not FieldTrie trie)
         {
             Locate(hash.Bytes, name, out var start, out var end);
             var length = hash.Bytes.Length - (end - start) + (field?.Size ?? 0);
+            if (ownsBytes && length == hash.Bytes.Length)
+            {
+                var writer = new PackedWriter(MemoryMarshal.AsMemory(hash.Bytes.Memory).Span[start..]);
+                field?.WriteTo(ref writer);
+                return hash;
+            }
+
             if (length <= MaxPackedBytes)
             {
                 var packed = new byte[length];
