@@ -81,7 +81,12 @@ static async Task<Ending> Run(CommandLine commandLine, bool isFirst, Cancellatio
     await using var app = builder.Build();
     if (isFirst)
     {
-        await WarmUpFormation.Run(app.Services.GetRequiredService<NodeSettings>(), app.Logger, asked);
+        await WarmUpFormation.Run(
+            app.Services.GetRequiredService<NodeSettings>(),
+            app.Services.GetRequiredService<HttpAddress>(),
+            app.Logger,
+            asked
+        );
         EndGuard.Start();
     }
 

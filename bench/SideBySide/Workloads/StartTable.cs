@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Failover.Bench.SideBySide.Contestants;
@@ -21,7 +22,7 @@ internal static class StartTable
     {
         Console.WriteLine($"\nStart, {rounds} rounds\n");
         Console.WriteLine(
-            $"| writes | first {FirstSeconds} s, ops/s | warm, ops/s | ratio |\n| :--- | ---: | ---: | ---: |"
+            $"| writes | first {FirstSeconds} s, ops/s | warm, ops/s | ratio | start |\n| :--- | ---: | ---: | ---: | ---: |"
         );
         await using var warm = new Ours(speaksRedis: true);
         var primary = await warm.Start(stop);
@@ -29,21 +30,27 @@ internal static class StartTable
         foreach (var (protocol, rate) in protocols)
         {
             await rate(warm, primary, WarmAfterSeconds);
-            foreach (var setting in (string[])["warm-up=0s", "warm-up=15s"])
+            foreach (var setting in (string[])["warm-up=0s", "warm-up=1m"])
             {
                 var name = $"{protocol}, {setting}";
                 if (!name.Contains(only, StringComparison.OrdinalIgnoreCase))
                     continue;
-                var (first, later) = (new double[rounds], new double[rounds]);
+                var (first, later, start) = (new double[rounds], new double[rounds], new double[rounds]);
                 for (var round = 0; round < rounds; round++)
                 {
                     await using (var cold = new Ours(speaksRedis: true, "--set", $"failover.{setting}"))
-                        first[round] = await rate(cold, await cold.Start(stop), FirstSeconds);
+                    {
+                        var starting = Stopwatch.StartNew();
+                        var server = await cold.Start(stop);
+                        start[round] = starting.Elapsed.TotalSeconds;
+                        first[round] = await rate(cold, server, FirstSeconds);
+                    }
+
                     later[round] = await rate(warm, primary, 1);
                 }
 
                 var (a, b) = (Quantile.Of(first, 0.5), Quantile.Of(later, 0.5));
-                Console.WriteLine($"| {name} | {a:N0} | {b:N0} | {a / b:0.00} |");
+                Console.WriteLine($"| {name} | {a:N0} | {b:N0} | {a / b:0.00} | {Quantile.Of(start, 0.5):0} s |");
             }
         }
     }

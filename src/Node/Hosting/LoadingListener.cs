@@ -5,8 +5,8 @@ using Failover.Storage;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Stands in for the HTTP interface while the node reads its data directory, so that a liveness probe does not kill a node that
-/// is merely large. It starts only if loading takes a while.
+/// Stands in for the HTTP interface while the node warms up or reads its data directory, so that a liveness probe does not kill
+/// it. It starts only if that takes a while.
 /// </summary>
 internal sealed partial class LoadingListener : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
 
     private readonly CancellationTokenSource _loaded = new();
     private readonly NodeSettings _settings;
-    private readonly LoadProgress _progress;
+    private readonly Func<string> _activity;
     private readonly ILogger _log;
     private readonly Task _running;
 
@@ -27,13 +27,28 @@ internal sealed partial class LoadingListener : IAsyncDisposable
         TimeProvider time,
         ILogger log
     )
+        : this(
+            settings,
+            http,
+            () => $"loading its data: {progress.Fraction * 100:0}% of {progress.TotalBytes >> 20} MiB",
+            time,
+            log
+        ) { }
+
+    /// <param name="activity">What the node is doing. <c>failover up</c> keeps waiting while the text changes.</param>
+    public LoadingListener(
+        NodeSettings settings,
+        HttpAddress http,
+        Func<string> activity,
+        TimeProvider time,
+        ILogger log
+    )
     {
-        (_settings, _progress, _log) = (settings, progress, log);
+        (_settings, _activity, _log) = (settings, activity, log);
         _running = Run(http, time);
     }
 
-    private string Status =>
-        $"{_settings.Node} is loading its data: {_progress.Fraction * 100:0}% of {_progress.TotalBytes >> 20} MiB";
+    private string Status => $"{_settings.Node} is {_activity()}";
 
     /// <summary>Gives the port back.</summary>
     public async ValueTask DisposeAsync()

@@ -1,3 +1,4 @@
+using System.Runtime;
 using System.Security.Cryptography;
 using Failover.Node.Http;
 
@@ -11,7 +12,7 @@ namespace Failover.Node.Hosting;
 internal static partial class WarmUpFormation
 {
     /// <summary>A failure is logged, and the node then starts cold.</summary>
-    public static async Task Run(NodeSettings settings, ILogger log, CancellationToken stop)
+    public static async Task Run(NodeSettings settings, HttpAddress http, ILogger log, CancellationToken stop)
     {
         var duration = settings.WarmUp;
         if (duration == TimeSpan.Zero || !settings.HasData || NodeDirectory.MayHaveCrashed(settings.DataDirectory))
@@ -21,8 +22,21 @@ internal static partial class WarmUpFormation
         time.CancelAfter(duration);
         try
         {
-            var requests = await Serve(time.Token);
-            LogEnded(log, requests);
+            var progress = new WarmUpProgress(TimeProvider.System, () => JitInfo.GetCompilationTime());
+            await using (
+                new LoadingListener(
+                    settings,
+                    http,
+                    () => $"warming up: {progress.Requests} requests",
+                    TimeProvider.System,
+                    log
+                )
+            )
+                await Serve(progress, time.Token);
+            if (progress.IsComplete)
+                LogEnded(log, progress.Requests);
+            else if (!stop.IsCancellationRequested)
+                LogTimedOut(log, progress.Requests);
         }
         catch (Exception failed)
         {
@@ -35,7 +49,7 @@ internal static partial class WarmUpFormation
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
-    private static async Task<long> Serve(CancellationToken stop)
+    private static async Task Serve(WarmUpProgress progress, CancellationToken stop)
     {
         var directory = Directory.CreateTempSubdirectory("failover-warm-up-");
         var (secret, seed) = (RandomNumberGenerator.GetHexString(32), DeveloperSettings.FreePort());
@@ -64,13 +78,13 @@ internal static partial class WarmUpFormation
             }
 
             var loads = nodes.Select(node =>
-                new WarmUpLoad(secret).Run(
+                new WarmUpLoad(secret, progress).Run(
                     node.Services.GetRequiredService<HttpAddress>().Url.Port,
                     node.Services.GetRequiredService<NodeSettings>().Redis.Port,
                     stop
                 )
             );
-            return (await Task.WhenAll(loads)).Sum();
+            await Task.WhenAll(loads);
         }
         finally
         {
@@ -94,7 +108,7 @@ internal static partial class WarmUpFormation
         return node;
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Warming up for {Seconds} s")]
+    [LoggerMessage(1, LogLevel.Information, "Warming up for at most {Seconds} s")]
     private static partial void LogBegins(ILogger log, double seconds);
 
     [LoggerMessage(2, LogLevel.Information, "Warmed up with {Requests} requests")]
@@ -102,4 +116,11 @@ internal static partial class WarmUpFormation
 
     [LoggerMessage(3, LogLevel.Warning, "The warm-up failed, so the first requests will be slower: {Reason}")]
     private static partial void LogFailed(ILogger log, string reason);
+
+    [LoggerMessage(
+        4,
+        LogLevel.Warning,
+        "Partly warmed up with {Requests} requests: failover.warm-up is too short for this machine"
+    )]
+    private static partial void LogTimedOut(ILogger log, long requests);
 }

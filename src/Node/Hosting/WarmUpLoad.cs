@@ -6,15 +6,15 @@ namespace Failover.Node.Hosting;
 
 /// <summary>Typical requests for one node of a <see cref="WarmUpFormation"/>.</summary>
 /// <remarks>It writes to sockets directly, because a client library would compete with the node for the JIT compiler.</remarks>
-internal sealed class WarmUpLoad(string token)
+internal sealed class WarmUpLoad(string token, WarmUpProgress progress)
 {
     private const int Connections = 2;
     private const int Keys = 1000;
 
     private static readonly string Value = new('v', 100);
 
-    /// <returns>The number of successful requests.</returns>
-    public async Task<long> Run(int httpPort, int redisPort, CancellationToken stop)
+    /// <summary>Sends requests until the warm-up is complete or stopped.</summary>
+    public Task Run(int httpPort, int redisPort, CancellationToken stop)
     {
         var body = $$"""{"value":"{{Value}}"}""";
         var headers = $"HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n";
@@ -34,14 +34,14 @@ internal sealed class WarmUpLoad(string token)
         );
         redis.Insert(0, Encoding.ASCII.GetBytes(Resp("AUTH", token)));
 
-        List<Task<long>> clients = [];
+        List<Task> clients = [];
         for (var i = 0; i < Connections; i++)
         {
             clients.Add(Repeat(httpPort, http, reply => reply.StartsWith("HTTP/1.1 2"u8), stop));
             clients.Add(Repeat(redisPort, redis, reply => reply[0] != '-', stop));
         }
 
-        return (await Task.WhenAll(clients)).Sum();
+        return Task.WhenAll(clients);
     }
 
     private static List<byte[]> ForEachKey(Func<int, string[]> requests) =>
@@ -51,35 +51,36 @@ internal sealed class WarmUpLoad(string token)
         $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}";
 
     /// <summary>A reply is small enough for one read. Anything unexpected leads to a new connection.</summary>
-    private static async Task<long> Repeat(
+    private async Task Repeat(
         int port,
         List<byte[]> requests,
         Func<ReadOnlySpan<byte>, bool> isSuccess,
         CancellationToken stop
     )
     {
-        var (reply, successes) = (new byte[4096], 0L);
+        var reply = new byte[4096];
         try
         {
-            for (; ; await Task.Delay(100, stop))
+            for (; !progress.IsComplete; await Task.Delay(100, stop))
             {
                 using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
                 {
                     NoDelay = true,
                 };
                 await socket.ConnectAsync(IPAddress.Loopback, port, stop);
-                for (var i = 0; ; i = (i + 1) % requests.Count, successes++)
+                for (var i = 0; !progress.IsComplete; i = (i + 1) % requests.Count)
                 {
                     await socket.SendAsync(requests[i], stop);
                     var length = await socket.ReceiveAsync(reply, stop);
                     if (length == 0 || !isSuccess(reply.AsSpan(0, length)))
                         break;
+                    progress.Count();
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            return successes;
+            // The time limit has passed, or the process is stopping.
         }
     }
 }
