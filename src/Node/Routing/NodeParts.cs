@@ -74,8 +74,9 @@ internal sealed class Knowledge
 
     public void Learn(FormationState state)
     {
-        _state = state;
+        // First, so that a thread that sees the state can also route keys.
         LearnPartitions(state);
+        _state = state;
         _learned.TrySetResult();
     }
 

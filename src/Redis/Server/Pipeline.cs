@@ -31,6 +31,9 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
     private int _head;
     private int _inFlight;
 
+    /// <summary>False if the slots may predate the node's join. Their partitions are then guesses, which may differ for one key.</summary>
+    private bool _mayFanOut = server.Formation.Executes;
+
     private struct Slot
     {
         /// <summary>The unit in <see cref="Units"/>; empty if the client's node replies.</summary>
@@ -101,7 +104,7 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
         _slots.Clear();
         _slots.Capacity = Math.Min(_slots.Capacity, MaxSlots / 4);
         Units.Clear();
-        _head = 0;
+        (_head, _mayFanOut) = (0, _mayFanOut || server.Formation.Executes);
     }
 
     /// <summary>Starts the next round, after <see cref="Drain"/>. Local reads complete at once.</summary>
@@ -112,15 +115,16 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
             RunTask(head, task);
         else if (first.IsAnswered)
             RunAlone(head, UnitRouter.PartitionIn(first.Remote));
+        // Before the node has joined, and below protocol level 3, each unit is a request. Concurrent ones could overtake each other.
         else if (!server.Formation.Executes)
-            SendEach(first);
+            RunAlone(head, first.Partition);
         else
             SendRound(first);
     }
 
     private void SendRound(in Slot first)
     {
-        var (end, isUniform, fansOut, hasBacklog) = (_head, first.Access != Access.Write, false, false);
+        var (end, isUniform, fansOut, hasBacklog) = (_head, _mayFanOut && first.Access != Access.Write, false, false);
         for (; end < _slots.Count && Slots[end].Task is null; end++)
         {
             ref var slot = ref Slots[end];
@@ -193,22 +197,6 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
                 ? UnitReply.Take(ref replies)
                 : UnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
             slot.IsAnswered = true;
-        }
-    }
-
-    /// <summary>Below protocol level 3 each unit is a request of its own. Reads overlap, and so do plain writes of different keys.</summary>
-    private void SendEach(in Slot first)
-    {
-        var keys = new HashSet<Bytes>();
-        for (var i = _head; i < Math.Min(_slots.Count, _head + (first.Access == Access.Write ? 1 : MaxFanOut)); i++)
-        {
-            if (Slots[i] is not { End: > 0 } slot || slot.Access != first.Access)
-                return;
-            var reader = new PackedReader(Units.Written[slot.Start..]);
-            Unit.Read(ref reader);
-            if (slot.Access == Access.BlindWrite && !keys.Add(Unit.ReadWords(ref reader, [])[1]))
-                return;
-            RunAlone(i, slot.Partition);
         }
     }
 

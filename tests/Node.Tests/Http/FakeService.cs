@@ -95,7 +95,21 @@ internal sealed class FakeService : INodeService
     public Redis.FakePrimaries? Primaries { get; init; }
 
     public ActorLoop? Loop { get; init; }
-    public int KnownPartitions => Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
+
+    /// <summary>It learns the formation's state right after it has routed one request without it.</summary>
+    public bool JoinsAfterRouting { get; set; }
+
+    public int KnownPartitions
+    {
+        get
+        {
+            if (!JoinsAfterRouting)
+                return Primaries?.Count ?? Math.Max(1, Current.Partitions.Length);
+            JoinsAfterRouting = IsStarting = false;
+            return 0;
+        }
+    }
+
     public bool Executes => Primaries is not null && !IsStarting;
 
     /// <summary>It learns the formation's state only when somebody waits for that.</summary>
