@@ -7,9 +7,8 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <summary>The CPU time and memory of an idle node, beside one of an earlier release that runs at the same time.</summary>
 internal static class Idle
 {
-    /// <summary>The runtime recompiles the heartbeat code in the first minutes, and less frequent code long after that.</summary>
-    private static readonly TimeSpan Young = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Old = TimeSpan.FromMinutes(15);
+    /// <summary>The runtime recompiles the most frequent code during this time.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(12);
 
     public static async Task<Row> Run(Order order)
@@ -18,27 +17,14 @@ internal static class Idle
         var commit = Release.TakeCommit(options, "--beside") ?? Upgrade.PreviousRelease;
         await using var earlier = await LocalFormation.StartBy(await Release.Build(commit), [.. options]);
         await using var current = await LocalFormation.Start([.. options]);
-        var aging = Task.Delay(Old);
-        await Task.Delay(Young);
-        (await Measure(current, earlier, commit, Young, order)).Write(Console.Out, Console.Error);
-        await aging;
-        return await Measure(current, earlier, commit, Old, order);
-    }
+        await Task.Delay(WarmUp);
 
-    private static async Task<Row> Measure(
-        LocalFormation current,
-        LocalFormation earlier,
-        string commit,
-        TimeSpan age,
-        Order order
-    )
-    {
         List<double[]> rounds = [];
         while (rounds.Count < order.Rounds)
             rounds.Add(await Task.WhenAll(CpuShare(current), CpuShare(earlier)));
         var median = rounds.OrderBy(round => round[0] / round[1]).ElementAt(rounds.Count / 2);
         return new Row(
-            Format($"idle after {age.TotalMinutes} min"),
+            "idle",
             [
                 ("of a core", Format($"{median[0] * 100:0.0}%")),
                 ("resident", Resident(current)),
