@@ -56,7 +56,16 @@ public sealed class ShortageTests(UsualFormation usual)
         await writer.FirstAfter(before.Epoch(), Patience);
         await process.WaitForExitAsync().WaitAsync(Patience);
         await writer.More(20, Patience);
+        var logged = formation.LogOf(primary.Name).Length;
         await formation.StartNode(primary.Name);
+        // Until then, the formation has no majority if the next test kills a node.
+        await UsualFormation.Until(
+            () =>
+                Task.FromResult(
+                    formation.LogOf(primary.Name)[logged..].Contains("is voting again", StringComparison.Ordinal)
+                ),
+            "it votes again"
+        );
         await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", Patience);
         await writer.Stop();
 

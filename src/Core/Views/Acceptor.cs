@@ -169,7 +169,7 @@ public sealed class Acceptor(
                     _recollection.Begin(remembered.State, State.Promised, now, effects);
                 break;
             case AcceptorInput.Told told when IsForgetful:
-                if (_recollection.Heard(told.From, told.Message, effects) is { } recalled)
+                if (_recollection.Heard(told.From, told.Message, now, effects) is { } recalled)
                     Recall(recalled, effects);
                 break;
             case AcceptorInput.DeadlineReached when IsForgetful:

@@ -31,6 +31,7 @@ internal sealed class Recollection(NodeId self, Incarnation incarnation)
 
     /// <summary>Whether a promise was refused: only a higher ballot will do.</summary>
     private bool _overtaken;
+    private bool _hadConflict;
 
     public Instant? NextDeadline { get; private set; }
 
@@ -61,13 +62,17 @@ internal sealed class Recollection(NodeId self, Incarnation incarnation)
     }
 
     /// <returns>The memory that this acceptor goes on with; null while too few have told.</returns>
-    public AcceptorState? Heard(NodeId from, RegisterMessage message, ICollection<AcceptorEffect> effects)
+    public AcceptorState? Heard(NodeId from, RegisterMessage message, Instant now, ICollection<AcceptorEffect> effects)
     {
         switch (message)
         {
-            case RegisterMessage.Conflict conflict when conflict.Ballot == _ballot:
+            case RegisterMessage.Conflict conflict when conflict.Ballot == _ballot && _newest is not null:
                 _highest = conflict.Promised > _highest ? conflict.Promised : _highest;
-                _overtaken = true;
+                // The first ballot is too low if any voter has recovered before. Later conflicts wait, or two voters could outbid
+                // each other without end.
+                if (!_hadConflict)
+                    NextDeadline = now;
+                _overtaken = _hadConflict = true;
                 return null;
             case RegisterMessage.Promise { Forgetful: false } promise
                 when promise.Ballot == _ballot && _newest is not null:

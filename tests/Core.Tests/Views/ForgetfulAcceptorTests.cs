@@ -165,6 +165,28 @@ public sealed class ForgetfulAcceptorTests : AcceptorStories
     }
 
     [Fact]
+    public void Only_the_first_conflict_is_retried_at_once()
+    {
+        GivenNoMemory();
+        Learns(Newer);
+        Refuse(_asked);
+        Assert.Equal(Now, NextDeadline);
+        Step(AcceptorInput.DeadlineReached.Instance);
+
+        Refuse(_asked with { Round = 4L << 32 });
+
+        Assert.Equal(Now + TimeSpan.FromMilliseconds(500), NextDeadline);
+
+        void Refuse(Ballot ballot) =>
+            Step(
+                new AcceptorInput.Told(
+                    C,
+                    new RegisterMessage.Conflict(ballot, ballot with { Round = ballot.Round + 5 })
+                )
+            );
+    }
+
+    [Fact]
     public void Voters_that_only_the_newest_state_names_must_tell_too()
     {
         var d = new NodeId("d");
