@@ -35,7 +35,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
             log
         ) { }
 
-    /// <param name="activity">What the node is doing. <c>failover up</c> keeps waiting while the text changes.</param>
+    /// <param name="activity">Returns the current start-up step and its progress. <c>failover up</c> keeps waiting while the text changes.</param>
     public LoadingListener(
         NodeSettings settings,
         HttpAddress http,
