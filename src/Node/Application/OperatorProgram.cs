@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.IO.Pipes;
 using System.Text.Unicode;
 
 namespace Failover.Node.Application;
@@ -9,9 +10,6 @@ internal sealed class OperatorProgram
 {
     /// <summary>The reason for a failure travels in every heartbeat.</summary>
     private const int ReasonBytes = 200;
-
-    /// <summary>How many characters of the output are looked at for the last line.</summary>
-    private const int OutputKept = 2048;
 
     /// <summary>The shell becomes the program, which then prints to one pipe and has nothing to read.</summary>
     private const string Become = """exec "$0" "$@" 2>&1 </dev/null""";
@@ -57,17 +55,16 @@ internal sealed class OperatorProgram
         var process = program.Process;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(abort);
         limit.CancelAfter(_timeout);
-        var output = "";
-        var heard = Hear();
+        await using var output = new ProgramOutput((PipeStream)process.StandardOutput.BaseStream);
         try
         {
             await process.WaitForExitAsync(limit.Token);
             program.LetGo();
             if (process.ExitCode == 0)
                 return null;
-            // Something that it left behind may hold the pipe open.
-            await Task.WhenAny(heard, Task.Delay(Soon, limit.Token));
-            return $"exit {process.ExitCode}{LastLine(output)}";
+            // A child such as tee may still be forwarding output, but another may hold the pipe open indefinitely.
+            await Task.WhenAny(output.Reading, Task.Delay(Soon, limit.Token));
+            return $"exit {process.ExitCode}{LastLine(await output.TailAsync())}";
         }
         catch (OperationCanceledException)
         {
@@ -80,21 +77,11 @@ internal sealed class OperatorProgram
             var why = abort.IsCancellationRequested
                 ? "terminated because the role was lost"
                 : string.Create(CultureInfo.InvariantCulture, $"timed out after {_timeout.TotalSeconds:0.###} s");
-            return why + LastLine(output);
+            return why + LastLine(await output.TailAsync());
         }
         finally
         {
             await limit.CancelAsync();
-        }
-
-        async Task Hear()
-        {
-            var buffer = new char[OutputKept];
-            while (await process.StandardOutput.ReadAsync(buffer, limit.Token) is > 0 and var read)
-            {
-                output += new string(buffer, 0, read);
-                output = output[Math.Max(0, output.Length - OutputKept)..];
-            }
         }
     }
 
