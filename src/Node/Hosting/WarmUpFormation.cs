@@ -1,6 +1,5 @@
 using System.Runtime;
 using System.Security.Cryptography;
-using Failover.Node.Http;
 
 namespace Failover.Node.Hosting;
 
@@ -40,7 +39,7 @@ internal static partial class WarmUpFormation
         }
         catch (Exception failed)
         {
-            LogFailed(log, failed.Message);
+            LogFailed(log, (failed is AggregateException ? failed.GetBaseException() : failed).Message);
         }
 
         // Stopping the two nodes has set a deadline for the process.
@@ -53,12 +52,12 @@ internal static partial class WarmUpFormation
     {
         var directory = Directory.CreateTempSubdirectory("failover-warm-up-");
         var (secret, seed) = (RandomNumberGenerator.GetHexString(32), DeveloperSettings.FreePort());
-        List<WebApplication> nodes = [];
+        List<WarmUpNode> nodes = [];
         try
         {
             foreach (var name in (string[])["a", "b"])
             {
-                var node = Build(
+                var node = await WarmUpNode.Start(
                     $"failover.node={name}",
                     "failover.voters=[a, b]",
                     $"failover.data-dir={Path.Combine(directory.FullName, name)}",
@@ -73,39 +72,17 @@ internal static partial class WarmUpFormation
                     "akka.cluster.roles=[data, monitor]",
                     $"akka.cluster.seed-nodes=[\"akka.tcp://failover@127.0.0.1:{seed}\"]"
                 );
-                await node.StartAsync(CancellationToken.None);
                 nodes.Add(node);
             }
 
-            var loads = nodes.Select(node =>
-                new WarmUpLoad(secret, progress).Run(
-                    node.Services.GetRequiredService<HttpAddress>().Url.Port,
-                    node.Services.GetRequiredService<NodeSettings>().Redis.Port,
-                    stop
-                )
-            );
-            await Task.WhenAll(loads);
+            var load = new WarmUpLoad(secret, progress);
+            await Task.WhenAll(nodes.Select(node => load.Run(node.HttpPort, node.RedisPort, stop)));
         }
         finally
         {
-            await Task.WhenAll(nodes.Select(node => node.StopAsync(CancellationToken.None)));
-            foreach (var node in nodes)
-                await node.DisposeAsync();
+            await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
             directory.Delete(recursive: true);
         }
-    }
-
-    private static WebApplication Build(params string[] settings)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        builder
-            .Services.AddRoutingCore()
-            .AddSingleton<IHostLifetime, NoSignals>()
-            .AddNode(new EmbeddedSettings(builder, file: null, settings));
-        var node = builder.Build();
-        node.MapHttpInterface("", node.Services.GetRequiredService<NodeSettings>().Http.BodyBytes);
-        return node;
     }
 
     [LoggerMessage(1, LogLevel.Information, "Warming up for at most {Seconds} s")]
