@@ -1,11 +1,12 @@
 using Akka.Cluster;
+using Failover.Node.Hosting;
 
 namespace Failover.MultiNode;
 
 /// <summary>Which node starts the Akka.NET cluster after a full restart.</summary>
 public sealed class ClusterEntrySpecs
 {
-    /// <summary>When its timeout ends, the first seed starts a cluster without asking again. A second one would never merge with it.</summary>
+    /// <summary>When its timeout ends, the first seed starts a cluster without asking again.</summary>
     [Fact]
     public async Task No_node_starts_a_cluster_while_the_first_seed_waits_for_an_absent_one()
     {
@@ -27,5 +28,38 @@ public sealed class ClusterEntrySpecs
             ["app1", "app2"],
             app => Assert.True(first.IsOlderThan(Cluster.Get(formation[app].System).SelfMember), $"{app} is older")
         );
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task A_node_in_a_second_cluster_restarts_and_joins_the_majority()
+    {
+        await using var formation = await Formation.Found();
+        await formation.UntilAllAreMembers();
+        foreach (var node in formation.Running.ToArray())
+            await formation.Kill(node);
+        await formation.Start("app1");
+        var (stray, second) = (formation["app1"], Cluster.Get(formation["app1"].System));
+        stray.SetIsolated(true);
+        await second.JoinAsync(second.SelfAddress);
+        await formation.StartAll();
+        await formation.Until(
+            "the others have a cluster",
+            () => Cluster.Get(formation["monitor1"].System).State.Members.Count == 2
+        );
+        stray.SetIsolated(false);
+        var writer = Writer.Start(formation, "monitor1");
+        await writer.Writes(20);
+
+        await formation.UntilEnded(stray);
+        await formation.Kill("app1");
+        await formation.Start("app1");
+
+        Assert.Equal(Ending.Removed, stray.Ending);
+        await formation.UntilAllAreMembers();
+        await writer.Writes(20);
+        await writer.Stop();
+        await formation.UntilAllInSync();
+        await formation.UntilHeldBy(writer.Acknowledged, "app1", "app2");
     }
 }

@@ -43,8 +43,7 @@ internal sealed class JoinWatch : ReceiveActor, IWithTimers
     private static void End()
     {
         Context.GetLogger().Warning("no cluster member has acknowledged that this node joined");
-        EndGuard.EndWithin(EndGuard.Orderly);
-        CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        Rejoin.Begin(Context.System);
     }
 
     private sealed record Look;

@@ -14,8 +14,7 @@ internal sealed class QuarantineWatch : ReceiveActor
         Receive<ThisActorSystemQuarantinedEvent>(quarantined =>
         {
             Context.GetLogger().Warning("{0} has quarantined this node", quarantined.RemoteAddress);
-            EndGuard.EndWithin(EndGuard.Orderly);
-            CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+            Rejoin.Begin(Context.System);
         });
     }
 

@@ -17,6 +17,8 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
     /// <summary>Long enough to hear of a cluster that another node has just started.</summary>
     private static readonly TimeSpan StartAfter = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan TryAnotherAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Stagger = TimeSpan.FromSeconds(2);
+    private const int MaxStaggers = 3;
 
     private Instant? _firstSince;
     private Instant? _askedAt;
@@ -41,10 +43,21 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
             && live[0].Node == setup.Self.Node;
         _firstSince = isFirst ? _firstSince ?? now : null;
 
-        if (now - _firstSince >= StartAfter)
+        if (state is not null && now - _firstSince >= StartDelay(setup.Self.Node, state))
             Join(cluster.SelfAddress, now);
         else if (joined is not [] && !joined.Any(seeds.Contains))
             Join(joined[_attempts++ % joined.Length], now);
+    }
+
+    /// <summary>
+    /// Two nodes that have not met yet can both see a majority, and both be the first that they know to be alive. A node therefore waits
+    /// longer for each member before it by name. <see cref="ClusterSplit"/> repairs the cases that remain.
+    /// </summary>
+    public static TimeSpan StartDelay(NodeId self, FormationState state)
+    {
+        var members = state.Members.Keys.Where(node => state.StageOf(node) != MemberStage.Removed);
+        var before = members.Union(state.Voters).Count(node => node.CompareTo(self) < 0);
+        return StartAfter + (Math.Min(before, MaxStaggers) * Stagger);
     }
 
     private void Join(Address address, Instant now)

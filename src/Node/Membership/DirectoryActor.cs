@@ -19,6 +19,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     private readonly ProcessId _process;
     private readonly DoorStation _door;
     private readonly WakeUp _wakeUp;
+    private readonly IActorRef _splitWatch;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private GuestList? _shown;
     private FormationState? _state;
@@ -40,6 +41,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
         var options = new DoorOptions(self, seeds) { Remembered = setup.Remembered };
         _door = new DoorStation(new Doorkeeper(options, setup.SightOf), this);
         _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, Self, DoorInput.DeadlineReached.Instance);
+        _splitWatch = Context.ActorOf(Props.Create(() => new SplitWatch(setup)), "split-watch");
 
         Receive<Introduction>(OnIntroduction);
         Receive<ClusterEntry>(entry => entry.Step(_state, Now));
@@ -104,6 +106,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     private void OnLearned(DoorInput.Learned learned)
     {
         _state = learned.State;
+        _splitWatch.Tell(learned.State);
         _door.Tell(learned);
         RememberPeers();
     }

@@ -1,0 +1,72 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using Failover.Core.Detection;
+using Failover.Core.Views;
+
+namespace Failover.Node.Membership;
+
+/// <summary>Feeds <see cref="ClusterSplit"/> with the membership and the heartbeats, and carries out its decisions.</summary>
+internal sealed class SplitWatch : ReceiveActor, IWithTimers
+{
+    private const int GossipIntervalsPerRound = 5;
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly DirectorySetup _setup;
+    private readonly ClusterSplit _split;
+    private FormationState? _state;
+
+    public SplitWatch(DirectorySetup setup)
+    {
+        (_setup, _split) = (setup, new ClusterSplit(setup.Self.Node));
+        Receive<FormationState>(state => _state = state);
+        Receive<Round>(_ => OnRound());
+        var interval = GossipIntervalsPerRound * _cluster.Settings.GossipInterval;
+        Timers.StartPeriodicTimer(nameof(Round), new Round(), interval);
+    }
+
+    /// <summary>Set by the base class.</summary>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private void OnRound()
+    {
+        if (_state is null || _cluster.SelfMember.Status is not (MemberStatus.Up or MemberStatus.WeaklyUp))
+            return;
+
+        var hadWithdrawn = _split.HasWithdrawn;
+        _split.Step(_state, Members(), LivePeers());
+        if (_split.HasWithdrawn != hadWithdrawn)
+        {
+            _setup.Board.HasCluster = !_split.HasWithdrawn;
+            if (_split.HasWithdrawn)
+                _log.Warning("this node is in a separate Akka.NET cluster, and restarts once it can be spared");
+        }
+
+        if (_split.MustRestart)
+        {
+            Context.Stop(Self);
+            Hosting.Rejoin.Begin(Context.System);
+        }
+    }
+
+    private HashSet<NodeId> Members()
+    {
+        var uids = _cluster.State.Members.Select(member => member.UniqueAddress.Uid).ToHashSet();
+        return [.. _setup.Directory.Nodes.Values.Where(node => uids.Contains(node.Uid)).Select(node => node.Node)];
+    }
+
+    private Dictionary<NodeId, bool> LivePeers()
+    {
+        var live = new Dictionary<NodeId, bool>();
+        foreach (var node in _setup.Directory.Nodes.Keys)
+        {
+            if (node != _setup.Self.Node && _setup.SightOf(node) is { Verdict: Verdict.Alive, Report: { } report })
+                live[node] = report.HasCluster;
+        }
+
+        return live;
+    }
+
+    private sealed record Round;
+}
