@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
+using Failover.Node.Membership;
 
 namespace Failover.Node.Hosting;
 

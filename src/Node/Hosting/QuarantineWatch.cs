@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using Failover.Node.Membership;
 
 namespace Failover.Node.Hosting;
 

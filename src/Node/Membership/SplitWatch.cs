@@ -46,7 +46,7 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
         if (_split.MustRestart)
         {
             Context.Stop(Self);
-            Hosting.Rejoin.Begin(Context.System);
+            Rejoin.Begin(Context.System);
         }
     }
 

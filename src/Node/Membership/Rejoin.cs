@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Failover.Node.Hosting;
+namespace Failover.Node.Membership;
 
 /// <summary>Ends this run of the node as a removal from the cluster would, so that the next run joins again.</summary>
 internal static class Rejoin
