@@ -18,7 +18,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
     private readonly Mandate _mandate;
     private readonly DeciderStation _decider;
     private readonly WakeUp _wakeUp;
-    private readonly List<(OperatorToken Token, Change Change)> _awaited = [];
+    private readonly List<PolicyEffect.AnswerWith> _awaited = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<PartitionId, (long Id, PolicyEffect.MoveAway Move)> _moves = [];
     private long _questions;
@@ -71,11 +71,11 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
 
     private void OnProposalEnded(PolicyInput.ProposalEnded ended)
     {
-        foreach (var (token, change) in _awaited.Where(a => a.Change.Equals(ended.Change)).ToArray())
+        foreach (var awaited in _awaited.FindAll(a => a.Change.Equals(ended.Change)))
         {
-            _awaited.Remove((token, change));
+            _awaited.Remove(awaited);
             AnswerOperator(
-                token,
+                awaited.Token,
                 ended.Outcome switch
                 {
                     ProposalOutcome.Done done => new FailoverForced.Done(done.State),
@@ -138,7 +138,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
                 AnswerOperator(refuse.Token, new FailoverForced.Refused(refuse.Reason));
                 break;
             case PolicyEffect.AnswerWith answer:
-                _awaited.Add((answer.Token, answer.Change));
+                _awaited.Add(answer);
                 break;
             case PolicyEffect.SwitchOver healthy:
                 AnswerOperator(healthy.Token, new FailoverForced.Healthy(healthy.Primary));

@@ -42,18 +42,20 @@ internal sealed class WarmUp
                 other.Tell(new VoterInput.NodeMet(player.Node, Player.Run));
             TellOthers(player, ProbeState.Connected);
         }
+
+        _players[0].Tell(new VoterInput.MonitorRuns(true));
     }
 
-    /// <returns>Whether a second primary has answered after the first one's end.</returns>
-    public static bool Run(ActorSystem system)
+    /// <returns>The state in which a second primary acknowledged a write; null if none did.</returns>
+    public static FormationState? Run(ActorSystem system)
     {
         var rehearsal = new WarmUp(new WireSerializer((ExtendedActorSystem)system));
         if (rehearsal.WriteSomething() is not { } first)
-            return false;
+            return null;
         rehearsal._players.Remove(first);
         rehearsal.TellOthers(first, ProbeState.Lost);
         rehearsal.TellOthers(first, ProbeState.Refused);
-        return rehearsal.WriteSomething() is not null;
+        return rehearsal.WriteSomething()?.Policy.State;
     }
 
     /// <summary>Loads the code that reacts to a failover on a real node, and that cannot run here without side effects.</summary>
@@ -83,6 +85,7 @@ internal sealed class WarmUp
                 .Where(m => !m.IsAbstract && !m.ContainsGenericParameters)
         )
             RuntimeHelpers.PrepareMethod(method.MethodHandle);
+        ReplicaChannel.WarmUp();
 
         NodeInfo[] nodes = [Node("a"), Node("b")];
         var (sentinel, subscribers) = (
@@ -163,6 +166,8 @@ internal sealed class WarmUp
                 Self = node,
                 Incarnation = Run,
                 Voters = new Electorate(nodes, []),
+                // Without a profile, nothing plans the placement. A stand-in first does that in the step that proposes the failover.
+                Profile = new NodeProfile(Zone: "", HasData: true, MayMonitor: true),
             };
             _voter = new VoterStation(new Voter(options, board, AcceptorState.Initial, formation: null, Now), this);
             var policy = new PolicyOptions
@@ -171,14 +176,17 @@ internal sealed class WarmUp
                 Voters = nodes,
                 NewFormation = new FormationId(Guid.NewGuid()),
                 Detection = new DetectionOptions(),
-                // The first node will be the primary, and the last one sees it die.
-                Mandate = node == nodes[^1] ? Mandate.Monitor : Mandate.StandIn,
+                // The first node becomes primary. Losing the Monitor with it covers the most code.
+                Mandate = node == nodes[0] ? Mandate.Monitor : Mandate.StandIn,
             };
-            _decider = new DeciderStation(new MonitorPolicy(policy), this);
+            Policy = new MonitorPolicy(policy);
+            _decider = new DeciderStation(Policy, this);
             _voter.Add(_decider);
         }
 
         public NodeId Node { get; }
+
+        public MonitorPolicy Policy { get; }
 
         public bool HasAcknowledged { get; private set; }
 

@@ -71,6 +71,13 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
+    /// <summary>Compiles the generic code for <see cref="_dialed"/>, which the loss of a peer would otherwise compile on the event loop.</summary>
+    public static void WarmUp()
+    {
+        var dialed = new ConcurrentDictionary<(string?, int?), LoopConnection?> { [("", 1)] = null };
+        dialed.TryRemove(new(("", 1), dialed.GetValueOrDefault(("", 1))));
+    }
+
     /// <summary>Names the actor that sends this node's forwarded requests and receives their answers.</summary>
     public void SetRouter(NodeId self, IActorRef router)
     {

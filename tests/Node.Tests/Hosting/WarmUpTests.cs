@@ -5,5 +5,12 @@ namespace Failover.Node.Tests.Hosting;
 public sealed class WarmUpTests : Akka.TestKit.Xunit2.TestKit
 {
     [Fact]
-    public void It_gets_as_far_as_the_second_primarys_first_answer() => Assert.True(WarmUp.Run(Sys));
+    public void A_stand_in_replaces_the_primary_of_a_formation_with_recorded_members()
+    {
+        var state = WarmUp.Run(Sys);
+
+        Assert.NotNull(state);
+        Assert.Equal(3, state.Members.Count);
+        Assert.Contains("a, which ran the Monitor, is also down", state.History.SelectMany(entry => entry.Evidence));
+    }
 }
