@@ -12,8 +12,8 @@ internal sealed record Load(IReadOnlyCollection<TimeSpan> Latencies, TimeSpan Cp
     public const int Seconds = 1;
     private const int Keys = 10_000;
 
-    /// <summary>So many rounds are not counted: they are for whatever compiles as it runs.</summary>
-    private const int WarmUps = 20;
+    /// <summary>Rounds that are not counted. With three nodes on two cores, the JIT compiler is busy for more than 30 s.</summary>
+    private const int WarmUps = 60;
 
     private static readonly string Value = new('v', 100);
 
