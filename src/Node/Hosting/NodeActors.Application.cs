@@ -14,7 +14,7 @@ namespace Failover.Node.Hosting;
 /// <summary>What runs beside the map and follows its primary: the program's services, the operator's application, its health check.</summary>
 internal sealed partial class NodeActors
 {
-    /// <summary>After a lapse of the lease the services start again when they are next looked after.</summary>
+    /// <summary>Restarts the services after a lapse of the lease that <see cref="ServiceTerms"/> has stopped waiting for.</summary>
     private static readonly TimeSpan RepeatServices = TimeSpan.FromSeconds(1);
 
     /// <summary>From the decision to end a process to its end, on a busy machine.</summary>

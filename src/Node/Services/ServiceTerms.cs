@@ -6,20 +6,19 @@ namespace Failover.Node.Services;
 /// <remarks>One caller at a time.</remarks>
 internal sealed class ServiceTerms(ServiceSetup setup)
 {
-    private ServiceTerm? _term;
+    private EpochTerms? _terms;
 
-    /// <summary>Starts the services unless they run already. Does nothing while the lease is not held: call it again.</summary>
+    /// <summary>Runs the services whenever the lease of this epoch is held, until <see cref="End"/>. Call it again after a long lapse.</summary>
     public async Task Begin(Epoch epoch)
     {
-        if (_term is { IsOver: false } running && running.Epoch == epoch)
+        if (_terms is { IsOver: false } running && running.Epoch == epoch)
             return;
         await End();
-        if (setup.Remaining(epoch) > TimeSpan.Zero)
-            _term = new ServiceTerm(setup, epoch);
+        _terms = new EpochTerms(setup, epoch);
     }
 
     /// <returns>Ends when no service runs any more.</returns>
-    public Task End() => _term?.End() ?? Task.CompletedTask;
+    public Task End() => _terms?.End() ?? Task.CompletedTask;
 }
 
 /// <param name="Lease">Of the partition whose primary runs the services.</param>
@@ -43,14 +42,19 @@ internal sealed record ServiceSetup(
             : TimeSpan.Zero;
 }
 
-/// <summary>The services of one term, and a thread that ends them in time even if they block the whole thread pool.</summary>
-internal sealed class ServiceTerm
+/// <summary>The terms of one epoch, on a thread that ends them in time even if the services block the whole thread pool.</summary>
+internal sealed class EpochTerms
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Frees the thread of a node that was terminated without stepping down.</summary>
+    private static readonly TimeSpan MaxLeaseWait = TimeSpan.FromSeconds(10);
+
     private readonly ServiceSetup _setup;
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public ServiceTerm(ServiceSetup setup, Epoch epoch)
+    public EpochTerms(ServiceSetup setup, Epoch epoch)
     {
         (_setup, Epoch) = (setup, epoch);
         new OwnThreadScheduler("failover-term", ThreadPriority.AboveNormal).Run(Watch);
@@ -69,15 +73,39 @@ internal sealed class ServiceTerm
 
     private void Watch()
     {
+        while (WaitForLease())
+        {
+            RunTerm();
+            if (IsOver)
+                break;
+        }
+
+        _over.TrySetResult();
+        _ended.SetResult();
+    }
+
+    private bool WaitForLease()
+    {
+        for (var waited = TimeSpan.Zero; _setup.Remaining(Epoch) <= TimeSpan.Zero; waited += PollInterval)
+        {
+            if (waited >= MaxLeaseWait || _over.Task.Wait(PollInterval))
+                return false;
+        }
+
+        return true;
+    }
+
+    private void RunTerm()
+    {
         using var lost = new CancellationTokenSource();
         var services = _setup.Run(new PrimaryTerm(Epoch.Value, lost.Token));
         while (_setup.Remaining(Epoch) is var left && left > TimeSpan.Zero && !_over.Task.Wait(left)) { }
 
-        _over.TrySetResult();
         // What the services have registered with the token runs elsewhere: it may take its time, or fail.
         var ended = Task.WhenAll(services, lost.CancelAsync());
-        if (Task.WaitAny([ended], _setup.StopTimeout) < 0)
-            _setup.GiveUp();
-        _ended.SetResult();
+        if (Task.WaitAny([ended], _setup.StopTimeout) >= 0)
+            return;
+        _over.TrySetResult();
+        _setup.GiveUp();
     }
 }

@@ -23,16 +23,7 @@ public sealed class ServiceTermsTests
     public ServiceTermsTests()
     {
         _clock = new MonotonicClock(_time);
-        _terms = new ServiceTerms(
-            new ServiceSetup(
-                _lease,
-                Lapse,
-                _clock,
-                Start,
-                StopTimeout: TimeSpan.FromMilliseconds(50),
-                () => _givenUp.Add(true)
-            )
-        );
+        _terms = Terms(stopTimeout: Patience);
     }
 
     private sealed record Run(PrimaryTerm Term, TaskCompletionSource Ended);
@@ -59,8 +50,10 @@ public sealed class ServiceTermsTests
     public async Task Without_a_lease_nothing_starts()
     {
         await _terms.Begin(One);
+        await _terms.End();
         HoldsLease();
         await _terms.Begin(One.Next);
+        await _terms.End();
         Assert.Empty(_runs);
 
         await _terms.Begin(One);
@@ -74,8 +67,7 @@ public sealed class ServiceTermsTests
         await _terms.Begin(One);
         var first = Take(_runs);
         await _terms.Begin(One);
-        _time.Advance(Reliance + Lapse);
-        Assert.True(first.Term.Lost.WaitHandle.WaitOne(Patience));
+        Expire(first);
 
         HoldsLease();
         var again = _terms.Begin(One);
@@ -84,6 +76,39 @@ public sealed class ServiceTermsTests
         await again.WaitAsync(Patience);
 
         Take(_runs).Ended.SetResult();
+    }
+
+    [Fact]
+    public async Task Services_start_whenever_the_lease_returns_without_another_call()
+    {
+        await _terms.Begin(One);
+        for (var lapses = 0; lapses < 3; lapses++)
+        {
+            HoldsLease();
+            var run = Take(_runs);
+            Assert.False(run.Term.Lost.IsCancellationRequested);
+            Expire(run);
+            run.Ended.SetResult();
+        }
+
+        await _terms.End().WaitAsync(Patience);
+        Assert.Empty(_runs);
+    }
+
+    [Fact]
+    public async Task A_node_that_steps_down_during_a_lapse_starts_nothing_when_the_lease_returns()
+    {
+        HoldsLease();
+        await _terms.Begin(One);
+        var run = Take(_runs);
+        Expire(run);
+
+        var down = _terms.End();
+        HoldsLease();
+        run.Ended.SetResult();
+
+        await down.WaitAsync(Patience);
+        Assert.Empty(_runs);
     }
 
     [Fact]
@@ -103,13 +128,23 @@ public sealed class ServiceTermsTests
     [Fact]
     public async Task A_service_that_does_not_end_is_given_up_with_its_process()
     {
+        var terms = Terms(stopTimeout: TimeSpan.FromMilliseconds(50));
         HoldsLease();
-        await _terms.Begin(One);
+        await terms.Begin(One);
         Take(_runs);
 
-        _ = _terms.End();
+        _ = terms.End();
 
         Assert.True(Take(_givenUp));
+    }
+
+    private ServiceTerms Terms(TimeSpan stopTimeout) =>
+        new(new ServiceSetup(_lease, Lapse, _clock, Start, stopTimeout, () => _givenUp.Add(true)));
+
+    private void Expire(Run run)
+    {
+        _time.Advance(Reliance + Lapse);
+        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Patience));
     }
 
     private void HoldsLease() => _lease.Publish(new Lease(One, _clock.Now + Reliance));
