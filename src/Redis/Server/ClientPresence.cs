@@ -39,6 +39,13 @@ internal sealed class ClientPresence
     /// <summary>As in Redis, a blocking command ends with its client's input.</summary>
     public Requester OfBlockingCommand { get; }
 
+    /// <summary>
+    /// The kernel accepts connections while the node is stalled, so a client that times out and reconnects leaves one request in
+    /// each. Their time in the kernel counts as waiting.
+    /// </summary>
+    /// <param name="ageOfEndedInput">See <see cref="Transport.Clients.IClientLink.AgeOfEndedInput"/>.</param>
+    public void Arrive(TimeSpan? ageOfEndedInput) => _readsNoReplies |= ageOfEndedInput >= HalfCloseGrace;
+
     /// <summary>The pipeline has begun to wait for a primary.</summary>
     public void BeginWait() => _waitingSince = _time.GetTimestamp();
 

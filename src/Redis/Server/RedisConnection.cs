@@ -47,7 +47,11 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         };
         _pipeline = new Pipeline(server, _client.Presence, Schedule);
         _dispatcher = new Dispatcher(server, _client, _pipeline);
-        server.Loop.Post(() => server.Clients.Add(this));
+        server.Loop.Post(() =>
+        {
+            _client.Presence.Arrive(link.AgeOfEndedInput);
+            server.Clients.Add(this);
+        });
     }
 
     public RedisClient Client => _client;

@@ -9,6 +9,9 @@ internal interface IClientLink
     /// <summary>Whether the client's end of input is waiting to be read. It may cost a system call, and may miss one.</summary>
     bool IsEnding => false;
 
+    /// <summary>How long ago the last request arrived; null unless the client is known to have closed its side. It costs a system call.</summary>
+    TimeSpan? AgeOfEndedInput => null;
+
     /// <summary>Starts the calls to the protocol, from any thread.</summary>
     /// <returns>Completes when the link is closed.</returns>
     Task Run(IClientProtocol protocol);

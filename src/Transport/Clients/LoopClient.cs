@@ -56,6 +56,8 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
 
     public bool IsEnding => _closed.Task.IsCompleted || link.IsEnding;
 
+    public TimeSpan? AgeOfEndedInput => TcpInfo.Of(_socket) is { IsEstablished: false } tcp ? tcp.SinceLastData : null;
+
     /// <summary>Performs the TLS handshake on the thread pool. Call it before <see cref="Run"/>.</summary>
     /// <returns>False if the client has failed it, left or taken too long.</returns>
     public async Task<bool> TrySecure(SslServerAuthenticationOptions options, CancellationToken stopping)

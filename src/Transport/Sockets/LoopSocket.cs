@@ -42,20 +42,11 @@ internal sealed class LoopSocket : IDisposable
     public Exception? Failure { get; private set; }
 
     /// <summary>Whether the peer has closed its side, and no request precedes that. With TLS, records may precede it.</summary>
-    public bool IsEnding
-    {
-        get
-        {
-            if (_tls is null || !OperatingSystem.IsLinux())
-                return _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0;
-            // A close_notify alert looks like any other record, so the state of TCP has to tell.
-            const int TcpInfo = 11;
-            const byte Established = 1;
-            Span<byte> state = stackalloc byte[1];
-            _socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state);
-            return state[0] != Established;
-        }
-    }
+    /// <remarks>A close_notify alert looks like any other record, so the state of TCP has to tell.</remarks>
+    public bool IsEnding =>
+        _tls is not null && TcpInfo.Of(_socket) is { } tcp
+            ? !tcp.IsEstablished
+            : _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0;
 
     /// <summary>Performs the handshake. Call it off the loop.</summary>
     public Task Secure(Func<SslStream, Task> authenticate)

@@ -115,19 +115,36 @@ public sealed class QueueTests(UsualFormation usual)
             using (var client = await Collections.Connect(formation, node))
             {
                 client.Ask("PING");
-                formation.Freeze(node);
-                await Until(() => Task.FromResult(IsStopped(formation.Node(node).Pid)), "the node is frozen");
+                await FreezeAllThreads(formation, node);
                 client.Send("BLPOP", "abandoned", "0");
             }
 
             formation.Thaw(node);
             Assert.Equal(":1", producer.Ask("LLEN", "abandoned"));
         }
+    }
 
-        static bool IsStopped(int? pid) =>
-            Directory
-                .GetDirectories($"/proc/{pid}/task")
-                .All(thread => File.ReadAllText($"{thread}/status").Contains("State:\tT", StringComparison.Ordinal));
+    [Fact]
+    public async Task Of_the_pops_that_a_worker_retries_at_a_frozen_node_only_the_one_still_awaited_executes()
+    {
+        var (formation, cluster) = await usual.Whole();
+        var node = cluster.InSync().Single(replica => replica != cluster.Primary());
+        using var producer = await Collections.Connect(formation, Entry);
+        producer.Ask("RPUSH", "retried", "a", "b", "c", "d");
+        await FreezeAllThreads(formation, node);
+        var attempts = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Collections.Connect(formation, node)));
+        Array.ForEach(attempts, attempt => attempt.Send("LPOP", "retried"));
+
+        // The worker's timeout. The kernel measures this wait, so no fake clock can shorten it.
+        await Task.Delay(TimeSpan.FromMilliseconds(600));
+        Array.ForEach(attempts[..^1], attempt => attempt.HalfClose());
+        formation.Thaw(node);
+        var replies = Array.ConvertAll(attempts, attempt => attempt.Read());
+        Array.ForEach(attempts, attempt => attempt.Dispose());
+
+        Assert.Equal(":3", producer.Ask("LLEN", "retried"));
+        Assert.All(replies[..^1], reply => Assert.Contains("was not executed", reply, StringComparison.Ordinal));
+        Assert.Equal("$1|a", replies[^1]);
     }
 
     [Fact]
@@ -178,5 +195,15 @@ public sealed class QueueTests(UsualFormation usual)
                 ),
             $"{clients} clients block at {node}"
         );
+    }
+
+    private static async Task FreezeAllThreads(LocalFormation formation, string node)
+    {
+        formation.Freeze(node);
+        var threads = $"/proc/{formation.Node(node).Pid}/task";
+        await Until(() => Task.FromResult(Directory.GetDirectories(threads).All(IsStopped)), "the node is frozen");
+
+        static bool IsStopped(string thread) =>
+            File.ReadAllText($"{thread}/status").Contains("State:\tT", StringComparison.Ordinal);
     }
 }

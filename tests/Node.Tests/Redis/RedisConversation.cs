@@ -45,6 +45,9 @@ internal sealed class RedisConversation : IDisposable
         return Read();
     }
 
+    /// <summary>The server cannot tell this from a close, but replies can still be read.</summary>
+    public void HalfClose() => _output.Socket.Shutdown(SocketShutdown.Send);
+
     /// <summary>Does not wait for the reply.</summary>
     public void Send(params IReadOnlyCollection<string> words)
     {

@@ -38,6 +38,16 @@ public sealed class ClientPresenceTests
         Assert.True(_client.OfPipeline.HasLeft());
     }
 
+    [Theory]
+    [InlineData(499, false)]
+    [InlineData(500, true)]
+    public void The_wait_before_a_connection_was_accepted_counts(int milliseconds, bool hasLeft)
+    {
+        _client.Arrive(TimeSpan.FromMilliseconds(milliseconds));
+
+        Assert.Equal(hasLeft, _client.OfPipeline.HasLeft());
+    }
+
     [Fact]
     public void A_closed_connection_has_left_at_once()
     {
