@@ -9,7 +9,8 @@ namespace Failover.Chaos;
 /// </summary>
 /// <remarks>
 /// A job is lost if its pop executes and the reply is never read. A fault may do that to the one pop that each worker has in flight,
-/// but not to all that it retries meanwhile. A push without a reply is not repeated.
+/// and to its last retry if that times out just as service resumes, but not to the retries between them. A push without a reply is
+/// not repeated.
 /// </remarks>
 internal sealed class PopWorkload : IWorkload
 {
@@ -26,7 +27,7 @@ internal sealed class PopWorkload : IWorkload
     private readonly ConcurrentQueue<int> _pushed = new();
     private readonly ConcurrentQueue<int> _delivered = new();
     private readonly Signal _changed = new();
-    private readonly int _workers;
+    private readonly Worker[] _workers;
     private readonly Task _clients;
     private volatile bool _stops;
     private volatile bool _producersPause;
@@ -37,19 +38,22 @@ internal sealed class PopWorkload : IWorkload
 
     public PopWorkload(string[] nodes, ErrorReplies errors)
     {
-        Func<RespConnection, Task>[] workers =
-        [
-            // This one waits for the node's own timeout.
-            connection => Pop(connection, Timeout.InfiniteTimeSpan, "BRPOP", _queue, "0.2"),
-            connection => Pop(connection, SocketTimeout, "BRPOP", _queue, "0"),
-            connection => Pop(connection, SocketTimeout, "LPOP", _queue),
-        ];
-        _workers = nodes.Length * workers.Length;
-        _clients = Task.WhenAll(
-            from node in nodes
-            from step in workers.Append(Produce)
-            select Task.Run(() => RespConnection.Repeat(node, () => _stops, errors, step))
-        );
+        _workers = [.. nodes.SelectMany(WorkersAt)];
+        _clients = Task.WhenAll([
+            .. _workers.Select(worker => Repeat(worker.Node, connection => Pop(connection, worker))),
+            .. nodes.Select(node => Repeat(node, Produce)),
+        ]);
+
+        Worker[] WorkersAt(string node) =>
+            [
+                // This one waits for the node's own timeout.
+                new(node, hasTimeout: false, "BRPOP", _queue, "0.2"),
+                new(node, hasTimeout: true, "BRPOP", _queue, "0"),
+                new(node, hasTimeout: true, "LPOP", _queue),
+            ];
+
+        Task Repeat(string node, Func<RespConnection, Task> step) =>
+            Task.Run(() => RespConnection.Repeat(node, () => _stops, errors, step));
     }
 
     public int Acknowledged => _pushed.Count + _delivered.Count;
@@ -68,9 +72,9 @@ internal sealed class PopWorkload : IWorkload
         _producersPause = true;
         try
         {
-            var empty = _emptyPops + _workers;
+            var empty = _emptyPops + _workers.Length;
             await _changed.Until(() => _emptyPops >= empty, Incident.Timeout);
-            var failed = _failedPops + (2 * _workers);
+            var failed = _failedPops + (2 * _workers.Length);
             await GiveUpQuicklyDuring(_changed.Until(() => _failedPops >= failed, Incident.Timeout));
         }
         finally
@@ -109,9 +113,11 @@ internal sealed class PopWorkload : IWorkload
             select $"job {copies.Key} of {_queue} was delivered or is still queued {copies.Value} times"
         );
         var missing = _pushed.Except(found).Count();
+        var lastRetries = _workers.Count(worker => worker.LastRetryTimedOut);
         incident.Expect(
-            missing <= Math.Min(_workers, _failedPops),
-            $"{missing} jobs of {_queue} were neither delivered nor left in the list ({_workers} workers, {_failedPops} pops without a result)"
+            missing <= Math.Min(_workers.Length + lastRetries, _failedPops),
+            $"{missing} jobs of {_queue} were neither delivered nor left in the list ({_workers.Length} workers, "
+                + $"{_failedPops} pops without a result, {lastRetries} last retries that timed out)"
         );
     }
 
@@ -133,18 +139,22 @@ internal sealed class PopWorkload : IWorkload
         _changed.Set();
     }
 
-    private async Task Pop(RespConnection connection, TimeSpan timeout, params string[] command)
+    private async Task Pop(RespConnection connection, Worker worker)
     {
+        var timeout = worker.HasTimeout ? SocketTimeout : Timeout.InfiniteTimeSpan;
         try
         {
-            if (await connection.Ask(command).WaitAsync(timeout) is [.., { } job])
+            if (await connection.Ask(worker.Command).WaitAsync(timeout) is [.., { } job])
                 _delivered.Enqueue(Number(job));
             else
                 Interlocked.Increment(ref _emptyPops);
+            worker.OnReply();
         }
         catch (Exception failed)
         {
             Interlocked.Increment(ref _failedPops);
+            // The short timeout applies only while no pop can succeed, so it excuses no loss.
+            worker.OnFailure(timedOut: failed is TimeoutException && timeout == UsualSocketTimeout);
             if (failed is TimeoutException)
                 throw new IOException("the worker gave up", failed);
             throw;
@@ -155,5 +165,26 @@ internal sealed class PopWorkload : IWorkload
         }
 
         await Task.Delay(JobTime);
+    }
+
+    private sealed class Worker(string node, bool hasTimeout, params string[] command)
+    {
+        private bool _isRetrying;
+        private bool _retryTimedOut;
+
+        public string Node => node;
+        public bool HasTimeout => hasTimeout;
+        public string[] Command => command;
+
+        /// <summary>Whether it gave up on a retry and got a reply to the next, so that service may have resumed during the former.</summary>
+        public bool LastRetryTimedOut { get; private set; }
+
+        public void OnFailure(bool timedOut) => (_retryTimedOut, _isRetrying) = (_isRetrying && timedOut, true);
+
+        public void OnReply()
+        {
+            LastRetryTimedOut |= _retryTimedOut;
+            _isRetrying = _retryTimedOut = false;
+        }
     }
 }
