@@ -35,6 +35,7 @@ internal sealed class PopWorkload : IWorkload
     private int _lastJob;
     private int _emptyPops;
     private int _failedPops;
+    private int _failedBlockingPops;
 
     public PopWorkload(string[] nodes, ErrorReplies errors)
     {
@@ -74,8 +75,8 @@ internal sealed class PopWorkload : IWorkload
         {
             var empty = _emptyPops + _workers.Length;
             await _changed.Until(() => _emptyPops >= empty, Incident.Timeout);
-            var failed = _failedPops + (2 * _workers.Length);
-            await GiveUpQuicklyDuring(_changed.Until(() => _failedPops >= failed, Incident.Timeout));
+            var failed = _failedBlockingPops + (2 * _workers.Length);
+            await GiveUpQuicklyDuring(_changed.Until(() => _failedBlockingPops >= failed, Incident.Timeout));
         }
         finally
         {
@@ -153,6 +154,8 @@ internal sealed class PopWorkload : IWorkload
         catch (Exception failed)
         {
             Interlocked.Increment(ref _failedPops);
+            if (worker.Command is ["BRPOP", ..])
+                Interlocked.Increment(ref _failedBlockingPops);
             // The short timeout applies only while no pop can succeed, so it excuses no loss.
             worker.OnFailure(timedOut: failed is TimeoutException && timeout == UsualSocketTimeout);
             if (failed is TimeoutException)
