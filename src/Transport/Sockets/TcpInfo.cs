@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Failover.Transport.Sockets;
 
-/// <summary>What the Linux kernel knows about a connection, including input that has not been read yet.</summary>
+/// <summary>A connection's TCP state on Linux. It also reflects input that has not been read yet.</summary>
 /// <param name="IsEstablished">Neither side has closed or reset it.</param>
 /// <param name="SinceLastData">The time since data last arrived.</param>
 internal readonly record struct TcpInfo(bool IsEstablished, TimeSpan SinceLastData)

@@ -5,7 +5,7 @@ using Failover.Simulation.Nodes;
 namespace Failover.Simulation.Checks;
 
 /// <summary>
-/// Checks what one replica executes as a primary. Together its rules limit a client's loss to the one element in flight: nothing
+/// Checks what one replica executes as a primary. Together its rules keep a client's retries from draining a queue: nothing
 /// executes after a timeout, nothing is consumed after a cancellation, and nothing executes while earlier replies are owed.
 /// </summary>
 internal sealed class ExecutionCheck(World world, IReadOnlyDictionary<RequestToken, PendingRequest> unanswered)
