@@ -40,4 +40,15 @@ public sealed class IncomingBatchTests : IDisposable
 
         Assert.Throws<ObjectDisposedException>(() => taken.Span.Length);
     }
+
+    [Fact]
+    public void Without_its_directory_only_a_large_batch_is_refused()
+    {
+        using var batch = new IncomingBatch(Path.Combine(_directory.FullName, "missing"));
+
+        batch.Add("small"u8);
+
+        Assert.Equal(new Bytes("small"), batch.Take());
+        Assert.ThrowsAny<IOException>(() => batch.Add(new byte[1 << 20]));
+    }
 }
