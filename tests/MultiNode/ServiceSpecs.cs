@@ -16,6 +16,7 @@ public sealed class ServiceSpecs
         await using var formation = await Formation.Found(
             new FormationPlan
             {
+                Settings = LongLease.Settings,
                 Configure = program =>
                     program.AddPrimaryService<Worker>().Services.AddSingleton(diary).AddSingleton(lateWrites),
             }
@@ -76,11 +77,14 @@ public sealed class ServiceSpecs
                         .AddPrimaryService<Worker>()
                         .Services.AddSingleton(diary)
                         .AddSingleton(new ConcurrentQueue<Task<long>>()),
-                $"failover.http.port = {http}",
-                $"failover.site.name = {site}",
-                $"failover.site.first = {(site == "a" ? "on" : "off")}",
-                $"failover.site.follow = [\"http://127.0.0.1:{other}\"]",
-                "failover.site.takeover-after = 1 s"
+                [
+                    .. LongLease.Settings,
+                    $"failover.http.port = {http}",
+                    $"failover.site.name = {site}",
+                    $"failover.site.first = {(site == "a" ? "on" : "off")}",
+                    $"failover.site.follow = [\"http://127.0.0.1:{other}\"]",
+                    "failover.site.takeover-after = 1 s",
+                ]
             );
     }
 

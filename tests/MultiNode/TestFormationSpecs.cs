@@ -18,7 +18,9 @@ public sealed class TestFormationSpecs
     [Trait("Tier", "Slow")]
     public async Task An_isolated_primary_loses_its_term_acknowledges_nothing_and_rejoins()
     {
-        await using var formation = await TestFormation.StartAsync(AddWorker);
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions { Settings = LongLease.Settings, Configure = AddWorker }
+        );
         var first = await formation.WaitForPrimaryAsync();
         await formation.WaitUntilAsync("the service runs", () => !_events.IsEmpty);
 
