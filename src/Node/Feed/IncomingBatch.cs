@@ -22,20 +22,13 @@ internal sealed class IncomingBatch(string directory) : IDisposable
         if (_file is null && _buffer.Length <= MaxHeapBytes)
             return;
 
-        if (_file is null)
-        {
-            var path = Path.Combine(directory, $"watch-{Guid.NewGuid():N}");
-            _file = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
-            // The open file stays usable, and a crash leaves nothing behind.
-            File.Delete(path);
-        }
-
-        var length = _file.Position + _buffer.Length;
+        var file = _file ?? CreateFile();
+        var length = file.Position + _buffer.Length;
         if (length > int.MaxValue)
             throw new IOException("its JSON exceeds 2 GiB");
         if (new DriveInfo(directory).AvailableFreeSpace < 4 * length)
             throw new IOException("the disk of the data directory is nearly full");
-        _file.Write(_buffer.Take().Span);
+        file.Write(_buffer.Take().Span);
     }
 
     /// <returns>The whole batch. It is valid until the next <see cref="Add"/>.</returns>
@@ -46,6 +39,22 @@ internal sealed class IncomingBatch(string directory) : IDisposable
         _mapping?.Dispose();
         _file?.Dispose();
         (_mapping, _file) = (null, null);
+    }
+
+    private FileStream CreateFile()
+    {
+        var path = Path.Combine(directory, $"watch-{Guid.NewGuid():N}");
+        try
+        {
+            _file = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
+            // The open file stays usable, and a crash leaves nothing behind.
+            File.Delete(path);
+            return _file;
+        }
+        catch (UnauthorizedAccessException denied)
+        {
+            throw new IOException(denied.Message, denied);
+        }
     }
 
     private sealed unsafe class Mapping : MemoryManager<byte>

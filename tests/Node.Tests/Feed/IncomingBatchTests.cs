@@ -51,4 +51,25 @@ public sealed class IncomingBatchTests : IDisposable
         Assert.Equal(new Bytes("small"), batch.Take());
         Assert.ThrowsAny<IOException>(() => batch.Add(new byte[1 << 20]));
     }
+
+    [Fact]
+    [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+    public void A_directory_without_write_permission_fails_like_any_other_storage_error()
+    {
+        const int Nobody = 65534;
+        using var batch = new IncomingBatch(_directory.FullName);
+        batch.Add("small"u8);
+        _directory.UnixFileMode = UnixFileMode.UserRead | UnixFileMode.UserExecute;
+
+        // Permissions do not apply to root, so this thread accesses files as another user.
+        int? former = Environment.IsPrivilegedProcess ? SetFileSystemUser(Nobody) : null;
+        var failure = Record.Exception(() => batch.Add(new byte[1 << 20]));
+        if (former is { } user)
+            _ = SetFileSystemUser(user);
+
+        Assert.Contains("denied", Assert.IsType<IOException>(failure).Message, StringComparison.Ordinal);
+    }
+
+    [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "setfsuid")]
+    private static extern int SetFileSystemUser(int user);
 }
