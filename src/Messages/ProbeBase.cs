@@ -47,7 +47,14 @@ internal sealed class ProbeBase
         return changed.ToImmutable();
     }
 
-    /// <param name="report">It lists only the replicas that have changed, and the memory shares only if they have.</param>
+    /// <summary>The report of a heartbeat that carries none.</summary>
+    /// <exception cref="InvalidDataException">That was not the last heartbeat.</exception>
+    public NodeReport Repeat(Incarnation sender, Instant baseSentAt) =>
+        Heartbeat?.SentAt == baseSentAt && Heartbeat.Report.Incarnation == sender
+            ? Heartbeat.Report
+            : throw new InvalidDataException("the heartbeat repeats an earlier one that was not received");
+
+    /// <param name="report">It lists only the replicas that have changed, and the settings and memory shares only if they have.</param>
     /// <exception cref="InvalidDataException">It does not follow the last heartbeat.</exception>
     public NodeReport Complete(NodeReport report, Instant baseSentAt)
     {
@@ -58,6 +65,8 @@ internal sealed class ProbeBase
             throw new InvalidDataException("the heartbeat refers to an earlier one that was not received");
         if (report.Figures is { Memory: null } figures && known.Figures?.Memory is { } shares)
             report = report with { Figures = figures with { Memory = shares } };
+        if (report.Settings.IsEmpty && !known.Settings.IsEmpty)
+            report = report with { Settings = known.Settings };
         if (report.Replicas.IsEmpty)
             return report with { Replicas = known.Replicas };
 

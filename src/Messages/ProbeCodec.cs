@@ -19,6 +19,8 @@ public static class ProbeCodec
     /// <summary>No heartbeat comes near this; a longer frame is not of this protocol. A message between two voters may be longer.</summary>
     public const int MaxFrameBytes = 1 << 20;
 
+    private static readonly MemoryUse[] MemoryUses = Enum.GetValues<MemoryUse>();
+
     /// <summary>Skips the authentication trailer, which is an unknown field.</summary>
     private static readonly MessageParser<ProbeFramePb> Parser = ProbeFramePb.Parser.WithDiscardUnknownFields(true);
 
@@ -26,30 +28,28 @@ public static class ProbeCodec
     public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
 
     /// <param name="known">The receiver's <see cref="ProbeBase"/>; null to send everything.</param>
-    internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known)
+    /// <param name="level">The formation's protocol level.</param>
+    internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known, Level level = default)
     {
-        var changed = known is null ? null : ProbeBase.Changes(known.Report.Replicas, heartbeat.Report.Replicas);
-        var report = heartbeat.Report;
-        // The shares change once a second, and would be a good part of each frame.
-        var hasShares = changed is null || !ReferenceEquals(report.Figures?.Memory, known!.Report.Figures?.Memory);
         var wire = new HeartbeatPb
         {
-            Report = ToWire(report with { Replicas = changed ?? report.Replicas }, hasShares),
             SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
             Terms = heartbeat.Terms is { } terms
                 ? new() { RelianceTicks = terms.Reliance.Ticks, DurationTicks = terms.Duration.Ticks }
                 : null,
             Latency = heartbeat.Latency is { } latency ? ToWire(latency) : null,
         };
-        if (changed is not null)
-            wire.BaseTicks = known!.SentAt.SinceStart.Ticks;
+        if (level >= Level.Overlapped && heartbeat.Report == known?.Report)
+            (wire.RepeatedBy, wire.BaseTicks) = (known.Report.Incarnation.Value, known.SentAt.SinceStart.Ticks);
+        else
+            AddReport(wire, heartbeat.Report, known, level);
         return Encode(new ProbeFramePb { Heartbeat = wire });
     }
 
     /// <inheritdoc cref="Encode(Heartbeat)"/>
     public static byte[] Encode(Votes votes) => Encode(votes, null);
 
-    /// <inheritdoc cref="Encode(Heartbeat, Heartbeat)"/>
+    /// <inheritdoc cref="Encode(Heartbeat, Heartbeat, Level)"/>
     internal static byte[] Encode(Votes votes, Votes? known)
     {
         var wire = new VotesPb
@@ -105,9 +105,7 @@ public static class ProbeCodec
             return wire.FrameCase switch
             {
                 ProbeFramePb.FrameOneofCase.Heartbeat => new Heartbeat(
-                    wire.Heartbeat.HasBaseTicks
-                        ? known.Complete(FromWire(wire.Heartbeat.Report), At(wire.Heartbeat.BaseTicks))
-                        : FromWire(wire.Heartbeat.Report),
+                    ReportOf(wire.Heartbeat, known),
                     At(wire.Heartbeat.SentAtTicks)
                 )
                 {
@@ -143,6 +141,27 @@ public static class ProbeCodec
             throw new InvalidDataException($"malformed probe frame: {malformed.Message}", malformed);
         }
     }
+
+    private static void AddReport(HeartbeatPb wire, NodeReport report, Heartbeat? known, Level level)
+    {
+        if (known is null || ProbeBase.Changes(known.Report.Replicas, report.Replicas) is not { } changed)
+        {
+            wire.Report = ToWire(report, hasShares: true);
+            return;
+        }
+
+        // The shares change once a second and the settings never. Together they would be most of each frame.
+        var hasShares = !ReferenceEquals(report.Figures?.Memory, known.Report.Figures?.Memory);
+        var knowsSettings = level >= Level.Overlapped && report.Settings == known.Report.Settings;
+        var settings = knowsSettings ? report.Settings.Clear() : report.Settings;
+        wire.Report = ToWire(report with { Replicas = changed, Settings = settings }, hasShares);
+        wire.BaseTicks = known.SentAt.SinceStart.Ticks;
+    }
+
+    private static NodeReport ReportOf(HeartbeatPb wire, ProbeBase known) =>
+        !wire.HasBaseTicks ? FromWire(wire.Report)
+        : wire.HasRepeatedBy ? known.Repeat(new(wire.RepeatedBy), At(wire.BaseTicks))
+        : known.Complete(FromWire(wire.Report), At(wire.BaseTicks));
 
     private static byte[] Encode(ProbeFramePb frame)
     {
@@ -187,7 +206,7 @@ public static class ProbeCodec
         new(
             wire.HasSyncTicks ? new TimeSpan(wire.SyncTicks) : null,
             new TimeSpan(wire.PausedTicks),
-            [.. wire.AckTicks.Select(ack => new AckDelay(new(ack.Key), new(ack.Value)))]
+            wire.AckTicks.Count == 0 ? [] : [.. wire.AckTicks.Select(ack => new AckDelay(new(ack.Key), new(ack.Value)))]
         );
 
     private static NodeReportPb ToWire(NodeReport report, bool hasShares)
@@ -281,15 +300,15 @@ public static class ProbeCodec
         };
 
     /// <summary>Shares that a later release has added are ignored.</summary>
-    private static MemoryShare[]? SharesOf(Google.Protobuf.Collections.RepeatedField<long> kib) =>
-        kib.Count == 0
-            ? null
-            :
-            [
-                .. Enum.GetValues<MemoryUse>()
-                    .Take(kib.Count / 2)
-                    .Select((use, i) => new MemoryShare(use, kib[2 * i] << 10, kib[(2 * i) + 1] << 10)),
-            ];
+    private static MemoryShare[]? SharesOf(Google.Protobuf.Collections.RepeatedField<long> kib)
+    {
+        if (kib.Count == 0)
+            return null;
+        var shares = new MemoryShare[Math.Min(MemoryUses.Length, kib.Count / 2)];
+        for (var i = 0; i < shares.Length; i++)
+            shares[i] = new(MemoryUses[i], kib[2 * i] << 10, kib[(2 * i) + 1] << 10);
+        return shares;
+    }
 
     private static ReplicaReportPb ToWire(ReplicaReport report)
     {

@@ -1,4 +1,5 @@
 using Failover.Core;
+using Failover.Core.Membership;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Views;
@@ -30,6 +31,7 @@ public sealed class ProbeDeltaTests
 
     private readonly ProbeBase _sent = new();
     private readonly ProbeBase _received = new();
+    private Level _level = Level.Overlapped;
     private long _ticks;
 
     [Fact]
@@ -90,6 +92,52 @@ public sealed class ProbeDeltaTests
 
         Assert.Throws<InvalidDataException>(() => Carry(Answer(refused: 9)));
         Assert.Throws<InvalidDataException>(() => Carry(Beat(Idle)));
+        Assert.Throws<InvalidDataException>(() => Carry(Beat(Idle.SetItem(0, Idle[0] with { Commit = 5 }))));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public void From_level_4_an_unchanged_report_is_omitted(int level, bool isOmitted)
+    {
+        _level = new(level);
+        Carry(Beat(Idle));
+        var first = _received.Heartbeat!.Report;
+
+        var second = Beat(Idle);
+        Carry(second);
+
+        Assert.Equal(new Heartbeat(first, second.SentAt), _received.Heartbeat);
+        Assert.Equal(isOmitted, ReferenceEquals(first, _received.Heartbeat.Report));
+    }
+
+    [Fact]
+    public void Another_process_cannot_repeat_a_report()
+    {
+        var beat = Beat(Idle);
+        Carry(beat);
+        var other = beat with { Report = beat.Report with { Incarnation = new(2) } };
+        _sent.Advance(other);
+
+        Assert.Throws<InvalidDataException>(() => Carry(other with { SentAt = Next() }));
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public void From_level_4_settings_are_sent_once_and_stay_known(int level, bool areSentAgain)
+    {
+        _level = new(level);
+        var plain = Beat([]).Report;
+        var report = plain with { Settings = plain.Settings.Add("name", new('x', 500)) };
+        Carry(new Heartbeat(plain, Next()));
+        Carry(new Heartbeat(report, Next()));
+
+        var bytes = Carry(new Heartbeat(report with { Version = 2 }, Next()));
+
+        Assert.Equal(areSentAgain, bytes > 500);
+        Assert.Equal(2, _received.Heartbeat!.Report.Version);
+        Assert.Equal(report.Settings, _received.Heartbeat.Report.Settings);
     }
 
     private Instant Next() => new(TimeSpan.FromTicks(++_ticks));
@@ -104,7 +152,7 @@ public sealed class ProbeDeltaTests
     private int Carry(object frame)
     {
         var bytes = frame is Heartbeat heartbeat
-            ? ProbeCodec.Encode(heartbeat, _sent.Heartbeat)
+            ? ProbeCodec.Encode(heartbeat, _sent.Heartbeat, _level)
             : ProbeCodec.Encode((Votes)frame, _sent.Votes);
         _sent.Advance(frame);
         var decoded = ProbeCodec.Decode(bytes.AsSpan(ProbeCodec.HeaderBytes), _received);

@@ -18,6 +18,9 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     /// <summary>Longer intervals cost little already, and stretching them would let measurements expire.</summary>
     private static readonly TimeSpan LongestStretchedInterval = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan BusyEchoEvery = TimeSpan.FromMilliseconds(90);
+    private static readonly TimeSpan IdleEchoEvery = TimeSpan.FromMilliseconds(390);
+
     private Instant _activeAt = start;
     private Instant _lastSentAt;
     private Instant? _followsClaimFrom;
@@ -32,6 +35,13 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     private TimeSpan Interval => options.Lease.Interval;
 
     public bool IsIdle(Instant now) => now - _activeAt >= IdleAfter && Interval <= LongestStretchedInterval;
+
+    /// <summary>How often a peer's heartbeat without claims gets a reply, so that the peer can measure the round trip.</summary>
+    /// <remarks>One late reply returns the peer to the full rate of heartbeats, which restores the full rate of replies.</remarks>
+    /// <param name="gap">Between the send times of the peer's last two heartbeats.</param>
+    /// <param name="interval">The peer's.</param>
+    public TimeSpan EchoEvery(TimeSpan? gap, TimeSpan? interval, Instant now) =>
+        gap >= interval * 1.5 && IsIdle(now) ? IdleEchoEvery : BusyEchoEvery;
 
     /// <summary>Keeps the full rate for a while.</summary>
     public void OnActivity(Instant now) => _activeAt = now;

@@ -24,11 +24,13 @@ internal sealed class LatencyWatch(VoterOptions options, StatusBoard board, Inst
             return null;
 
         // A replica that was placed far away on purpose is not slow.
-        var acks =
-            from peer in peers
-            let delay = board.Latencies.AcksOf(peer.Node).TakeMean() - peer.RoundTrip
-            where delay is not null
-            select new AckDelay(peer.Node, delay.Value.AtLeast(TimeSpan.Zero));
+        List<AckDelay> acks = [];
+        foreach (var (node, roundTrip) in peers)
+        {
+            if (board.Latencies.AcksOf(node).TakeMean() - roundTrip is { } delay)
+                acks.Add(new(node, delay.AtLeast(TimeSpan.Zero)));
+        }
+
         var report = new LatencyReport(board.Latencies.Syncs.TakeMean(), paused, [.. acks]);
         Detector.Observe(options.Self, report, now);
         return report;

@@ -55,6 +55,9 @@ public sealed partial class Voter
         /// <summary>When its newest heartbeat was sent, on its own clock, and when that arrived.</summary>
         public Routing.ClockSample? ClockSample { get; set; }
 
+        /// <summary>Between the send times of its last two heartbeats.</summary>
+        public TimeSpan? HeartbeatGap { get; set; }
+
         /// <summary>The connection of its last heartbeat.</summary>
         public object? Link { get; set; }
 
@@ -150,6 +153,7 @@ public sealed partial class Voter
             return false;
         if (!isNewRun && report.Settings.IsEmpty && peer.Report is { Settings.IsEmpty: false } earlier)
             report = report with { Settings = earlier.Settings };
+        peer.HeartbeatGap = isNewRun ? null : heartbeat.SentAt - peer.ClockSample?.Theirs;
         (peer.Report, peer.ClockSample) = (report, new(report.Incarnation, heartbeat.SentAt, _now));
         if (report.Version > (_state?.Version ?? 0))
             AskForState(report.Node);

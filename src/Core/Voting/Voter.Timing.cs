@@ -9,9 +9,6 @@ namespace Failover.Core.Voting;
 /// <summary>Measures round trips and disk syncs, and derives this node's lease terms and timeouts from them.</summary>
 public sealed partial class Voter
 {
-    /// <summary>How often a heartbeat without claims gets a reply, so that its sender can measure the round trip.</summary>
-    private static readonly TimeSpan EchoEvery = TimeSpan.FromMilliseconds(90);
-
     private static readonly ProposalId Recording = new(-2);
 
     /// <summary>A disk that is slow again within this time is not logged again.</summary>
@@ -65,7 +62,8 @@ public sealed partial class Voter
 
     private void Echo(Peer peer, Heartbeat heartbeat, object link)
     {
-        if (heartbeat.Terms is null || _now - peer.AnsweredAt < EchoEvery)
+        var every = _schedule.EchoEvery(peer.HeartbeatGap, heartbeat.Report.Timing?.Interval, _now);
+        if (heartbeat.Terms is null || _now - peer.AnsweredAt < every)
             return;
         peer.AnsweredAt = _now;
         var sender = ProcessId.Of(heartbeat.Report.Node, heartbeat.Report.Incarnation);

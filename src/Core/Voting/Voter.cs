@@ -47,7 +47,7 @@ public sealed record VoterOptions
 /// </remarks>
 public sealed partial class Voter
 {
-    /// <summary>Settings are larger than the rest of a heartbeat, and constant.</summary>
+    /// <summary>Settings are larger than the rest of a heartbeat, and constant. From level 4, the codec sends them once per connection.</summary>
     private static readonly TimeSpan SettingsEvery = TimeSpan.FromSeconds(1);
 
     private readonly VoterOptions _options;
@@ -220,7 +220,7 @@ public sealed partial class Voter
             _schedule.OnActivity(_now);
         var sentAt = _schedule.Advance(leads ? _terms.Reliance : null, _now);
         var sent = report;
-        if (_now - _settingsSentAt < SettingsEvery)
+        if (_now - _settingsSentAt < SettingsEvery && !(_state?.Level >= Level.Overlapped))
             sent = report with { Settings = report.Settings.Clear() };
         else
             _settingsSentAt = _now;

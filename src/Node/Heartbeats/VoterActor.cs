@@ -30,6 +30,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly Passport _passport = Passport.Of(Context.System);
+    private readonly Action _onDeadline;
     private (RegisterMessage? Message, byte[] Frame) _encoded = (null, []);
     private bool _isSavingFormation;
     private ProbeGarbage? _garbage;
@@ -38,6 +39,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
     public VoterActor(VoterSetup setup)
     {
         _setup = setup;
+        _onDeadline = () => _self.Tell(VoterInput.DeadlineReached.Instance);
         _voter = new VoterStation(
             new Voter(setup.Options, setup.Board, setup.Memory.Votes, setup.Memory.Formation, setup.Clock.Now),
             this
@@ -101,8 +103,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
 
     public void Tell(RouterInput input) => Context.System.EventStream.Publish(input);
 
-    public void WakeVoter(Instant at) =>
-        _setup.Loop.Alarm(at - Now, () => _self.Tell(VoterInput.DeadlineReached.Instance));
+    public void WakeVoter(Instant at) => _setup.Loop.Alarm(at - Now, _onDeadline);
 
     /// <summary>Those who are told something and look at the picture must find it there.</summary>
     public void Stepped(List<VoterEffect> effects)
@@ -172,7 +173,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
                 continue;
             var known = PeersReadDeltas ? connection.Sent.Heartbeat : null;
             if (frame.Bytes is null || !ReferenceEquals(frame.Base, known))
-                frame = (known, ProbeCodec.Encode(heartbeat, known));
+                frame = (known, ProbeCodec.Encode(heartbeat, known, _passport.Level));
             if (connection.TrySend(ProbeCodec.Seal(frame.Bytes, _passport, dialer.Process)))
                 connection.Sent.Advance(heartbeat);
         }

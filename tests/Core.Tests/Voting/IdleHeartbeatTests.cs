@@ -66,6 +66,29 @@ public sealed class IdleHeartbeatTests : VoterStories
         Assert.Equal([Ms(50)], Gaps().Distinct());
     }
 
+    [Fact]
+    public void Only_an_idle_peer_gets_fewer_replies()
+    {
+        GivenStarted(formation: Formation);
+        Replies(gap: 50);
+
+        Assert.Equal(5, Replies(gap: 50));
+        Assert.Equal(20, Replies(gap: 25));
+
+        int Replies(int gap)
+        {
+            var (report, replies) = (Of(B) with { Timing = new(Ms(25), 7, Ms(1000)) }, 0);
+            for (var end = Now + Ms(2000); Now < end; )
+            {
+                RunTimersUntil(Now + Ms(gap));
+                var heartbeat = new Heartbeat(report, Now) { Terms = new(Ms(34), Ms(200)) };
+                replies += Step(new VoterInput.HeartbeatReceived(heartbeat, LinkB)).OfType<VoterEffect.Vote>().Count();
+            }
+
+            return replies;
+        }
+    }
+
     [Theory]
     [InlineData(60)]
     [InlineData(61)]
