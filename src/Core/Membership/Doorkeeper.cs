@@ -254,7 +254,10 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
             var isWell =
                 contact.Met is { } node && Guests.Guests[node].Address == address && IsThere(Guests.Guests[node]);
             contact.GreetAt = _now + (isWell || IsStranger(address) ? GreetSeldom : options.GreetEvery);
-            if (!isWell)
+            // Healthy peers are checked at multiples of the period, so that they share one wake-up.
+            if (isWell)
+                contact.GreetAt -= TimeSpan.FromTicks(_now.SinceStart.Ticks % GreetSeldom.Ticks);
+            else
                 Greet(address, answerWanted: true);
         }
     }

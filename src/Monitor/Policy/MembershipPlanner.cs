@@ -87,7 +87,8 @@ internal sealed class MembershipPlanner(PolicyContext context)
 
     /// <summary>The Monitor may be on the node that was lost, and the singleton does not move while that node is only silent.</summary>
     private bool MayPlan(FormationState state, Instant now) =>
-        (
+        !context.DefersToMonitor
+        && (
             context.Options.Mandate == Mandate.Monitor
             || context
                 .Nodes.Keys.Where(n =>
@@ -137,6 +138,8 @@ internal sealed class MembershipPlanner(PolicyContext context)
     {
         var state = roster.State;
         var changing = state.Members.Where(m => m.Value.IsChanging).ToArray();
+        if (changing is [] && PlacementPlan.IsEmptyFor(state))
+            return null;
         if (changing is not [] && !state.Former.IsEmpty)
             return new Change.SettleVoters();
         if (changing is not [] && roster.NextVoterChange() is { } voters)

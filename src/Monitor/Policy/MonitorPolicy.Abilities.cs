@@ -11,7 +11,9 @@ public sealed partial class MonitorPolicy
 
     private void Agree(FormationState state, ICollection<PolicyEffect> effects)
     {
-        if (_agreeing || _options.Mandate != Mandate.Monitor || (state.Level >= Level.Newest && state.IsSigned))
+        if (_agreeing || _options.Mandate != Mandate.Monitor)
+            return;
+        if (state.Level >= Level.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
             return;
         var all = Abilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
         Change? change =

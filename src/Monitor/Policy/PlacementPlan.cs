@@ -39,8 +39,7 @@ internal sealed class PlacementPlan
         _targets = [.. roster.DataNodes.Where(roster.CanReceive)];
         _leads = _state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
 
-        var isFullAndSettled =
-            _state.Copies == 0 && !_state.Members.Values.Any(m => m is { IsChanging: true, HasData: true });
+        var isFullAndSettled = IsFullAndSettled(_state);
         var rows = _state
             .Views.Where(v => !isFullAndSettled || !v.Value.Placement.IsEmpty)
             .Select(v => new Row(v.Key, v.Value, _state.NodesOf(v.Value)))
@@ -87,6 +86,10 @@ internal sealed class PlacementPlan
 
     public bool IsReceiving(NodeId node) => _incoming.ContainsKey(node);
 
+    /// <summary>Whether the plan is empty whatever the nodes report: every data node holds every partition, and none joins or leaves.</summary>
+    public static bool IsEmptyFor(FormationState state) =>
+        IsFullAndSettled(state) && state.Views.Values.All(view => view.Placement.IsEmpty);
+
     /// <summary>The placement of a new formation.</summary>
     public static ImmutableSortedDictionary<PartitionId, View> Initial(
         ImmutableSortedDictionary<PartitionId, View> views,
@@ -119,6 +122,9 @@ internal sealed class PlacementPlan
             }
         );
     }
+
+    private static bool IsFullAndSettled(FormationState state) =>
+        state.Copies == 0 && !state.Members.Values.Any(m => m is { IsChanging: true, HasData: true });
 
     private static void Add(Dictionary<NodeId, int> counts, NodeId node, int amount) =>
         counts[node] = counts.GetValueOrDefault(node) + amount;

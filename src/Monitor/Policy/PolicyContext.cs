@@ -23,6 +23,11 @@ internal sealed class PolicyContext(PolicyOptions options)
     public NodeId? MonitorThatIsDown =>
         _nodes.Values.FirstOrDefault(n => n is { Report.Monitoring: true, Assessment.IsDown: true })?.Node;
 
+    /// <summary>Whether this is a stand-in, and a Monitor is alive.</summary>
+    public bool DefersToMonitor =>
+        options.Mandate == Mandate.StandIn
+        && _nodes.Values.Any(n => n is { Report.Monitoring: true, Assessment.Verdict: Verdict.Alive });
+
     public void BeginStep(Instant now) => _startedAt ??= _monitorSeenAt = now;
 
     public void WakeAt(Instant at) => Deadline = Instant.Earliest(Deadline, at);
@@ -54,7 +59,7 @@ internal sealed class PolicyContext(PolicyOptions options)
     {
         if (options.Mandate != Mandate.StandIn)
             return options.Mandate == Mandate.Monitor;
-        if (_nodes.Values.Any(n => n is { Report.Monitoring: true, Assessment.Verdict: Verdict.Alive }))
+        if (DefersToMonitor)
             return false;
         var actsFrom = _monitorSeenAt + options.AbsenceTimeout;
         if (MonitorThatIsDown is not null || now >= actsFrom)

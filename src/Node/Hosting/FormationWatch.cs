@@ -8,7 +8,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>The periodic work behind health, alarms and charts. Each has its own loop, so a hung disk hides no outage.</summary>
+/// <summary>The periodic work behind health, alarms and charts. Each has its own thread, so a hung disk hides no outage.</summary>
 internal sealed partial class FormationWatch(
     NodeHost host,
     NodeSettings settings,
@@ -20,7 +20,6 @@ internal sealed partial class FormationWatch(
     TimeProvider time
 ) : BackgroundService
 {
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan UpdateAlarmsEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>An outage that returns within this time is not logged again, such as a store that hovers at its limit.</summary>
@@ -42,19 +41,25 @@ internal sealed partial class FormationWatch(
         );
     }
 
-    private async Task Repeat(string task, Func<TimeSpan> period, Action step, CancellationToken stop)
+    /// <summary>A sleeping thread costs one wake-up per step. A timer costs about five, on the timer thread and in the thread pool.</summary>
+    private Task Repeat(string task, Func<TimeSpan> period, Action step, CancellationToken stop) =>
+        Task.Factory.StartNew(
+            () => Loop(task, period, step, stop),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+    private void Loop(string task, Func<TimeSpan> period, Action step, CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(period(), time);
-        using var stopping = stop.Register(timer.Dispose);
+        Thread.CurrentThread.Name = "failover-watch";
         var isFailing = false;
-        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        while (!stop.WaitHandle.WaitOne(period()))
         {
             try
             {
                 step();
                 isFailing = false;
-                if (timer.Period != period())
-                    timer.Period = period();
             }
             catch (Exception failure)
             {
@@ -66,20 +71,11 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private static async Task<bool> Probe(NodeParts parts, PartitionId partition)
+    private static Task<bool> Probe(NodeParts parts, PartitionId partition)
     {
-        var read = new Submission(
-            ErrandKind.Read,
-            partition,
-            ProbeTimeout,
-            errand => new Request.Read(errand.Id, partition, "") { IsProbe = true }
-        );
+        var read = new ProbeRead(partition);
         parts.Router.Tell(read, ActorRefs.NoSender);
-        return await read.Answer
-            is RoutedAnswer.Outcome
-            {
-                Value: RequestOutcome.ReadOne or RequestOutcome.Refused { Kind: RefusalKind.StandbySite }
-            };
+        return read.Answered;
     }
 
     private void Detect()
@@ -158,10 +154,11 @@ internal sealed partial class FormationWatch(
     private void Sample()
     {
         var node = host.Service;
-        var memory = host.Actors.Memory;
-        memory.Set(MemoryUse.Watches, host.Actors.Parts.Feed.History.Size);
+        var (memory, parts) = (host.Actors.Memory, host.Actors.Parts);
+        memory.Set(MemoryUse.Watches, parts.Feed.History.Size);
         node.Tell(metrics.Sample(memory));
-        hour.Look(node.Current, host.Actors.Parts.Knowledge.State?.Site is { IsActive: false }, time.GetUtcNow());
+        var follows = parts.Knowledge.State?.Site is { IsActive: false };
+        hour.Look(NodePicture.AllAnswer(parts), () => node.Current, follows, time.GetUtcNow());
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Task} failed, and will be retried")]

@@ -17,6 +17,9 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
     private readonly ClusterSplit _split;
     private FormationState? _state;
 
+    /// <summary>The membership and the directory of the last round, if the cluster had all nodes: no split begins until one changes.</summary>
+    private (object? Members, object? Nodes) _whole;
+
     public SplitWatch(DirectorySetup setup)
     {
         (_setup, _split) = (setup, new ClusterSplit(setup.Self.Node));
@@ -34,8 +37,15 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
         if (_state is null || _cluster.SelfMember.Status is not (MemberStatus.Up or MemberStatus.WeaklyUp))
             return;
 
+        var (cluster, nodes) = (_cluster.State.Members, _setup.Directory.Nodes);
+        if (_whole == (cluster, nodes))
+            return;
+        var uids = cluster.Select(member => member.UniqueAddress.Uid).ToHashSet();
+        HashSet<NodeId> members = [.. nodes.Values.Where(node => uids.Contains(node.Uid)).Select(node => node.Node)];
+        _whole = members.Count == nodes.Count ? (cluster, nodes) : default;
+
         var hadWithdrawn = _split.HasWithdrawn;
-        _split.Step(_state, Members(), LivePeers());
+        _split.Step(_state, members, LivePeers());
         if (_split.HasWithdrawn != hadWithdrawn)
         {
             _setup.Board.HasCluster = !_split.HasWithdrawn;
@@ -48,12 +58,6 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
             Context.Stop(Self);
             Rejoin.Begin(Context.System);
         }
-    }
-
-    private HashSet<NodeId> Members()
-    {
-        var uids = _cluster.State.Members.Select(member => member.UniqueAddress.Uid).ToHashSet();
-        return [.. _setup.Directory.Nodes.Values.Where(node => uids.Contains(node.Uid)).Select(node => node.Node)];
     }
 
     private Dictionary<NodeId, bool> LivePeers()

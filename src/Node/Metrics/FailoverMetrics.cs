@@ -109,6 +109,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
         "Size of each share of this node's memory budget; they add up to its total.",
         "share"
     );
+    private readonly ShareGauges?[] _shares = new ShareGauges?[Enum.GetValues<MemoryUse>().Length];
     private readonly Counter _healthChecks = registry.Create.CreateCounter(
         "failover_health_checks_total",
         "Application health checks on this node, by result (passed, failed); none without failover.health.command.",
@@ -197,16 +198,21 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
         var shares = memory.Shares(GC.GetTotalMemory(forceFullCollection: false));
         foreach (var share in shares)
         {
-            _memoryUsed.WithLabels(share.Name).Set(share.Used);
-            _memoryLimit.WithLabels(share.Name).Set(share.Limit);
+            var gauges = _shares[(int)share.Use] ??= new(
+                _memoryUsed.WithLabels(share.Name),
+                _memoryLimit.WithLabels(share.Name)
+            );
+            gauges.Used.Set(share.Used);
+            gauges.Limit.Set(share.Limit);
         }
 
         // The partitions share the limit. With these parts of it, each one's ratio of use is that of the node.
-        var limit = _stores.IsEmpty ? 0 : memory.Budget[MemoryUse.Data];
-        var weights = _stores.Select(store => (store.Key, Weight: store.Value.Bytes.Value + 1)).ToArray();
-        var total = weights.Sum(store => store.Weight);
-        foreach (var (partition, weight) in weights)
-            _storeLimit.WithLabels(partition.ToString()).Set(Math.Ceiling(limit * (weight / total)));
+        var stores = _stores.ToArray();
+        var limit = stores is [] ? 0 : memory.Budget[MemoryUse.Data];
+        var weights = Array.ConvertAll(stores, store => store.Value.Bytes.Value + 1);
+        var total = weights.Sum();
+        for (var i = 0; i < stores.Length; i++)
+            _storeLimit.WithLabels(stores[i].Key.ToString()).Set(Math.Ceiling(limit * (weights[i] / total)));
 
         var time = TimeSpan.FromSeconds(_writesDone?.Sum ?? 0);
         return new NodeFigures(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit) { Memory = shares };
@@ -224,6 +230,8 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
             failovers.WithLabels(kind).Publish();
         return failovers;
     }
+
+    private sealed record ShareGauges(Gauge.Child Used, Gauge.Child Limit);
 }
 
 /// <summary>How much one replica holds; told at every step, so there is nothing to look up.</summary>

@@ -16,6 +16,9 @@ internal sealed class SentinelEvents(NodeId self, string service)
     private readonly SortedDictionary<NodeId, Instance> _instances = [];
     private Instance? _master;
 
+    /// <summary>The last topology, if no node was missing from it: time alone then changes nothing.</summary>
+    private Topology? _complete;
+
     private sealed class Instance(NodeInfo info)
     {
         public NodeInfo Info { get; set; } = info;
@@ -30,6 +33,8 @@ internal sealed class SentinelEvents(NodeId self, string service)
     public List<(string Channel, string Message)> Step(Topology topology, bool hasMajority, TimeSpan now)
     {
         var events = new List<(string, string)>();
+        if (ReferenceEquals(topology, _complete))
+            return events;
         var live = topology.Live.Where(info => info.Redis.Length > 0).ToDictionary(info => info.Node);
         foreach (var info in live.Values)
             OnLive(info, events);
@@ -47,6 +52,7 @@ internal sealed class SentinelEvents(NodeId self, string service)
             _master = next;
         }
 
+        _complete = live.Count == _instances.Count ? topology : null;
         return events;
     }
 

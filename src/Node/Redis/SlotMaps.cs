@@ -22,20 +22,22 @@ internal sealed class SlotMaps(INodeService node, TimeProvider time)
         get
         {
             var (topology, last) = (node.Topology, _last);
-            if (ReferenceEquals(topology, last?.From) || Derive(topology, node.Self) is not { } map)
+            var hasSettled = last is { Map.IsSettling: true } && !IsSettling(last.ChangedAt);
+            if ((ReferenceEquals(topology, last?.From) && !hasSettled) || Derive(topology, node.Self) is not { } map)
                 return last?.Map;
             var changedAt =
                 last is null || last.Map.Owners.SequenceEqual(map.Owners) ? last?.ChangedAt : time.GetTimestamp();
-            var isSettling = changedAt is { } at && time.GetElapsedTime(at) < SettlesIn;
             // Each connection keeps a map, so equal ones share their arrays.
             if (last?.Map is { } same && same.Owners.SequenceEqual(map.Owners) && same.Nodes.SequenceEqual(map.Nodes))
                 map = same with { Epoch = map.Epoch };
             if (topology!.Primaries.Contains(node.Self))
                 _wasPrimary = true;
-            map = map with { IsSettling = isSettling, WasPrimary = _wasPrimary };
+            map = map with { IsSettling = IsSettling(changedAt), WasPrimary = _wasPrimary };
             return (_last = new(topology, map, changedAt)).Map;
         }
     }
+
+    private bool IsSettling(long? changedAt) => changedAt is { } at && time.GetElapsedTime(at) < SettlesIn;
 
     /// <summary>
     /// Any node can serve any slot. So the first live node stands in for a primary that is dead or has no Redis port: a client that

@@ -35,9 +35,11 @@ internal sealed class IsolationDetector
         _withoutMajority = HasMajority ? TimeSpan.Zero : _withoutMajority + elapsed;
 
         // A node that still reaches a serving primary can forward requests to it.
-        var blocked = outages?.Where(outage => outage.Diagnosis.BlocksReads).Sum(outage => outage.Partitions.Length);
         IsIsolated = evidence.State is { } state
-            ? _withoutMajority >= Grace && blocked >= state.Views.Count
+            ? _withoutMajority >= Grace && Blocked(outages) >= state.Views.Count
             : _withoutMajority >= StartupGrace;
     }
+
+    private static int? Blocked(IReadOnlyList<Outage>? outages) =>
+        outages?.Where(outage => outage.Diagnosis.BlocksReads).Sum(outage => outage.Partitions.Length);
 }

@@ -36,15 +36,17 @@ internal sealed class LastHour
             return ([.. _samples], [.. _gaps]);
     }
 
+    /// <param name="allAnswer">Whether every partition has a primary that answers.</param>
+    /// <param name="snapshot">Called only when a sample is due.</param>
     /// <param name="follows">Another site is the active one: here nobody has to serve.</param>
-    public void Look(NodeSnapshot now, bool follows, DateTimeOffset at)
+    public void Look(bool allAnswer, Func<NodeSnapshot> snapshot, bool follows, DateTimeOffset at)
     {
         lock (_gate)
         {
-            NoteGap(!follows && now.Partitions.Any(p => !p.Answers), at);
+            NoteGap(!follows && !allAnswer, at);
             if (_sampledAt is { } before && at - before < SampleEvery)
                 return;
-            TakeSample(now, at);
+            TakeSample(snapshot(), at);
             while (_samples.TryPeek(out var oldest) && at - oldest.At > Length)
                 _samples.Dequeue();
             _gaps.RemoveAll(gap => at - gap.To > Length);

@@ -36,6 +36,7 @@ internal static class MemoryWatch
     /// <returns>The alarm about copies that no node has room for. Only the first live data node raises it.</returns>
     public static string? Shortage(NodeParts parts) =>
         parts.Knowledge.State is { } state
+        && !PlacementPlan.IsEmptyFor(state)
         && new Roster(state, parts.LiveReport) is var roster
         && roster.DataNodes.FirstOrDefault(roster.IsUp) == parts.Self
             ? roster.Shortage()

@@ -27,6 +27,13 @@ internal sealed class NodePicture
 
     public static NodeSnapshot Of(NodeParts parts) => new NodePicture(parts).Snapshot();
 
+    /// <summary>Whether every partition has a primary that answers. Much cheaper than a snapshot.</summary>
+    public static bool AllAnswer(NodeParts parts)
+    {
+        var picture = new NodePicture(parts);
+        return parts.Knowledge.State?.Views.All(v => picture.Partition(v.Key, v.Value).Answers) ?? true;
+    }
+
     /// <summary>The members' abilities, as this node sees them.</summary>
     public static Abilities AbilitiesOf(NodeParts parts, FormationState state)
     {

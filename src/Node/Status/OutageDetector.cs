@@ -1,3 +1,4 @@
+using Failover.Core.Views;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Status;
@@ -15,6 +16,8 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
     private static readonly TimeSpan LongestGrace = TimeSpan.FromMilliseconds(1500);
 
     private readonly Dictionary<PartitionId, Fault> _faults = [];
+    private Dictionary<PartitionId, NodeId> _primaries = [];
+    private FormationState? _state;
     private Instant _steppedAt;
 
     /// <summary>Stands still while this process is paused: a read that it slept through says nothing about the primary.</summary>
@@ -35,7 +38,7 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         _now += (now - _steppedAt).AtMost(StepEvery * 2);
         _steppedAt = now;
         var views = evidence.State?.Views;
-        probes.Step(views?.Where(v => IsProbed(v.Key)).ToDictionary(v => v.Key, v => v.Value.Primary.Node) ?? [], _now);
+        probes.Step(Probed(evidence.State), _now);
 
         var grace = (ShortestGrace + (roundTrip * 4)).AtMost(LongestGrace).AtLeast(roundTrip * 2);
         var count = views?.Count ?? configuredPartitions;
@@ -48,7 +51,15 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
                 _faults.Remove(partition);
         }
 
-        Outage[] outages =
+        var outages = _faults.Count == 0 ? [] : Reported();
+        if (Outages is not null || outages is not [] || (views is not null && _faults.Count == 0))
+            Outages = outages;
+        // Several partitions take turns, and already wait longer for their reads.
+        var isCalm = Outages is [] && _faults.Count == 0 && count == 1 && grace + StepEvery <= LongestGrace;
+        NextStepIn = isCalm && probes.HasAnswered(default) ? StepEvery * 2 : StepEvery;
+    }
+
+    private Outage[] Reported() =>
         [
             .. from fault in _faults
             where fault.Value.ReportedSince is not null
@@ -60,11 +71,12 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
                 same.MinBy(f => f.Value.Since).Value.ReportedSince!.Value
             ),
         ];
-        if (Outages is not null || outages is not [] || (views is not null && _faults.Count == 0))
-            Outages = outages;
-        // Several partitions take turns, and already wait longer for their reads.
-        var isCalm = Outages is [] && _faults.Count == 0 && count == 1 && grace + StepEvery <= LongestGrace;
-        NextStepIn = isCalm && probes.HasAnswered(default) ? StepEvery * 2 : StepEvery;
+
+    private Dictionary<PartitionId, NodeId> Probed(FormationState? state)
+    {
+        if (!ReferenceEquals(state, _state))
+            (_state, _primaries) = (state, state?.Views.ToDictionary(v => v.Key, v => v.Value.Primary.Node) ?? []);
+        return _faults.Count == 0 ? _primaries : _primaries.Where(entry => IsProbed(entry.Key)).ToDictionary();
     }
 
     /// <summary>Reads would pile up at a primary that is known to hold them back.</summary>

@@ -13,6 +13,8 @@ internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
     private readonly Dictionary<PartitionId, Probe> _inFlight = [];
     private readonly Dictionary<NodeId, Instant> _silentSince = [];
     private readonly HashSet<PartitionId> _answered = [];
+    private IReadOnlyDictionary<PartitionId, NodeId>? _primaries;
+    private (NodeId Primary, PartitionId[] Partitions)[] _byPrimary = [];
     private long _turn;
 
     private sealed record Probe(NodeId Primary, Instant Since, Task<bool> Reply);
@@ -26,19 +28,28 @@ internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
             _silentSince.TryGetValue(primary, out var since) ? since : null
         );
 
-    /// <param name="primaries">The partitions to read from.</param>
+    /// <param name="primaries">The partitions to read from. The same object must have the same content.</param>
     public void Step(IReadOnlyDictionary<PartitionId, NodeId> primaries, Instant now)
     {
         Collect(primaries);
         _turn++;
-        foreach (var led in primaries.GroupBy(entry => entry.Value, entry => entry.Key))
+        if (!ReferenceEquals(primaries, _primaries))
         {
-            PartitionId[] idle = [.. led.Where(partition => !_inFlight.ContainsKey(partition))];
-            if (idle is [] || led.Count() - idle.Length >= MostInFlight)
+            _primaries = primaries;
+            _byPrimary =
+            [
+                .. primaries.GroupBy(entry => entry.Value, entry => entry.Key).Select(led => (led.Key, led.ToArray())),
+            ];
+        }
+
+        foreach (var (primary, led) in _byPrimary)
+        {
+            var idle = _inFlight.Count == 0 ? led : Array.FindAll(led, partition => !_inFlight.ContainsKey(partition));
+            if (idle is [] || led.Length - idle.Length >= MostInFlight)
                 continue;
             var next = idle[_turn % idle.Length];
-            _inFlight[next] = new Probe(led.Key, now, read(next));
-            _silentSince.TryAdd(led.Key, now);
+            _inFlight[next] = new Probe(primary, now, read(next));
+            _silentSince.TryAdd(primary, now);
         }
     }
 

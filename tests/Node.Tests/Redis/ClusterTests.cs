@@ -121,7 +121,6 @@ public sealed class ClusterTests : IDisposable
         Assert.True(maps.Current.IsSettling);
 
         time.Advance(SlotMaps.SettlesIn);
-        Lead(["app1", "app2", "app1"], "app1", "monitor1");
         Assert.False(maps.Current.IsSettling);
     }
 

@@ -29,6 +29,17 @@ public sealed class SentinelEventsTests
     }
 
     [Fact]
+    public void A_missing_node_is_reported_even_if_the_topology_stays_the_same_object()
+    {
+        var topology = Topologies.Of(["app1"], "app1", "monitor1");
+        Assert.Empty(_events.Step(topology, hasMajority: true, _now));
+
+        var events = _events.Step(topology, hasMajority: true, _now + SentinelEvents.DownAfter);
+
+        Assert.Equal(["+sdown", "+sdown"], events.Select(published => published.Channel));
+    }
+
+    [Fact]
     public void A_switchover_reports_no_node_as_down() =>
         Assert.Equal(
             [

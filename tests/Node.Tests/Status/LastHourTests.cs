@@ -74,6 +74,6 @@ public sealed class LastHourTests
     {
         var now = Formations.With(view: p => p with { Serving = serving });
         var nodes = now.Nodes.Select(n => n.Node.Value == "app1" ? n with { Figures = figures } : n);
-        _hour.Look(now with { Nodes = [.. nodes] }, follows, At(seconds));
+        _hour.Look(serving, () => now with { Nodes = [.. nodes] }, follows, At(seconds));
     }
 }
