@@ -121,12 +121,13 @@ internal sealed partial class NodeStore
 
     private void Append(StoreSession session, LogEntry[] entries, long committed)
     {
-        foreach (var entry in entries)
+        for (var i = 0; i < entries.Length; i++)
         {
             if (_files.PendingBytes >= _groupBytes)
                 Commit();
-            _files.Add(session.Partition, entry);
-            _toReport[session] = entry.Position;
+            _files.Add(session.Partition, entries[i]);
+            if (i == entries.Length - 1 || _files.PendingBytes >= _groupBytes)
+                _toReport[session] = entries[i].Position;
         }
         if (committed > 0)
             _files.Add(session.Partition, new LogMark(IsTruncation: false, committed));

@@ -33,6 +33,11 @@ public static class EntryCodec
     /// <summary>The longest that position and session can be, without the client's name.</summary>
     internal const int MostBesides = 96;
 
+    private const int MaxSpareEntries = 2048;
+
+    [ThreadStatic]
+    private static ImmutableArray<LogEntry>.Builder? _spareEntries;
+
     /// <summary>Takes the first entry off <paramref name="rest"/>.</summary>
     /// <exception cref="InvalidDataException">There is none, or one of a kind that is not known.</exception>
     public static LogEntry Take(ref ReadOnlyMemory<byte> rest)
@@ -50,10 +55,14 @@ public static class EntryCodec
     /// <inheritdoc cref="Take"/>
     public static ImmutableArray<LogEntry> TakeAll(ReadOnlyMemory<byte> records)
     {
-        var entries = ImmutableArray.CreateBuilder<LogEntry>();
+        var entries = _spareEntries ?? ImmutableArray.CreateBuilder<LogEntry>();
+        _spareEntries = null;
         while (!records.IsEmpty)
             entries.Add(Take(ref records));
-        return entries.DrainToImmutable();
+        var all = entries.ToImmutable();
+        entries.Clear();
+        _spareEntries = entries.Capacity <= MaxSpareEntries ? entries : null;
+        return all;
     }
 
     /// <summary>The first key that an executed entry changes; empty for any other entry.</summary>
@@ -64,6 +73,21 @@ public static class EntryCodec
             return default;
         reader.ReadNumber();
         return reader.ReadCount() > 0 && (EffectKind)reader.ReadByte() <= EffectKind.Copy ? reader.ReadText() : default;
+    }
+
+    /// <summary>Reads an entry that extends a pipeline's reply, without allocating. Most entries of a pipeline do.</summary>
+    /// <returns>Null for any other entry.</returns>
+    internal static Continuation? ReadContinuation(in LogEntry entry)
+    {
+        var reader = new PackedReader(entry.Record);
+        if (reader.ReadByte() != Effects)
+            return null;
+        var (time, changes) = (reader.ReadNumber(), reader.ReadText());
+        if (reader.ReadByte() != ResultCodec.Reply)
+            return null;
+        var reply = reader.ReadText();
+        reader.ReadNumber();
+        return ReadOptional(ref reader) is { } request ? new(time, changes, reply, request) : null;
     }
 
     /// <summary>Whether it needs format 6.</summary>
@@ -270,7 +294,7 @@ public static class EntryCodec
 
         reader.ReadNumber();
         reader.ReadText();
-        ResultCodec.Read(ref reader);
+        ResultCodec.Skip(ref reader);
         reader.ReadNumber();
         ReadOptional(ref reader);
     }
@@ -303,6 +327,9 @@ public static class EntryCodec
 
     private static TimeSpan ReadTime(ref PackedReader reader) => new(reader.ReadNumber());
 }
+
+/// <summary>The fields of a <see cref="Command.Effects"/> that continues a request.</summary>
+internal readonly record struct Continuation(long Time, Bytes Changes, Bytes Reply, long Request);
 
 /// <summary>Encodes entries one behind the other. Many share a piece of memory, which goes when the last of them does.</summary>
 internal sealed class EntryWriter

@@ -95,10 +95,7 @@ internal sealed class ReplicatedLog
         var bytes = 0;
         while (to < _entries.Count && to - from < maxEntries && (to == from || bytes + _entries[to].Size <= maxBytes))
             bytes += _entries[to++].Size;
-        var slice = ImmutableArray.CreateBuilder<LogEntry>(to - from);
-        for (var i = from; i < to; i++)
-            slice.Add(_entries[i]);
-        return slice.MoveToImmutable();
+        return to == from ? [] : [.. CollectionsMarshal.AsSpan(_entries)[from..to]];
     }
 
     /// <summary>Whether one <see cref="Slice"/> can hold the entries after <paramref name="after"/>, up to <paramref name="through"/>.</summary>

@@ -80,7 +80,17 @@ internal sealed class SessionTable
     public long Size => _overhead + _replyBytes + _openReply.Length;
 
     /// <summary>Carries an entry out, unless its request was carried out before: then it only gets the first answer again.</summary>
-    public CommandResult Apply(LogEntry entry, ReplicatedMap map)
+    /// <returns>The entry's result. It may be null for an entry that continues a request.</returns>
+    public CommandResult? Apply(in LogEntry entry, ReplicatedMap map)
+    {
+        if (_openRequest is null || EntryCodec.ReadContinuation(entry) is not { } next || next.Request != _openRequest)
+            return DecodeAndApply(entry, map);
+        _openReply.Add(next.Reply.Span);
+        map.ApplyExecuted(next.Time, next.Changes, entry.Position.Version);
+        return null;
+    }
+
+    private CommandResult DecodeAndApply(in LogEntry entry, ReplicatedMap map)
     {
         var (command, session) = entry.Decode();
         if (command is Command.Effects executed)

@@ -85,9 +85,7 @@ public sealed class ReplicatedMap
     {
         if (command is Command.Effects executed)
         {
-            Invariant.Holds(executed.Time >= _entries.Time);
-            (_entries.Time, _expirations) = (executed.Time, null);
-            Apply(executed.Changes, sequence);
+            ApplyExecuted(executed.Time, executed.Changes, sequence);
             return executed.Result;
         }
 
@@ -98,6 +96,13 @@ public sealed class ReplicatedMap
         var result = MapCommands.Execute(command, _keys);
         Apply(_keys.Effects, sequence);
         return result;
+    }
+
+    internal void ApplyExecuted(long time, Bytes effects, long version)
+    {
+        Invariant.Holds(time >= _entries.Time);
+        (_entries.Time, _expirations) = (time, null);
+        Apply(effects, version);
     }
 
     private void Apply(Bytes effects, long version)

@@ -5,7 +5,7 @@ namespace Failover.Core.Store;
 /// <summary>A <see cref="CommandResult"/> in log entries and snapshots. Kinds below 10 are encoded as in format 3.</summary>
 internal static class ResultCodec
 {
-    private const byte Reply = 10;
+    public const byte Reply = 10;
 
     public static int MaxSize(CommandResult result) => 16 + ((result as CommandResult.Reply)?.Bytes.Length ?? 0);
 
@@ -37,12 +37,25 @@ internal static class ResultCodec
         writer.Write((long)(uint)count);
     }
 
+    /// <summary>Validates a result as <see cref="Read"/> does, without allocating a reply.</summary>
+    public static void Skip(ref PackedReader reader)
+    {
+        var kind = reader.ReadByte();
+        if (kind == Reply)
+            reader.ReadText();
+        else
+            ReadNumeric(kind, ref reader);
+    }
+
     /// <returns>A reply refers to the reader's memory.</returns>
     public static CommandResult Read(ref PackedReader reader)
     {
         var kind = reader.ReadByte();
-        if (kind == Reply)
-            return new CommandResult.Reply(reader.ReadText());
+        return kind == Reply ? new CommandResult.Reply(reader.ReadText()) : ReadNumeric(kind, ref reader);
+    }
+
+    private static CommandResult ReadNumeric(byte kind, ref PackedReader reader)
+    {
         var (number, count) = (reader.ReadNumber(), (int)reader.ReadNumber());
         return kind switch
         {

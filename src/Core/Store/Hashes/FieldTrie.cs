@@ -25,7 +25,14 @@ internal sealed class FieldTrie : Collection
 
     public override int Records => Count;
 
-    public FieldTrie Fork() => (FieldTrie)MemberwiseClone();
+    public FieldTrie Fork() =>
+        new()
+        {
+            _root = _root,
+            _next = _next,
+            _size = _size,
+            Count = Count,
+        };
 
     public Field? Find(Bytes name) => EntryOf(name) is { Record.Length: > 0 } entry ? entry.Field : null;
 
@@ -169,7 +176,9 @@ internal sealed class FieldTrie : Collection
             node = Split(leaf, shift);
         }
 
-        var branch = new ReadOnlySpan<object>((object[])node).ToArray();
+        // A bulk copy of four references costs a call into the runtime.
+        var children = (object[])node;
+        object[] branch = [children[0], children[1], children[2], children[3]];
         var child = ChildOf(hash, shift);
         branch[child] = Replace(branch[child], shift - Bits, hash, name, record);
         return record.Length == 0 ? MergeIfSmall(branch) : branch;
