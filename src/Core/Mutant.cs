@@ -78,6 +78,7 @@ internal static class Mutant
     public static bool DetachEarly => Is("detach-early");
     public static bool KeepDeposedScript => Is("keep-deposed-script");
     public static bool ShortcutWithoutLease => Is("shortcut-without-lease");
+    public static bool ReadBeforeApply => Is("read-before-apply");
     public static bool ExpireUnstamped => Is("expire-unstamped");
     public static bool ReadExpired => Is("read-expired");
     public static bool EditExpired => Is("edit-expired");

@@ -137,6 +137,10 @@ internal static class MutantTable
             "Nothing is served without a lease",
             "Core.Execution.PreconditionTests.The_fast_read_path_closes_when_the_lease_expires")
             { Scenario = ("An_isolated_primary_stops_reading_before_it_is_deposed", "no answer after deposition") },
+        new("read-before-apply", Promise: "1 (reads)",
+            "the fast read path serves a map that lacks an answered batch",
+            "An answered batch is applied before the next request",
+            "Core.Execution.EarlyReplyTests.A_read_before_the_flush_sees_the_answered_writes"),
         new("own-stop-timeout", Promise: "5",
             "a new primary waits only for its own stop timeout",
             "A successor waits for the former primary's stop timeout",

@@ -21,6 +21,7 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
             context.Role != ReplicaRole.Primary
             || context.Site is { IsActive: false }
             || !context.LogsEffects
+            || (primary.HasUnappliedBatch && !Mutant.ReadBeforeApply)
             || lease.Epoch != context.Epoch
             || !(now < lease.HeldUntil || Mutant.ShortcutWithoutLease)
         )

@@ -21,6 +21,9 @@ internal sealed class PrimaryState
     /// <summary>The commit position while entries wait behind it, and since when they have.</summary>
     private (long Commit, Instant Since)? _stall;
 
+    /// <summary>The next flush continues after a batch that <see cref="TryReplyEarly"/> has committed.</summary>
+    private bool _hasRepliedEarly;
+
     public PrimaryState(ReplicaContext context)
     {
         (_context, _data, _promotedAt) = (context, context.Data, context.Now);
@@ -44,6 +47,9 @@ internal sealed class PrimaryState
     public PrimaryWrites Writes { get; }
 
     public PrimaryReads Reads { get; }
+
+    /// <summary>The whole log is committed and answered, but the map lacks the last batch until the next step begins.</summary>
+    public bool HasUnappliedBatch { get; private set; }
 
     public bool HoldsLease => _context.Now < _leaseUntil;
 
@@ -111,8 +117,26 @@ internal sealed class PrimaryState
 
     public void Flush()
     {
-        Writes.AppendNextBatch();
+        if (_hasRepliedEarly)
+            ContinueAfterCommit();
+        else
+            Writes.AppendNextBatch();
         TryCommit();
+    }
+
+    public void OnPersisted()
+    {
+        if (!TryReplyEarly())
+            TryCommit();
+    }
+
+    /// <summary>Every step begins with this, so no request sees a map that lacks an acknowledged write.</summary>
+    public void ApplyAnsweredBatch()
+    {
+        if (!HasUnappliedBatch)
+            return;
+        HasUnappliedBatch = false;
+        _context.Apply(_context.Log.Last.Sequence, Followers.UnneededThrough());
     }
 
     /// <returns>Whether a follower has acknowledged entries.</returns>
@@ -121,6 +145,8 @@ internal sealed class PrimaryState
         switch (message)
         {
             case ReplicaMessage.Ack ack when Replicator.OnAck(ack) is { } follower:
+                if (TryReplyEarly())
+                    return true;
                 TryCommit();
                 Followers.TryAdmit(follower);
                 Replicator.SendNext(follower);
@@ -188,19 +214,13 @@ internal sealed class PrimaryState
         _context.Apply(stored, Followers.UnneededThrough(), _releaseReplies);
         if (isPromoting && _data.Commit >= _barrier)
             StartServing();
-        Reads.ResumeStamped();
-        Writes.AppendNextBatch();
-        foreach (var follower in Followers)
-        {
-            Followers.TryAdmit(follower);
-            Replicator.SendNext(follower);
-        }
+        ContinueAfterCommit();
     }
 
     /// <param name="applied">The result of the entry that has just been applied.</param>
     public void ReleaseReplies(CommandResult? applied = null)
     {
-        while (Requests.Uncommitted.TryPeek(out var reply) && reply.Sequence <= _data.Commit)
+        while (Requests.Uncommitted.TryPeek(out var reply) && (reply.Sequence <= _data.Commit || HasUnappliedBatch))
         {
             Requests.Uncommitted.Dequeue();
             var outcome =
@@ -252,6 +272,40 @@ internal sealed class PrimaryState
     {
         _context.Become(ReplicaRole.Primary);
         AdmitParked();
+    }
+
+    /// <summary>
+    /// Under load, a stored batch is answered before it is applied. Its clients work meanwhile, and their next requests can join the
+    /// next batch.
+    /// </summary>
+    private bool TryReplyEarly()
+    {
+        var (last, options) = (_context.Log.Last.Sequence, _context.Options);
+        var entries = last - _data.Commit;
+        var isWorthwhile =
+            Requests.Uncommitted.Count > 0
+            && entries + Requests.Writes.Count >= options.EarlyReplyWrites
+            && entries <= options.ApplyAtOnce;
+        // Until an executed entry has been applied, the log may hold commands, whose replies come from applying them.
+        var knowsReplies = _data.Entries.Time > 0;
+        if (!isWorthwhile || !knowsReplies || !MayStamp || Followers.StoredByAll() < last)
+            return false;
+        HasUnappliedBatch = _hasRepliedEarly = true;
+        ReleaseReplies();
+        _context.ScheduleFlush();
+        return true;
+    }
+
+    private void ContinueAfterCommit()
+    {
+        _hasRepliedEarly = false;
+        Reads.ResumeStamped();
+        Writes.AppendNextBatch();
+        foreach (var follower in Followers)
+        {
+            Followers.TryAdmit(follower);
+            Replicator.SendNext(follower);
+        }
     }
 
     private void StartServing()

@@ -91,6 +91,9 @@ public sealed class Replica
     /// <inheritdoc cref="ReplicaData.IsUnconfirmed"/>
     internal bool IsUnconfirmed => _data.IsUnconfirmed;
 
+    /// <inheritdoc cref="PrimaryState.HasUnappliedBatch"/>
+    internal bool HasUnappliedBatch => Primary is { HasUnappliedBatch: true };
+
     internal ReplicaTimeouts Timeouts => _context.Timeouts;
 
     internal ReplicaData Data => _data;
@@ -172,9 +175,11 @@ public sealed class Replica
     public void Step(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects)
     {
         _context.BeginStep(now, effects);
+        Primary?.ApplyAnsweredBatch();
         TakeLease();
         Handle(input);
-        if (Primary is { } primary)
+        // After early replies, the flush that they have scheduled finishes the work.
+        if (Primary is { HasUnappliedBatch: false } primary)
             FinishStep(primary);
 
         // A write is only queued.
@@ -219,8 +224,8 @@ public sealed class Replica
             case ReplicaInput.StorageFailed failed:
                 _roles.OnStorageFailed(failed.Reason);
                 break;
-            case ReplicaInput.LeaseRenewed:
-                break; // Every step begins by taking the lease.
+            case ReplicaInput.LeaseRenewed or ReplicaInput.ApplyAnswered:
+                break; // Every step begins with both.
             case ReplicaInput.ProposalEnded ended:
                 OnProposalEnded(ended);
                 break;
@@ -316,7 +321,7 @@ public sealed class Replica
             return;
         if (Primary is { } primary)
         {
-            primary.TryCommit();
+            primary.OnPersisted();
             _handover.Advance(primary);
         }
         else

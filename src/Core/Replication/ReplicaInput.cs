@@ -52,6 +52,12 @@ public abstract record ReplicaInput
         public static readonly Flush Instance = new();
     }
 
+    /// <summary>Applies a batch that has been answered, without starting the next one.</summary>
+    internal sealed record ApplyAnswered : ReplicaInput
+    {
+        public static readonly ApplyAnswered Instance = new();
+    }
+
     public sealed record Received(NodeId From, ReplicaMessage Message) : ReplicaInput;
 
     /// <summary>The storage holds everything up to this position.</summary>

@@ -51,6 +51,12 @@ public sealed record ReplicaOptions
     /// <value>Default 10,000, some ten milliseconds.</value>
     public int ApplyAtOnce { get; init; } = 10_000;
 
+    /// <summary>
+    /// With this many writes in flight or queued, a batch is answered before it is applied. With fewer, standbys and watchers learn
+    /// of the commit first.
+    /// </summary>
+    internal int EarlyReplyWrites { get; init; } = 8;
+
     /// <summary>Requests that may wait at the primary before more are refused.</summary>
     public int MaxWaiting { get; init; } = 100_000;
 

@@ -36,7 +36,8 @@ internal sealed partial class ReplicaDisk : IDisposable
         var callbacks = new NodeStoreCallbacks
         {
             BeforeSharing = () => disk.Upgrade(FileFormat.Newest),
-            Defer = local.Loop is { } loop ? loop.AfterBatch : action => action(),
+            // The writer may preempt the loop, and the standbys' syncs are on the longer path.
+            Defer = local.Loop is { } loop ? loop.AfterSends : action => action(),
             Synced = metrics.LogFsync,
             Reported = Deliver,
         };

@@ -19,7 +19,7 @@ internal sealed partial class DataActor : IChangeSink
 
     /// <summary>On the event loop. The counts include expired keys that have not been deleted yet.</summary>
     public (long Keys, long Expiring) CountKeys(int database) =>
-        _replica.Entries.Database(database) is { } table ? (table.Count, table.Expiring) : default;
+        Current().Entries.Database(database) is { } table ? (table.Count, table.Expiring) : default;
 
     void IChangeSink.Changed(ChangeKind kind, in Item item)
     {
@@ -82,6 +82,9 @@ internal sealed partial class DataActor : IChangeSink
 
     private void ServeWaiting()
     {
+        // The step that applies the batch calls this again.
+        if (_replica.HasUnappliedBatch)
+            return;
         _waiting.Serve(_replica.Entries);
         if (_waiting.IsEmpty || _isSweepDue)
             return;

@@ -14,7 +14,6 @@ internal sealed partial class DataActor
     private readonly RedisExecutor _executor;
     private readonly Dictionary<Address, ReplyWindow> _windows = [];
     private readonly Queue<ReplicaInput> _batched = new();
-    private Action? _driveNext;
     private long _lastCommit;
     private Task _slowReads = Task.CompletedTask;
 
@@ -27,6 +26,13 @@ internal sealed partial class DataActor
     }
 
     private sealed record ReplySent(ReplyWindow Window, int Bytes);
+
+    private Action DriveNext =>
+        field ??= () =>
+        {
+            if (_batched.TryDequeue(out var next))
+                Drive(next);
+        };
 
     /// <summary>A request from this node's router, which gets the answer through <see cref="LocalRoutes"/>.</summary>
     public void Submit(Request.Write request) => Submit(request, sender: null);
@@ -41,13 +47,7 @@ internal sealed partial class DataActor
         }
 
         _batched.Enqueue(input);
-        loop.Batch(
-            _driveNext ??= () =>
-            {
-                if (_batched.TryDequeue(out var next))
-                    Drive(next);
-            }
-        );
+        loop.Batch(DriveNext);
     }
 
     /// <inheritdoc cref="Replica.TryRead"/>

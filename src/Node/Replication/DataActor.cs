@@ -27,7 +27,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private readonly Replica _replica;
     private readonly ReplicaStore? _store;
     private readonly StoreMetrics _size;
-    private readonly Dictionary<RequestToken, Asker> _askers = [];
+    private readonly Dictionary<long, Asker> _askers = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly WakeUp _wakeUp;
@@ -130,15 +130,20 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _store?.Dispose();
     }
 
+    /// <summary>Loads the generic code for <see cref="_askers"/>, which a standby first needs when it is promoted.</summary>
+    public static void WarmUp() => new Dictionary<long, Asker> { { 0, default } }.Remove(0, out _);
+
     public bool Is(IActorRef actor) => _self.Equals(actor);
 
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
     public void WakeReplica(Instant at) => _wakeUp.At(at);
 
-    /// <summary>For a stale read, which must not see expired keys either.</summary>
+    /// <summary>For a stale read, which must see this primary's acknowledged writes, and no expired keys.</summary>
     private Replica Current()
     {
+        if (_replica.HasUnappliedBatch)
+            Drive(ReplicaInput.ApplyAnswered.Instance);
         _replica.Now = Now;
         return _replica;
     }
@@ -149,7 +154,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private RequestToken TokenFor(IActorRef? asker, long id, bool isProbe = false, bool isRead = false, int bytes = 0)
     {
         var token = new RequestToken(++_tokens);
-        _askers.Add(token, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead, bytes));
+        _askers.Add(token.Value, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead, bytes));
         return token;
     }
 
@@ -211,6 +216,12 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 break;
             case ReplicaEffect.RunDetached detached:
                 RunDetached(detached.Request);
+                break;
+            case ReplicaEffect.ScheduleFlush when _replica.HasUnappliedBatch && _setup.Local.Loop is { } loop:
+                // The loop sends the replies, applies the batch, reads further requests, and then starts the next batch.
+                _batched.Enqueue(ReplicaInput.ApplyAnswered.Instance);
+                loop.Post(DriveNext);
+                AtEndOfTurn(ReplicaInput.Flush.Instance);
                 break;
             case ReplicaEffect.ScheduleFlush:
                 AtEndOfTurn(ReplicaInput.Flush.Instance);
@@ -282,7 +293,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void Answer(RequestToken token, RequestOutcome outcome)
     {
-        if (!_askers.Remove(token, out var asker))
+        if (!_askers.Remove(token.Value, out var asker))
             return;
         if (asker.Bytes > 0)
             _setup.Limits.Memory.AddForwarded(-asker.Bytes);

@@ -23,6 +23,7 @@ internal sealed class ActorLoop : IDisposable
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _work = new();
     private readonly Queue<Action> _batched = new();
     private readonly Queue<Action> _sends = new();
+    private readonly Queue<Action> _afterSends = new();
     private readonly SocketPoller _sockets = SocketPoller.Create();
     private readonly Socket _waker = CreateWaker();
     private readonly Thread _thread;
@@ -46,7 +47,7 @@ internal sealed class ActorLoop : IDisposable
         _thread.Start();
     }
 
-    private bool IsIdle => _work.IsEmpty && _batched.Count == 0 && _sends.Count == 0;
+    private bool IsIdle => _work.IsEmpty && _batched.Count == 0 && _sends.Count == 0 && _afterSends.Count == 0;
 
     /// <summary>Whether the caller is on the loop's thread.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
@@ -70,6 +71,9 @@ internal sealed class ActorLoop : IDisposable
 
     /// <summary>Runs an action after this turn's batches, but before the work that they post: peers are served before clients.</summary>
     public void AfterBatch(Action action) => Defer(_sends, action);
+
+    /// <summary>Runs an action right after those of <see cref="AfterBatch"/>.</summary>
+    public void AfterSends(Action action) => Defer(_afterSends, action);
 
     /// <summary>Runs <paramref name="action"/> on the loop's thread and waits until that is done.</summary>
     public void Run(Action action)
@@ -127,9 +131,9 @@ internal sealed class ActorLoop : IDisposable
             RunAlarm();
             RunWork();
             RunAll(_batched);
-            RunAll(_sends);
+            RunSends();
             RunWork();
-            RunAll(_sends);
+            RunSends();
             if (_stopping && IsIdle)
                 break;
             Wait();
@@ -139,6 +143,12 @@ internal sealed class ActorLoop : IDisposable
         MoveWorkToThreadPool();
         _sockets.Dispose();
         _waker.Dispose();
+    }
+
+    private void RunSends()
+    {
+        RunAll(_sends);
+        RunAll(_afterSends);
     }
 
     private void Defer(Queue<Action> phase, Action action)

@@ -36,6 +36,28 @@ public sealed class ActorLoopTests : IDisposable
     }
 
     [Fact]
+    public async Task A_batch_is_followed_by_its_sends_then_its_posted_work_and_then_the_next_batch()
+    {
+        var order = new List<string>();
+        _loop.Post(() =>
+            _loop.Batch(() =>
+            {
+                _loop.Batch(() =>
+                {
+                    order.Add("next batch");
+                    _happened.Release();
+                });
+                _loop.Post(() => order.Add("replies"));
+                _loop.AfterSends(() => order.Add("disk"));
+                _loop.AfterBatch(() => order.Add("peers"));
+            })
+        );
+
+        Assert.True(await _happened.WaitAsync(Soon));
+        Assert.Equal(["peers", "disk", "replies", "next batch"], order);
+    }
+
+    [Fact]
     public async Task No_posted_work_is_overlooked_however_often_the_loop_falls_asleep()
     {
         // Each waits for its own before it posts again: again and again one posts while the loop is about to sleep.

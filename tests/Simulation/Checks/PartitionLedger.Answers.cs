@@ -83,7 +83,7 @@ internal sealed partial class PartitionLedger
             );
         if (applied.Result != result && !AddsOnlyReads(write.Command, applied, result))
             throw new Violation("exactly once", $"{write.Command} gave {applied.Result}, answered {result}");
-        if (applied.Sequence > shell.Replica.Commit)
+        if (applied.Sequence > (shell.Replica.HasUnappliedBatch ? shell.Replica.Last.Sequence : shell.Replica.Commit))
             throw new Violation("acknowledged means committed", $"{shell.Self} acknowledged {write.Command} too soon");
         // What waited for the lease is answered before a new view is taken, in the same step.
         if (Math.Max(shell.InSyncBefore, shell.Replica.View!.InSync.Length) < shell.Settings.MinInSync)

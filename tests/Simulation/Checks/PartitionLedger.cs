@@ -70,7 +70,10 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         var replica = shell.Replica;
         if (replica.Role is ReplicaRole.Starting)
             return;
-        foreach (var entry in replica.Data.AppliedInStep)
+        var answered = replica.HasUnappliedBatch
+            ? replica.Data.Log.Slice(replica.Commit + 1, int.MaxValue, int.MaxValue)
+            : [];
+        foreach (var entry in replica.Data.AppliedInStep.Concat(answered))
             _everCommitted.TryAdd(entry.Position, entry);
         var commits = replica.Role is ReplicaRole.Promoting && replica.Data.AppliedInStep.Count > 0;
         if ((commits || replica.Role is ReplicaRole.Primary or ReplicaRole.Draining) && replica.Epoch > _newestServing)
@@ -93,6 +96,9 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         var before = Count;
         if (replica.Commit != shell.SeenCommit)
             Follow(shell, replica);
+        // Early replies commit their entries, even if the primary crashes before it applies them.
+        foreach (var entry in answered)
+            Agree(shell, entry);
         foreach (var effect in effects)
         {
             // One that was deposed meanwhile may not know it yet; it cannot answer anybody.

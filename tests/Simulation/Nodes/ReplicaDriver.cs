@@ -56,6 +56,8 @@ internal sealed class ReplicaDriver : IReplicaHost
                 // Then transactions and updates of several keys travel in parts, and all others pass between them.
                 PartBytes = world.Scenario.BatchEntries == 3 ? 20 : 128 * 1024,
                 ApplyAtOnce = world.Scenario.BatchEntries == 3 ? 2 : 10_000,
+                // Then most batches are answered before they are applied.
+                EarlyReplyWrites = world.Scenario.Seed % 2 == 1 ? 1 : 8,
                 MinInSync = process.Settings.MinInSync,
                 SessionCapacity = world.Scenario.SessionCapacity,
             },
@@ -221,9 +223,10 @@ internal sealed class ReplicaDriver : IReplicaHost
                 RunDetached(detached.Request);
                 break;
             case ReplicaEffect.ScheduleFlush:
+                // Far longer than on a node, so that requests and faults arrive between early replies and their flush.
                 _world.For(
                     _machine,
-                    _world.Now + TimeSpan.FromMicroseconds(20),
+                    _world.Now + TimeSpan.FromMicroseconds(Replica.HasUnappliedBatch ? 5_000 : 20),
                     () => Tell(ReplicaInput.Flush.Instance)
                 );
                 break;
