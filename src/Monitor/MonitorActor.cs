@@ -20,6 +20,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
     private readonly WakeUp _wakeUp;
     private readonly List<PolicyEffect.AnswerWith> _awaited = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly PartitionLog _partitionLog = PartitionLog.Of(Context.System);
     private readonly Dictionary<PartitionId, (long Id, PolicyEffect.MoveAway Move)> _moves = [];
     private long _questions;
 
@@ -155,15 +156,13 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
     }
 
     private void Decided(PartitionId partition, string reason, string evidence, NodeId target, string when) =>
-        PartitionLog
-            .Of(Context.System)
-            .Announce(
-                _log,
-                "decision",
-                partition,
-                $"{reason}: promoting {target}",
-                $"{reason}{evidence}: promoting {target} to lead partition {partition}{when}"
-            );
+        _partitionLog.Announce(
+            _log,
+            "decision",
+            partition,
+            $"{reason}: promoting {target}",
+            $"{reason}{evidence}: promoting {target} to lead partition {partition}{when}"
+        );
 
     private static void AnswerOperator(OperatorToken token, FailoverForced answer) =>
         ((IActorRef)token.Asker).Tell(answer);

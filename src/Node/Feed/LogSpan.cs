@@ -26,7 +26,8 @@ internal sealed class LogSpan(Position start, long from)
     public Position Published { get; set; } = start;
 
     /// <summary>Event loop only; needs no lock.</summary>
-    public void BeginEpoch(Position first) => _epochs = [.. _epochs.TakeLast(EpochsKept), first];
+    public void BeginEpoch(Position first) =>
+        _epochs = [.. _epochs.AsSpan(Math.Max(0, _epochs.Length - EpochsKept)), first];
 
     /// <summary>Whether the log has this very entry, and not another epoch's at the same sequence.</summary>
     public bool Contains(Position entry) =>

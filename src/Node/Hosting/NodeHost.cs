@@ -94,7 +94,7 @@ internal sealed partial class NodeHost(
             );
         _system = StartSystem();
         WarmUp.Run(_system);
-        WarmUp.PrepareHosts();
+        WarmUp.PrepareHosts(_system);
         var loading = new LoadProgress(settings.Memory);
         await using (new LoadingListener(settings, http, loading, TimeProvider.System, _log))
             _actors = new NodeActors(

@@ -59,7 +59,7 @@ internal sealed class WarmUp
     }
 
     /// <summary>Loads the code that reacts to a failover on a real node, and that cannot run here without side effects.</summary>
-    public static void PrepareHosts()
+    public static void PrepareHosts(ActorSystem system)
     {
         const BindingFlags Declared =
             BindingFlags.DeclaredOnly
@@ -71,7 +71,10 @@ internal sealed class WarmUp
         [
             typeof(Heartbeats.ProbeConnection),
             typeof(Heartbeats.ProbeDialer),
+            typeof(Heartbeats.ProbeListener),
             typeof(LoopConnection),
+            typeof(LoopTransport),
+            typeof(HostedReplicas),
             typeof(ReplicaChannel),
             typeof(Monitor.MonitorActor),
             typeof(PartitionLog),
@@ -81,11 +84,18 @@ internal sealed class WarmUp
         ];
         foreach (
             var method in hosts
+                .SelectMany(type =>
+                    type.GetNestedTypes(Declared)
+                        .Where(nested => nested.IsDefined(typeof(CompilerGeneratedAttribute)))
+                        .Append(type)
+                )
                 .SelectMany(type => type.GetMethods(Declared))
                 .Where(m => !m.IsAbstract && !m.ContainsGenericParameters)
         )
             RuntimeHelpers.PrepareMethod(method.MethodHandle);
         ReplicaChannel.WarmUp();
+        Replication.DataActor.WarmUp();
+        new PartitionLog(system).Write(Partition, "", "", _ => { });
 
         NodeInfo[] nodes = [Node("a"), Node("b")];
         var (sentinel, subscribers) = (
@@ -154,6 +164,7 @@ internal sealed class WarmUp
                     Self = new ReplicaId(node, new DataId(Guid.NewGuid())),
                     Partition = Partition,
                     Run = Run,
+                    Memory = new Core.Memory.NodeMemory(new(1 << 30)).OpenAccount(),
                 },
                 Snapshot.Empty,
                 [],

@@ -71,11 +71,12 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     public static ReplicaChannel Of(ActorSystem system) => system.WithExtension<ReplicaChannel, Provider>();
 
-    /// <summary>Compiles the generic code for <see cref="_dialed"/>, which the loss of a peer would otherwise compile on the event loop.</summary>
+    /// <summary>Compiles the generic code for the tables of connections, which the loss of a peer would otherwise compile on the event loop.</summary>
     public static void WarmUp()
     {
         var dialed = new ConcurrentDictionary<(string?, int?), LoopConnection?> { [("", 1)] = null };
         dialed.TryRemove(new(("", 1), dialed.GetValueOrDefault(("", 1))));
+        RemoveAll([], null);
     }
 
     /// <summary>Names the actor that sends this node's forwarded requests and receives their answers.</summary>
@@ -155,8 +156,16 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     public void Remove(Address peer, LoopConnection connection)
     {
         _dialed.TryRemove(new((peer.Host, peer.Port), connection));
-        foreach (var asker in _askers.Where(asker => asker.Value == connection))
-            _askers.TryRemove(asker);
+        RemoveAll(_askers, connection);
+    }
+
+    private static void RemoveAll(ConcurrentDictionary<IActorRef, LoopConnection> askers, LoopConnection? connection)
+    {
+        foreach (var asker in askers)
+        {
+            if (asker.Value == connection)
+                askers.TryRemove(asker);
+        }
     }
 
     /// <returns>Valid until this thread's next call.</returns>
