@@ -211,6 +211,39 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal("k", Assert.Single(Assert.IsType<RequestOutcome.ReadMany>(all).Entries).Key);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stale_read_at_the_primary_sees_a_batch_that_was_answered_early(bool readsAll)
+    {
+        const int Writes = 8;
+        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
+        Leads(Peer);
+        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2) { Executes = true });
+        HoldsLease();
+        Acknowledges(NextBatchEnd());
+        // The first batch is never answered early.
+        _data.Tell(Put(0));
+        Acknowledges(NextBatchEnd());
+        ExpectMsg<Answer>();
+        TellTogether([.. Enumerable.Range(1, Writes).Select(Put)]);
+
+        TellTogether(
+            new ReplicaEnvelope(P0, App2, new ReplicaMessage.Ack(new Epoch(1), Peer, NextBatchEnd())),
+            readsAll ? new Request.CopyMap(Writes + 1, P0) : new Request.Peek(Writes + 1, P0, "k")
+        );
+
+        Assert.All(ReceiveN(Writes), answer => Assert.IsType<RequestOutcome.Written>(((Answer)answer).Outcome));
+        var read = ExpectMsg<Answer>().Outcome;
+        var value = readsAll
+            ? Assert.Single(Assert.IsType<RequestOutcome.ReadMany>(read).Entries).Value
+            : Assert.IsType<RequestOutcome.ReadOne>(read).Value;
+        Assert.Equal($"{Writes}", value?.Json);
+
+        static Request.Write Put(int id) => new(id, P0, new Command.Put("k", $"{id}"), null);
+        long NextBatchEnd() => ExpectEntries() is [.., var last] ? last.Sequence : NextBatchEnd();
+    }
+
     [Fact]
     public void A_change_of_the_view_is_asked_of_the_register_and_its_end_counts()
     {
@@ -273,6 +306,16 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
         var lease = new Lease(new Epoch(1), new Instant(TimeSpan.FromSeconds(untilSeconds)));
         if (_board.LeaseOf(P0).Publish(lease))
             _data.Tell(ReplicaInput.LeaseRenewed.Instance);
+    }
+
+    /// <summary>The messages precede whatever the actor sends to itself while it handles them.</summary>
+    private void TellTogether(params object[] messages)
+    {
+        var actor = (IInternalActorRef)_data;
+        actor.Suspend();
+        foreach (var message in messages)
+            actor.Tell(message);
+        actor.Resume();
     }
 
     private void ExpectRole(ReplicaRole role, long epoch)
