@@ -9,8 +9,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Failover.Transport.Clients;
 
 /// <summary>A client's socket that the event loop reads and writes directly.</summary>
-internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionContext, IClientLink
+internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionContext, IClientLink, IThreadPoolWorkItem
 {
+    private const int MaxHeldBytes = 2048;
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     [ThreadStatic]
@@ -21,6 +22,7 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IClientProtocol? _protocol;
     private bool _isFull;
+    private bool _isHolding;
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
@@ -85,26 +87,30 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
         return _closed.Task;
     }
 
+    /// <remarks>
+    /// A short TLS reply is sent after the work that is already queued. The replies of one turn are then all encrypted first, and
+    /// leave in a burst, which is faster than alternating between OpenSSL and the kernel.
+    /// </remarks>
     public int Send(ReadOnlySpan<byte> bytes)
     {
-        var sent = link.Send(bytes, out var error);
-        if (error is not (SocketError.Success or SocketError.WouldBlock))
-        {
-            Abort();
-        }
-        else if (sent < bytes.Length || link.HasUnsent)
-        {
-            _isFull = true;
-            link.WatchRoom(OnWritable);
-        }
-
+        SendHeld();
+        var hold = link.Secured is not null && bytes.Length <= MaxHeldBytes && !link.HasUnsent;
+        var sent = link.Send(bytes, out var error, hold);
+        _isHolding = hold && error == SocketError.Success;
+        if (_isHolding)
+            loop.Execute(this);
+        else
+            AfterSend(error, isPartial: sent < bytes.Length);
         return sent;
     }
+
+    void IThreadPoolWorkItem.Execute() => SendHeld();
 
     public void Close()
     {
         if (_closed.Task.IsCompleted)
             return;
+        SendHeld();
         loop.Unwatch(_socket);
         _closed.SetResult();
     }
@@ -153,6 +159,27 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
             else if (error != SocketError.WouldBlock)
                 _protocol?.Close();
         } while (link.HasBuffered && !_closed.Task.IsCompleted);
+    }
+
+    private void SendHeld()
+    {
+        if (!_isHolding)
+            return;
+        _isHolding = false;
+        AfterSend(link.Flush(), isPartial: false);
+    }
+
+    private void AfterSend(SocketError error, bool isPartial)
+    {
+        if (error is not (SocketError.Success or SocketError.WouldBlock))
+        {
+            Abort();
+        }
+        else if (isPartial || link.HasUnsent)
+        {
+            _isFull = true;
+            link.WatchRoom(OnWritable);
+        }
     }
 
     private void OnWritable()

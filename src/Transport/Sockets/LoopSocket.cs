@@ -18,6 +18,9 @@ internal sealed class LoopSocket : IDisposable
 
     /// <summary>An empty read, which completes when there is plaintext or the stream has ended.</summary>
     private ValueTask<int>? _plaintext;
+
+    /// <summary>TLS has nothing buffered, so no read is pending: one that starts when the socket is readable costs less.</summary>
+    private bool _isDrained;
     private Action? _onWritable;
     private bool _hasEnded;
 
@@ -33,9 +36,9 @@ internal sealed class LoopSocket : IDisposable
     public Stream? Secured => _tls;
 
     /// <summary>Whether <see cref="Receive"/> must be called again at once. The socket does not signal what TLS has buffered.</summary>
-    public bool HasBuffered => _tls is not null && !_hasEnded && _plaintext?.IsCompleted != false;
+    public bool HasBuffered => _tls is not null && !_hasEnded && !_isDrained && _plaintext?.IsCompleted != false;
 
-    /// <summary>Whether bytes that <see cref="Send"/> has accepted still wait for room.</summary>
+    /// <summary>Whether bytes that <see cref="Send"/> has accepted are held, or wait for room.</summary>
     public bool HasUnsent => _records?.HasUnsent == true;
 
     /// <summary>The TLS error that has ended the connection, if any.</summary>
@@ -71,6 +74,9 @@ internal sealed class LoopSocket : IDisposable
         try
         {
             _records.MoveToLoop();
+            if (_isDrained)
+                _records.OnReadable();
+            _isDrained = false;
             var ready = _plaintext ??= _tls.ReadAsync(Memory<byte>.Empty);
             if (!ready.IsCompleted)
                 _records.OnReadable();
@@ -83,7 +89,8 @@ internal sealed class LoopSocket : IDisposable
             var read = _tls.ReadAsync(buffer);
             var count = read.IsCompleted ? read.GetAwaiter().GetResult() : 0;
             (_hasEnded, error) = (count == 0, count == 0 ? _records.Error : SocketError.Success);
-            if (count > 0)
+            _isDrained = _records.HasReadOneRecord && count < buffer.Length;
+            if (count > 0 && !_isDrained)
                 _plaintext = _tls.ReadAsync(Memory<byte>.Empty);
             return count;
         }
@@ -94,8 +101,9 @@ internal sealed class LoopSocket : IDisposable
         }
     }
 
+    /// <param name="hold">With TLS, only encrypts the bytes, and leaves them for <see cref="Flush"/>.</param>
     /// <returns>The bytes accepted. If that is not all, or <see cref="HasUnsent"/>, call <see cref="WatchRoom"/>.</returns>
-    public int Send(ReadOnlySpan<byte> bytes, out SocketError error)
+    public int Send(ReadOnlySpan<byte> bytes, out SocketError error, bool hold = false)
     {
         if (_tls is null || _records is null)
             return _socket.Send(bytes, SocketFlags.None, out error);
@@ -106,6 +114,8 @@ internal sealed class LoopSocket : IDisposable
             while (accepted < bytes.Length && !_records.HasUnsent && _records.Error == SocketError.Success)
             {
                 var next = bytes.Slice(accepted, Math.Min(EncryptBytes, bytes.Length - accepted));
+                if (hold)
+                    _records.Hold();
                 _tls.Write(next);
                 accepted += next.Length;
             }
@@ -118,6 +128,13 @@ internal sealed class LoopSocket : IDisposable
         }
 
         return accepted;
+    }
+
+    /// <summary>Sends as many of the accepted bytes as the socket has room for.</summary>
+    public SocketError Flush()
+    {
+        _records?.Flush();
+        return _records?.Error ?? SocketError.Success;
     }
 
     /// <summary>Calls back once, when the accepted bytes have left and the socket has room.</summary>

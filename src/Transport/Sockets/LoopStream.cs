@@ -18,11 +18,15 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     private Memory<byte>? _destination;
     private int _allowance;
     private ArrayBufferWriter<byte>? _unsent;
+    private ArrayBufferWriter<byte>? _held;
     private int _sent;
     private bool _isOnLoop;
 
-    /// <summary>Whether the socket has had no room for some of the bytes written.</summary>
+    /// <summary>Whether written bytes wait for <see cref="Flush"/>, because they are held or the socket had no room.</summary>
     public bool HasUnsent => _unsent is not null;
+
+    /// <summary>Whether the last read from the socket returned exactly one TLS record of application data.</summary>
+    public bool HasReadOneRecord { get; private set; }
 
     /// <summary>The first error of the socket. Reads then report the end of the stream, and writes are discarded.</summary>
     public SocketError Error { get; private set; }
@@ -39,6 +43,9 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     }
 
     public void MoveToLoop() => _isOnLoop = true;
+
+    /// <summary>Keeps the following writes until <see cref="Flush"/>. They must be small, because their buffer is never freed.</summary>
+    public void Hold() => _unsent ??= _held ??= new();
 
     /// <summary>Completes the pending read. Its continuations run before this returns.</summary>
     public void OnReadable()
@@ -83,8 +90,10 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     /// <summary>Sends as much as the socket has room for.</summary>
     public override void Flush()
     {
-        if (_unsent is not null && (_sent += Send(_unsent.WrittenSpan[_sent..])) == _unsent.WrittenCount)
-            (_unsent, _sent) = (null, 0);
+        if (_unsent is null || (_sent += Send(_unsent.WrittenSpan[_sent..])) < _unsent.WrittenCount)
+            return;
+        _unsent.ResetWrittenCount();
+        (_unsent, _sent) = (null, 0);
     }
 
     /// <summary>The base class would flush on another thread.</summary>
@@ -147,6 +156,7 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
         if (buffer.IsEmpty)
             return 0;
         var count = socket.Receive(buffer.Span, SocketFlags.None, out var error);
+        HasReadOneRecord = IsOneRecord(buffer.Span[..count]);
         // A short read has emptied the socket, and another call would only confirm that.
         _allowance = count < buffer.Length ? 0 : _allowance - count;
         if (error == SocketError.WouldBlock)
@@ -155,6 +165,10 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
             Error = error;
         return count;
     }
+
+    /// <summary>A record's header is its type (23 for application data), the version 3.3 and its length (RFC 8446, 5.2).</summary>
+    private static bool IsOneRecord(ReadOnlySpan<byte> bytes) =>
+        bytes is [23, 3, 3, var high, var low, .. var body] && body.Length == ((high << 8) | low);
 
     private int Send(ReadOnlySpan<byte> bytes)
     {

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Failover.Messages;
+using Failover.Transport.Sockets;
 
 namespace Failover.Node.Tests.Tls;
 
@@ -18,12 +19,13 @@ public sealed class LoopClientTests : IDisposable
     private readonly TestCertificates _certificates = new();
     private readonly TcpClient _client = new() { NoDelay = true, ReceiveBufferSize = 64 << 10 };
     private readonly ActorLoop _loop;
-    private readonly LoopListener _listener;
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private LoopSocket _link = null!;
 
     public LoopClientTests()
     {
         _loop = new ActorLoop("clients", _failures.Enqueue);
-        _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), _loop);
+        _listener.Start();
     }
 
     [Theory]
@@ -68,6 +70,58 @@ public sealed class LoopClientTests : IDisposable
     }
 
     [Fact]
+    public async Task A_short_last_reply_that_finds_the_socket_full_arrives_when_the_client_reads()
+    {
+        var (tls, server) = await Connect();
+        _link.Socket.SendBufferSize = 4096;
+        var sent = new List<byte>();
+        for (var isFull = false; !isFull; _loop.Run(() => isFull = _link.HasUnsent))
+        {
+            var reply = RandomNumberGenerator.GetBytes(1000);
+            _loop.Run(() => sent.AddRange(reply[..server.Send(reply)]));
+        }
+
+        var received = new byte[sent.Count];
+        await tls.ReadExactlyAsync(received, _timeout.Token);
+        _loop.Run(server.Close);
+
+        Assert.Equal(sent, received);
+    }
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task A_close_notify_in_the_same_read_as_a_request_ends_the_connection(SslProtocols version)
+    {
+        var (tls, server) = await Connect(version);
+        await tls.WriteAsync("ping"u8.ToArray());
+        await tls.ShutdownAsync();
+
+        var served = Serve(server);
+
+        using var reader = new StreamReader(tls);
+        Assert.Equal("ping", await reader.ReadToEndAsync(_timeout.Token));
+        await served;
+    }
+
+    [Fact]
+    public async Task The_rest_of_a_record_that_exceeds_the_buffer_is_reported_as_buffered()
+    {
+        var (tls, _) = await Connect();
+        await tls.WriteAsync("ping"u8.ToArray());
+        Assert.True(_link.Socket.Poll(TimeSpan.FromSeconds(20), SelectMode.SelectRead));
+
+        var counts = new List<int>();
+        _loop.Run(() =>
+        {
+            while (_link.HasBuffered)
+                counts.Add(_link.Receive(new byte[3], out _));
+        });
+
+        Assert.Equal([3, 1], counts);
+    }
+
+    [Fact]
     public async Task A_corrupt_record_closes_the_connection()
     {
         var (tls, server) = await Connect();
@@ -102,7 +156,8 @@ public sealed class LoopClientTests : IDisposable
     public void Dispose()
     {
         _client.Dispose();
-        Assert.True(_listener.UnbindAsync().AsTask().IsCompleted);
+        _listener.Dispose();
+        _link.Dispose();
         _loop.Dispose();
         _certificates.Dispose();
         _timeout.Dispose();
@@ -125,8 +180,9 @@ public sealed class LoopClientTests : IDisposable
 
     private async Task<LoopClient> Accept()
     {
-        await _client.ConnectAsync((IPEndPoint)_listener.EndPoint);
-        return (LoopClient)(await _listener.AcceptAsync(_timeout.Token))!;
+        await _client.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
+        _link = new LoopSocket(await _listener.AcceptSocketAsync(_timeout.Token), _loop);
+        return new LoopClient(_link, _loop);
     }
 
     private async Task<(SslStream Client, LoopClient Server)> Connect(SslProtocols version = SslProtocols.None)

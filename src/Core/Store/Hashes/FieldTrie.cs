@@ -4,6 +4,7 @@ namespace Failover.Core.Store.Hashes;
 /// <remarks>Only a new instance or a fresh <see cref="Fork"/> is changed, and only until it becomes part of a value.</remarks>
 internal sealed class FieldTrie : Collection
 {
+    /// <summary>Hash bits per level. <see cref="Replace"/> copies exactly the four children that they select.</summary>
     private const int Bits = 2;
     private const int TopShift = 32 - Bits;
 
