@@ -11,6 +11,13 @@ internal sealed record NodeStoreCallbacks
     /// </summary>
     public Action<Action> Defer { get; init; } = action => action();
 
+    /// <summary>Replaces <see cref="Defer"/> while there are several replicas. It may wait briefly for their operations.</summary>
+    public Action<Action> DeferShared
+    {
+        get => field ?? Defer;
+        init;
+    }
+
     /// <summary>How long a group's write and sync took. Called on the writer thread.</summary>
     public Action<TimeSpan>? Synced { get; init; }
 
@@ -29,13 +36,18 @@ internal sealed partial class NodeStore : IDisposable
     private static readonly TimeSpan ListAfter = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Guards the queue and the fields up to <see cref="_closing"/>.</summary>
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly SortedSet<int> _stored;
     private List<StoreOperation> _queue = [];
     private bool _isReleased;
     private bool _isDeferred;
     private bool _closing;
 
+    /// <summary>
+    /// Wakes the writer. Unlike a monitor, it can be set outside the lock, so the writer does not wake only to wait for
+    /// that. It is not disposed, because replicas may still call a closed store.
+    /// </summary>
+    private readonly AutoResetEvent _wake = new(false);
     private readonly TimedDisk _disk;
     private readonly NodeFiles _files;
     private readonly NodeStoreCallbacks _callbacks;
@@ -143,10 +155,8 @@ internal sealed partial class NodeStore : IDisposable
     public void Dispose()
     {
         lock (_lock)
-        {
             _closing = _isReleased = true;
-            System.Threading.Monitor.Pulse(_lock);
-        }
+        _wake.Set();
 
         _writer.Join();
         _files.Dispose();
@@ -157,22 +167,21 @@ internal sealed partial class NodeStore : IDisposable
     /// <summary>Queues a replica's operation. The writer sees it when <see cref="NodeStoreCallbacks.Defer"/> says so.</summary>
     internal void Enqueue(StoreOperation operation)
     {
+        bool isShared;
         lock (_lock)
         {
             if (!TryAdd(operation) || _isDeferred)
                 return;
-            _isDeferred = true;
+            (_isDeferred, isShared) = (true, _stored.Count > 1);
         }
-        _callbacks.Defer(_release);
+        (isShared ? _callbacks.DeferShared : _callbacks.Defer)(_release);
     }
 
     private void Post(StoreOperation operation)
     {
         lock (_lock)
-        {
             _isReleased |= TryAdd(operation);
-            System.Threading.Monitor.Pulse(_lock);
-        }
+        _wake.Set();
     }
 
     private bool TryAdd(StoreOperation operation)
@@ -189,10 +198,8 @@ internal sealed partial class NodeStore : IDisposable
     private void Release()
     {
         lock (_lock)
-        {
             (_isDeferred, _isReleased) = (false, _queue.Count > 0);
-            System.Threading.Monitor.Pulse(_lock);
-        }
+        _wake.Set();
     }
 
     /// <summary>Waits without spinning, which a BlockingCollection would do, and swaps the queue for an empty list.</summary>
@@ -200,20 +207,22 @@ internal sealed partial class NodeStore : IDisposable
     /// <returns>False once the store is closed and everything is done.</returns>
     private bool Take(ref List<StoreOperation> batch)
     {
-        lock (_lock)
+        var mustList = _files.HasUnlisted && _failure is null;
+        do
         {
-            while (!_isReleased)
+            lock (_lock)
             {
+                if (_isReleased)
+                {
+                    (batch, _queue, _isReleased) = (_queue, batch, false);
+                    return true;
+                }
+
                 if (_closing && _held.Count == 0)
                     return false;
-                var mustList = _files.HasUnlisted && _failure is null;
-                if (!System.Threading.Monitor.Wait(_lock, mustList ? ListAfter : Timeout.InfiniteTimeSpan))
-                    return true;
             }
-
-            (batch, _queue, _isReleased) = (_queue, batch, false);
-            return true;
-        }
+        } while (_wake.WaitOne(mustList ? ListAfter : Timeout.InfiniteTimeSpan));
+        return true;
     }
 
     private static StoreOperation.Request? RequestOf(StoreOperation operation) =>

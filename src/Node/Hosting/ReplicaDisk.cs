@@ -36,11 +36,12 @@ internal sealed partial class ReplicaDisk : IDisposable
         var callbacks = new NodeStoreCallbacks
         {
             BeforeSharing = () => disk.Upgrade(FileFormat.Newest),
-            // The writer may preempt the loop, and the standbys' syncs are on the longer path.
-            Defer = local.Loop is { } loop ? loop.AfterSends : action => action(),
             Synced = metrics.LogFsync,
             Reported = Deliver,
         };
+        // After the sends: the writer may preempt the loop, and the standbys' syncs are on the longer path.
+        if (local.Loop is { } loop)
+            callbacks = callbacks with { Defer = loop.AfterSends, DeferShared = loop.WhenIdle };
         try
         {
             var options = new StorageOptions(LogBytes: settings.Replication.SnapshotAfter.PinnedLogBytes)

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 
 namespace Failover.Transport.Loop;
@@ -17,6 +16,7 @@ internal sealed class ActorLoop : IDisposable
 {
     private const int WorkPerTurn = 256;
     private static readonly TimeSpan WorkTime = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan LongestDeferral = TimeSpan.FromMicroseconds(200);
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
     private readonly Action<Exception> _onFailure;
@@ -24,20 +24,22 @@ internal sealed class ActorLoop : IDisposable
     private readonly Queue<Action> _batched = new();
     private readonly Queue<Action> _sends = new();
     private readonly Queue<Action> _afterSends = new();
+    private readonly Queue<Action> _whenIdle = new();
+    private readonly TimeProvider _time;
     private readonly SocketPoller _sockets = SocketPoller.Create();
-    private readonly Socket _waker = CreateWaker();
     private readonly Thread _thread;
     private Action? _alarm;
     private long _alarmAt = long.MaxValue;
+    private long _deferredAt;
     private int _asleep;
     private volatile bool _stopping;
     private volatile bool _stopped;
 
     /// <param name="onFailure">Receives exceptions from work items and socket callbacks; the loop continues.</param>
-    public ActorLoop(string name, Action<Exception> onFailure)
+    /// <param name="time">Limits the wait of <see cref="WhenIdle"/>.</param>
+    public ActorLoop(string name, Action<Exception> onFailure, TimeProvider? time = null)
     {
-        _onFailure = onFailure;
-        _sockets.Watch(_waker, DrainWaker);
+        (_onFailure, _time) = (onFailure, time ?? TimeProvider.System);
         _thread = new Thread(Run)
         {
             IsBackground = true,
@@ -47,7 +49,9 @@ internal sealed class ActorLoop : IDisposable
         _thread.Start();
     }
 
-    private bool IsIdle => _work.IsEmpty && _batched.Count == 0 && _sends.Count == 0 && _afterSends.Count == 0;
+    private bool HasWork => !_work.IsEmpty || _batched.Count + _sends.Count + _afterSends.Count > 0;
+
+    private bool IsIdle => !HasWork && _whenIdle.Count == 0;
 
     /// <summary>Whether the caller is on the loop's thread.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
@@ -58,7 +62,7 @@ internal sealed class ActorLoop : IDisposable
         _work.Enqueue(work);
         // The exchange is also a fence: either this thread sees the loop asleep or stopped, or the loop sees the work.
         if (Interlocked.Exchange(ref _asleep, 0) != 0)
-            Wake();
+            _sockets.Wake();
         if (_stopped)
             MoveWorkToThreadPool();
     }
@@ -74,6 +78,17 @@ internal sealed class ActorLoop : IDisposable
 
     /// <summary>Runs an action right after those of <see cref="AfterBatch"/>.</summary>
     public void AfterSends(Action action) => Defer(_afterSends, action);
+
+    /// <summary>
+    /// Runs an action once the loop has no work left, even after polling its sockets. A busy loop runs it after its first
+    /// sends beyond <see cref="LongestDeferral"/>.
+    /// </summary>
+    public void WhenIdle(Action action)
+    {
+        if (IsCurrent && _whenIdle.Count == 0)
+            _deferredAt = _time.GetTimestamp();
+        Defer(_whenIdle, action);
+    }
 
     /// <summary>Runs <paramref name="action"/> on the loop's thread and waits until that is done.</summary>
     public void Run(Action action)
@@ -121,7 +136,7 @@ internal sealed class ActorLoop : IDisposable
     {
         _stopping = true;
         if (Interlocked.Exchange(ref _asleep, 0) != 0)
-            Wake();
+            _sockets.Wake();
     }
 
     private void Run()
@@ -137,18 +152,21 @@ internal sealed class ActorLoop : IDisposable
             if (_stopping && IsIdle)
                 break;
             Wait();
+            if (!HasWork)
+                RunAll(_whenIdle);
         }
 
         _stopped = true;
         MoveWorkToThreadPool();
         _sockets.Dispose();
-        _waker.Dispose();
     }
 
     private void RunSends()
     {
         RunAll(_sends);
         RunAll(_afterSends);
+        if (_whenIdle.Count > 0 && _time.GetElapsedTime(_deferredAt) >= LongestDeferral)
+            RunAll(_whenIdle);
     }
 
     private void Defer(Queue<Action> phase, Action action)
@@ -235,47 +253,10 @@ internal sealed class ActorLoop : IDisposable
         }
     }
 
-    private void Wake()
-    {
-        try
-        {
-            _waker.Send([1], SocketFlags.None, out _);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The loop has stopped.
-        }
-    }
-
-    private void DrainWaker()
-    {
-        // At most one byte is sent per sleep.
-        Span<byte> wake = stackalloc byte[1];
-        _waker.Receive(wake, SocketFlags.None, out _);
-    }
-
     private void MoveWorkToThreadPool()
     {
         while (_work.TryDequeue(out var work))
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
-    }
-
-    /// <summary>A datagram socket connected to itself, so that it accepts no other packets.</summary>
-    private static Socket CreateWaker()
-    {
-        // On Linux a Unix socket, which no firewall can block.
-        var isLinux = OperatingSystem.IsLinux();
-        var socket = isLinux
-            ? new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified)
-            : new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Bind(
-            isLinux
-                ? new UnixDomainSocketEndPoint($"\0failover-{Guid.NewGuid()}")
-                : new IPEndPoint(IPAddress.Loopback, 0)
-        );
-        socket.Connect(socket.LocalEndPoint!);
-        socket.Blocking = false;
-        return socket;
     }
 
     private sealed class Posted(Action action) : IThreadPoolWorkItem

@@ -15,6 +15,7 @@ internal sealed partial class EpollPoller : SocketPoller
     private const int Change = 3;
     private const uint Readable = 0x1;
     private const uint Writable = 0x4;
+    private const uint EdgeTriggered = 0x80000000;
     private const int Interrupted = 4;
     private const int MaxEvents = 128;
 
@@ -24,9 +25,14 @@ internal sealed partial class EpollPoller : SocketPoller
     private static readonly int EventBytes = DataAt + 8;
 
     private readonly SafeFileHandle _epoll = Create(CloseOnExec);
+
+    /// <summary>An eventfd. Each write is a new edge, so its 64-bit counter need not be read.</summary>
+    private readonly SafeFileHandle _waker = CreateEvent(0, CloseOnExec);
     private readonly Dictionary<int, Watched> _watched = [];
     private readonly byte[] _events = new byte[MaxEvents * EventBytes];
     private int _due;
+
+    public EpollPoller() => Control(Add, (int)_waker.DangerousGetHandle(), Readable | EdgeTriggered);
 
     private sealed class Watched
     {
@@ -79,7 +85,17 @@ internal sealed partial class EpollPoller : SocketPoller
         }
     }
 
-    public override void Dispose() => _epoll.Dispose();
+    public override void Dispose()
+    {
+        _epoll.Dispose();
+        _waker.Dispose();
+    }
+
+    protected override void Signal()
+    {
+        if (AddToEvent(_waker, 1) != 0)
+            throw new Win32Exception(Marshal.GetLastPInvokeError());
+    }
 
     private void Set(int socket, Action<Watched> set)
     {
@@ -101,6 +117,12 @@ internal sealed partial class EpollPoller : SocketPoller
         if (Control(_epoll, operation, socket, wanted) != 0)
             throw new Win32Exception(Marshal.GetLastPInvokeError());
     }
+
+    [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
+    private static partial SafeFileHandle CreateEvent(uint count, int flags);
+
+    [LibraryImport("libc", EntryPoint = "eventfd_write", SetLastError = true)]
+    private static partial int AddToEvent(SafeFileHandle counter, ulong count);
 
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
     private static partial SafeFileHandle Create(int flags);

@@ -1,8 +1,9 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace Failover.Transport.Loop;
 
-/// <summary>Waits for many sockets with one system call. One thread uses it.</summary>
+/// <summary>Waits for many sockets with one system call. One thread uses it, and any may wake it.</summary>
 /// <remarks>Sockets are non-blocking, and are not disposed before <see cref="Unwatch"/>.</remarks>
 internal abstract class SocketPoller : IDisposable
 {
@@ -22,7 +23,22 @@ internal abstract class SocketPoller : IDisposable
     /// <summary>Runs the callbacks of the ready sockets, skipping those that an earlier callback unregistered.</summary>
     public abstract void Run();
 
+    /// <summary>Ends the current <see cref="Wait"/>, or else the next one. Does nothing once the poller is disposed.</summary>
+    public void Wake()
+    {
+        try
+        {
+            Signal();
+        }
+        catch (ObjectDisposedException)
+        {
+            // Nothing waits any more.
+        }
+    }
+
     public abstract void Dispose();
+
+    protected abstract void Signal();
 }
 
 /// <summary>The portable fallback for development. Its cost grows with the number of sockets.</summary>
@@ -32,6 +48,17 @@ internal sealed class SelectPoller : SocketPoller
     private readonly Dictionary<Socket, Action> _full = [];
     private readonly List<Socket> _readable = [];
     private readonly List<Socket> _writable = [];
+
+    /// <summary>Connected to itself, so that it accepts no other packets.</summary>
+    private readonly Socket _waker = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+
+    public SelectPoller()
+    {
+        _waker.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _waker.Connect(_waker.LocalEndPoint!);
+        _waker.Blocking = false;
+        Watch(_waker, () => _waker.Receive(stackalloc byte[1], SocketFlags.None, out _));
+    }
 
     public override void Watch(Socket socket, Action onReadable) => _watched[socket] = onReadable;
 
@@ -68,5 +95,7 @@ internal sealed class SelectPoller : SocketPoller
         _writable.Clear();
     }
 
-    public override void Dispose() { }
+    public override void Dispose() => _waker.Dispose();
+
+    protected override void Signal() => _waker.Send([1], SocketFlags.None, out _);
 }

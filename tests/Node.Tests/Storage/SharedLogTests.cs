@@ -35,6 +35,30 @@ public sealed class SharedLogTests : ReplicaStoreStories
     }
 
     [Fact]
+    public async Task A_group_waits_for_other_replicas_only_while_there_are_any()
+    {
+        var deferrals = new List<string>();
+        Callbacks = new() { Defer = Noting("alone"), DeferShared = Noting("shared") };
+        Open();
+
+        Store.Append(Entries(1, 1, 1));
+        Open(new PartitionId(1));
+        Store.Append(Entries(1, 2, 2));
+        await Node.Delete(new PartitionId(1));
+        Store.Append(Entries(1, 3, 3));
+
+        PersistedUntil(At(1, 3));
+        Assert.Equal(["alone", "shared", "alone"], deferrals);
+
+        Action<Action> Noting(string name) =>
+            release =>
+            {
+                deferrals.Add(name);
+                release();
+            };
+    }
+
+    [Fact]
     public void Empty_replicas_have_no_files_and_keep_their_ids_through_a_power_failure()
     {
         Open();

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Threads;
 
@@ -9,9 +10,10 @@ public sealed class ActorLoopTests : IDisposable
 
     private readonly SemaphoreSlim _happened = new(0);
     private readonly List<Exception> _failures = [];
+    private readonly FakeTimeProvider _time = new();
     private readonly ActorLoop _loop;
 
-    public ActorLoopTests() => _loop = new ActorLoop("test-lifeline", _failures.Add);
+    public ActorLoopTests() => _loop = new ActorLoop("test-lifeline", _failures.Add, _time);
 
     public void Dispose() => _loop.Dispose();
 
@@ -55,6 +57,60 @@ public sealed class ActorLoopTests : IDisposable
 
         Assert.True(await _happened.WaitAsync(Soon));
         Assert.Equal(["peers", "disk", "replies", "next batch"], order);
+    }
+
+    [Fact]
+    public async Task An_idle_action_waits_for_the_work_of_a_ready_socket()
+    {
+        using var socket = ReadableForever();
+        Assert.True(socket.Poll(Soon, SelectMode.SelectRead));
+        var order = new List<string>();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        _loop.Post(() =>
+        {
+            _loop.WhenIdle(() =>
+            {
+                order.Add("disk");
+                _happened.Release();
+            });
+            _loop.Watch(socket, Read);
+        });
+
+        await Happened(1);
+        Assert.Equal(["batch", "disk"], order);
+
+        void Read()
+        {
+            _loop.Unwatch(socket);
+            _loop.Batch(() => order.Add("batch"));
+        }
+    }
+
+    [Fact]
+    public async Task A_busy_loop_defers_an_idle_action_for_200_microseconds()
+    {
+        var (turns, ranInTurn) = (0, 0);
+        _loop.Post(() =>
+        {
+            _loop.WhenIdle(() =>
+            {
+                ranInTurn = turns;
+                _happened.Release();
+            });
+            _loop.Batch(Turn);
+        });
+
+        await Happened(1);
+        Assert.Equal(4, ranInTurn);
+
+        void Turn()
+        {
+            _time.Advance(TimeSpan.FromMicroseconds(50));
+            // Later actions must not postpone the first.
+            _loop.WhenIdle(() => { });
+            if (++turns < 100)
+                _loop.Batch(Turn);
+        }
     }
 
     [Fact]
