@@ -15,5 +15,7 @@ USER $APP_UID
 EXPOSE 8080 6380 4053 4054
 # A 16 MiB generation 0 budget keeps garbage collections infrequent, and short even with many keys.
 ENV DOTNET_GCgen0size=0x1000000
+# Keep the JIT compiler's thread: the process aborts if it cannot be restarted.
+ENV DOTNET_TC_BackgroundWorkerTimeoutMs=0xFFFFFFFF
 # As PID 1, the node receives SIGTERM and hands over its primary roles before it exits.
 ENTRYPOINT ["/opt/failover/Failover.Node", "--config", "/etc/failover/node.conf"]

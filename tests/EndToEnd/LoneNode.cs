@@ -34,6 +34,10 @@ internal sealed class LoneNode : IAsyncDisposable
 
     public string LogFile => _process.LogFile;
 
+    public int Pid => _process.Id;
+
+    public bool HasExited => _process.HasExited;
+
     public int Http { get; } = FreePort.Take();
 
     public int Redis { get; } = FreePort.Take();

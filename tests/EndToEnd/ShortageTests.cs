@@ -7,6 +7,22 @@ namespace Failover.EndToEnd;
 [Trait("Tier", "Slow")]
 public sealed class ShortageTests(UsualFormation usual)
 {
+    internal const string KeepCompilerThread = "DOTNET_TC_BackgroundWorkerTimeoutMs=0xFFFFFFFF";
+
+    /// <summary>By default it exits only after minutes of uptime, too late for a test of its restart.</summary>
+    [Fact]
+    public async Task Nodes_are_started_with_a_compiler_thread_that_never_exits()
+    {
+        var (formation, _) = await usual.Whole();
+
+        var environment = await File.ReadAllTextAsync($"/proc/{formation.Node(Entry).Pid}/environ");
+
+        Assert.Contains(
+            KeepCompilerThread,
+            environment.Split('\0').Where(v => v.StartsWith("DOTNET_", StringComparison.Ordinal))
+        );
+    }
+
     [Theory]
     [InlineData(Shortage.Files)]
     [InlineData(Shortage.Processor)]

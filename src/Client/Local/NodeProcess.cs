@@ -14,12 +14,13 @@ internal sealed partial record NodeProcess(int Pid, string Directory)
     private const int SigTerm = 15;
 
     // The shell replaces itself with the node, so the process id is the node's own, and the log file belongs to the node: it
-    // outlives this program. With a session of its own the node does not receive the terminal's Ctrl+C. The runtime reads how
-    // many bytes are allocated between two collections from nowhere but its environment.
+    // outlives this program. With a session of its own the node does not receive the terminal's Ctrl+C. The runtime reads the
+    // exported settings only from its environment; docs/sizing.md explains them.
     private const string Script = $$"""
         exec </dev/null >>"$1" 2>&1; shift
         echo "{{Beginning}}$(date '+%Y-%m-%d %H:%M:%S')"
         export DOTNET_GCgen0size="${DOTNET_GCgen0size:-0x1000000}"
+        export DOTNET_TC_BackgroundWorkerTimeoutMs="${DOTNET_TC_BackgroundWorkerTimeoutMs:-0xFFFFFFFF}"
         if command -v setsid >/dev/null 2>&1; then exec setsid "$@"; else exec "$@"; fi
         """;
 

@@ -18,7 +18,12 @@ internal sealed class OperatorProgram
     public const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
     /// <summary>Settings for the node's own runtime, which other .NET programs must not inherit.</summary>
-    private static readonly string[] NotInherited = [InlineCompletions, "DOTNET_GCgen0size"];
+    private static readonly string[] NotInherited =
+    [
+        InlineCompletions,
+        "DOTNET_GCgen0size",
+        "DOTNET_TC_BackgroundWorkerTimeoutMs",
+    ];
 
     /// <summary>For a killed process to end, and for the rest of the output of one that has ended.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);

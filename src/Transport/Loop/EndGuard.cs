@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Failover.Transport.Loop;
 
 /// <summary>
-/// A watchdog that kills the process if shutdown takes too long or the thread pool stalls. It needs no other thread,
-/// lock, file or allocation, so it works when resources are exhausted or the log pipe is full.
+/// A watchdog that kills the process if shutdown takes too long or the thread pool stalls. It works when resources
+/// are exhausted or the log pipe is full. Its checks of the pool also drive the <see cref="ThreadPoolLimit"/>.
 /// </summary>
 /// <remarks>Inactive when the node is embedded in another program. Thread-safe.</remarks>
 internal static partial class EndGuard
@@ -30,7 +30,8 @@ internal static partial class EndGuard
         // Bound now, because file descriptors may be exhausted later.
         Marshal.PrelinkAll(typeof(EndGuard));
         _isStarted = true;
-        new Thread(Watch)
+        var pool = ThreadPoolLimit.Start();
+        new Thread(() => Watch(pool))
         {
             Name = "failover-end",
             IsBackground = true,
@@ -45,13 +46,14 @@ internal static partial class EndGuard
     /// <summary>Cancels the deadline.</summary>
     public static void CallOff() => Volatile.Write(ref _endsAt, long.MaxValue);
 
-    private static void Watch()
+    private static void Watch(ThreadPoolLimit? pool)
     {
         while (Environment.TickCount64 < Volatile.Read(ref _endsAt) && _unanswered < MaxMissedChecks)
         {
             if (Interlocked.Increment(ref _unanswered) == 1)
                 ThreadPool.UnsafeQueueUserWorkItem(static _ => Volatile.Write(ref _unanswered, 0), null);
             Thread.Sleep(CheckInterval);
+            pool?.Update(isStarved: Volatile.Read(ref _unanswered) > 0);
         }
 
         End(
