@@ -12,26 +12,14 @@ internal sealed record Load(IReadOnlyCollection<TimeSpan> Latencies, TimeSpan Cp
     public const int Seconds = 1;
     private const int Keys = 10_000;
 
-    /// <summary>Rounds that are not counted. With three nodes on two cores, the JIT compiler is busy for more than 30 s.</summary>
-    private const int WarmUps = 60;
-
     private static readonly string Value = new('v', 100);
 
-    /// <returns>One for each round.</returns>
-    public static async Task<Load[]> Of(Contestant contestant, int rounds, CancellationToken cancellation)
+    public static async Task<Load> Of(Contestant contestant, int leader, CancellationToken cancellation)
     {
-        var leader = await contestant.Start(cancellation);
-        var results = new Load[WarmUps + rounds];
-        for (var round = 0; round < results.Length; round++)
-        {
-            var before = Cpu();
-            var writers = Enumerable
-                .Range(0, Clients)
-                .Select(_ => Task.Run(() => Write(contestant, leader, cancellation)));
-            var latencies = (await Task.WhenAll(writers)).SelectMany(l => l).ToArray();
-            results[round] = new Load(latencies, (Cpu() - before) / latencies.Length);
-        }
-        return results[WarmUps..];
+        var before = Cpu();
+        var writers = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => Write(contestant, leader, cancellation)));
+        var latencies = (await Task.WhenAll(writers)).SelectMany(l => l).ToArray();
+        return new Load(latencies, (Cpu() - before) / latencies.Length);
 
         TimeSpan Cpu() =>
             contestant

@@ -79,7 +79,7 @@ static int Refuse(string reason)
 
 static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int rounds, string only, CancellationToken stop)
 {
-    if (measure is Measure.Disk or Measure.Memory or Measure.Tls or Measure.Start or Measure.Footprint)
+    if (measure is not (Measure.Kill or Measure.Freeze or Measure.Cut))
     {
         try
         {
@@ -88,6 +88,7 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
                 {
                     Measure.Start => StartTable.Print(rounds, only, stop),
                     Measure.Footprint => FootprintTable.Print(stop),
+                    Measure.Others => WriteTable.Print(Introduce(all, measure, rounds, only), rounds, stop),
                     _ => WorkloadTable.Print(measure, rounds, only, stop),
                 }
             );
@@ -100,18 +101,9 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
         }
     }
 
-    var loses = measure is Measure.Kill or Measure.Freeze or Measure.Cut;
-    var entrants = all.Where(e =>
-            e.Measures.Contains(measure) && e.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
-        )
-        .ToArray();
-    Console.WriteLine($"\n{measure}, {rounds} rounds\n");
-    foreach (var entrant in entrants)
-        Console.WriteLine($"- {entrant.Name}: {entrant.Settings}");
+    var entrants = Introduce(all, measure, rounds, only);
     Console.WriteLine(
-        loses
-            ? $"\n| {"system", -22} |     p50 |     max | acknowledged | lost |\n| :--- | ---: | ---: | ---: | ---: |"
-            : $"\n| {"system", -22} | writes/s |     p50 |     p99 | CPU per write |\n| :--- | ---: | ---: | ---: | ---: |"
+        $"\n| {"system", -22} |     p50 |     max | acknowledged | lost |\n| :--- | ---: | ---: | ---: | ---: |"
     );
 
     var complete = true;
@@ -119,7 +111,7 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
     {
         try
         {
-            var figures = loses ? await Lose(entrant, measure, rounds, stop) : await Write(entrant, rounds, stop);
+            var figures = await Lose(entrant, measure, rounds, stop);
             Console.WriteLine($"| {entrant.Name, -22} | {figures} |");
         }
         catch (Exception failed) when (!stop.IsCancellationRequested)
@@ -129,6 +121,18 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
         }
     }
     return complete;
+}
+
+static Entrant[] Introduce(IEnumerable<Entrant> all, Measure measure, int rounds, string only)
+{
+    var entrants = all.Where(e =>
+            e.Measures.Contains(measure) && e.Name.Contains(only, StringComparison.OrdinalIgnoreCase)
+        )
+        .ToArray();
+    Console.WriteLine($"\n{measure}, {rounds} rounds\n");
+    foreach (var entrant in entrants)
+        Console.WriteLine($"- {entrant.Name}: {entrant.Settings}");
+    return entrants;
 }
 
 static async Task<string> Lose(Entrant entrant, Measure fault, int rounds, CancellationToken stop)
@@ -143,14 +147,4 @@ static async Task<string> Lose(Entrant entrant, Measure fault, int rounds, Cance
     }
     var gaps = losses.Select(l => l.Gap.TotalMilliseconds).ToArray();
     return $"{Quantile.Of(gaps, 0.5), 4:0} ms | {gaps.Max(), 4:0} ms | {losses.Sum(l => l.Acknowledged), 12} | {losses.Sum(l => l.Lost), 4}";
-}
-
-static async Task<string> Write(Entrant entrant, int rounds, CancellationToken stop)
-{
-    await using var contestant = entrant.Make();
-    var loads = await Load.Of(contestant, rounds, stop);
-    var perSecond = Quantile.Of(loads.Select(l => l.Latencies.Count / Load.Seconds), 0.5);
-    var latencies = loads.SelectMany(l => l.Latencies).Select(l => l.TotalMilliseconds).ToArray();
-    var cpu = Quantile.Of(loads.Select(l => l.Cpu.TotalMicroseconds), 0.5);
-    return $"{perSecond, 8} | {Quantile.Of(latencies, 0.5), 4:0.00} ms | {Quantile.Of(latencies, 0.99), 4:0.00} ms | {cpu, 10:0} µs";
 }

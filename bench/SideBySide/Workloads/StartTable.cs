@@ -10,7 +10,6 @@ namespace Failover.Bench.SideBySide.Workloads;
 internal static class StartTable
 {
     private const int FirstSeconds = 5;
-    private const int WarmAfterSeconds = 15;
     private const string Puts = """
         local body = '{"value":"' .. string.rep("v", 100) .. '"}'
         function request()
@@ -29,7 +28,7 @@ internal static class StartTable
         (string, Func<Ours, int, int, Task<double>>)[] protocols = [("Redis protocol", SetRate), ("HTTP", PutRate)];
         foreach (var (protocol, rate) in protocols)
         {
-            await rate(warm, primary, WarmAfterSeconds);
+            await JitWarmUp.Run(warm.Processes, () => Task.Run(() => rate(warm, primary, 1), stop));
             foreach (var setting in (string[])["warm-up=0s", "warm-up=1m"])
             {
                 var name = $"{protocol}, {setting}";

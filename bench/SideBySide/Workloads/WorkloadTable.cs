@@ -8,9 +8,6 @@ internal static class WorkloadTable
 {
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>The time that the JIT compiler needs for the paths that all workloads share.</summary>
-    private static readonly TimeSpan FirstWarmUp = TimeSpan.FromSeconds(12);
-
     public static async Task Print(Measure measure, int rounds, string only, CancellationToken stop)
     {
         var onDisk = measure != Measure.Memory;
@@ -22,7 +19,8 @@ internal static class WorkloadTable
         await using var redis = new RedisPair(onDisk ? RedisPair.Always : RedisPair.InMemory) { Tls = tls };
         var primary = await ours.Start(stop);
         var (ourPort, theirPort) = (ours.Port(primary), redis.Port(await redis.Start(stop)));
-        new LoadGenerator(Workload.All[0], ourPort).Run(FirstWarmUp);
+        var warmUp = new LoadGenerator(Workload.All[0], ourPort);
+        await JitWarmUp.Run(ours.Processes, () => Task.Run(() => warmUp.Run(2 * Round), stop));
         new LoadGenerator(Workload.All[0], theirPort).Run(Round);
 
         Console.WriteLine($"\n{measure}, {rounds} rounds, {await redis.Version(stop)}\n");
