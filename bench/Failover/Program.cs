@@ -97,7 +97,7 @@ Scenario[] scenarios =
         1,
         Idle.Run
     ),
-    new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 5, 16, PartitionCost.Run),
+    new("partition-cost", "SETs per second and disk use with 1 partition and with 16", 25, 16, PartitionCost.Run),
     new("traces", "GETs per second without tracing, and when they are not sampled", 9, 16, TraceCost.Run),
     new(
         "logs",

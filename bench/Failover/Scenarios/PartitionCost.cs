@@ -19,9 +19,9 @@ internal static class PartitionCost
 
     private static async Task<Row> Run(Order order, LocalFormation one, LocalFormation many)
     {
-        var (single, several) = (await Primary(one, 1), await Primary(many, Partitions));
+        await Task.WhenAll(InSync(one), InSync(many));
         var (emptyOne, emptyMany) = (Disk(one), Disk(many));
-        var rates = await RatePair.Measure(single, several, "set", Writes, order);
+        var rates = await RatePair.Measure(one, many, "set", Writes, order);
         return new Row(
             "partition-cost",
             [
@@ -36,17 +36,13 @@ internal static class PartitionCost
         );
     }
 
-    private static async Task<RunningNode> Primary(LocalFormation formation, int partitions)
-    {
-        var copies = Stage.DataNodes(formation).Length;
-        var cluster = await formation.Until(
+    private static async Task InSync(LocalFormation formation) =>
+        await formation.Until(
             Stage.Entry(formation),
-            c => Enumerable.Range(0, partitions).All(p => c.Serves(p) && c.InSync(p).Length == copies),
+            cluster => cluster.AllServe(Stage.DataNodes(formation).Length),
             "all partitions in sync",
             Stage.Patience
         );
-        return formation.Node(cluster.Primary()!);
-    }
 
     /// <summary>All nodes together, preallocated space included.</summary>
     private static string Disk(LocalFormation formation)

@@ -1,31 +1,37 @@
 using System.Diagnostics;
 using System.Globalization;
+using Failover.Bench.SideBySide;
 using Failover.Formation;
 
 namespace Failover.Bench.Failover.Scenarios;
 
-/// <summary>The median rates of two nodes that take turns under redis-benchmark.</summary>
+/// <summary>The median rates of two formations that take turns under redis-benchmark, at the primary of partition 0.</summary>
 internal sealed record RatePair(string First, string Second, string Ratio)
 {
-    private const int WarmUpRounds = 8;
-
     /// <param name="requests">Per round.</param>
     public static async Task<RatePair> Measure(
-        RunningNode first,
-        RunningNode second,
+        LocalFormation first,
+        LocalFormation second,
         string command,
         int requests,
         Order order
     )
     {
+        var (firstPrimary, secondPrimary) = (await WarmPrimary(first), await WarmPrimary(second));
         var rounds = new List<(double First, double Second)>();
-        for (var round = 0; round < WarmUpRounds + order.Rounds; round++)
-            rounds.Add((await Rate(first), await Rate(second)));
-        rounds.RemoveRange(0, WarmUpRounds);
+        for (var round = 0; round < order.Rounds; round++)
+            rounds.Add((await Rate(firstPrimary), await Rate(secondPrimary)));
         return new(Median(r => r.First, "0"), Median(r => r.Second, "0"), Median(r => r.Second / r.First, "0.00"));
 
         string Median(Func<(double First, double Second), double> of, string format) =>
             Quantile.Of(rounds.Select(of), 0.5).ToString(format, CultureInfo.InvariantCulture);
+
+        async Task<RunningNode> WarmPrimary(LocalFormation formation)
+        {
+            var primary = await BulkData.Primary(formation);
+            await JitWarmUp.Run([.. formation.Nodes.Select(node => node.Pid!.Value)], () => Rate(primary));
+            return primary;
+        }
 
         async Task<double> Rate(RunningNode node)
         {

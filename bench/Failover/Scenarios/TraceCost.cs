@@ -12,13 +12,7 @@ internal static class TraceCost
     {
         await using var plain = await LocalFormation.Start(order.Options);
         await using var traced = await StartTraced(order.Options);
-        var rates = await RatePair.Measure(
-            await BulkData.Primary(plain),
-            await BulkData.Primary(traced),
-            "get",
-            Reads,
-            order
-        );
+        var rates = await RatePair.Measure(plain, traced, "get", Reads, order);
         return new Row("traces", [("GET/s", rates.First), ("not sampled", rates.Second), ("ratio", rates.Ratio)], []);
     }
 
