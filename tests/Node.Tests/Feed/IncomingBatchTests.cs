@@ -53,6 +53,25 @@ public sealed class IncomingBatchTests : IDisposable
     }
 
     [Fact]
+    public void A_large_batch_stops_growing_when_the_disk_is_full()
+    {
+        var link = Path.Combine(_directory.FullName, "link");
+        Directory.CreateSymbolicLink(link, _directory.FullName);
+        using var batch = new IncomingBatch(link);
+        batch.Add(new byte[1 << 20]);
+
+        // The file stays open, and /proc reports no free space.
+        Directory.Delete(link);
+        Directory.CreateSymbolicLink(link, "/proc");
+
+        Assert.EndsWith(
+            "nearly full",
+            Assert.Throws<IOException>(() => batch.Add([1])).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
     public void A_directory_without_write_permission_fails_like_any_other_storage_error()
     {

@@ -3,7 +3,7 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Tests.Membership;
 
-/// <summary>Each letter is a voter, and <c>ab|c</c> is a formation with two clusters.</summary>
+/// <summary>Each letter is a node, and <c>ab|c</c> is a formation with two clusters.</summary>
 public sealed class ClusterSplitTests
 {
     [Theory]
@@ -24,6 +24,27 @@ public sealed class ClusterSplitTests
 
     [Fact]
     public void A_voter_that_the_majority_needs_does_not_restart() => Assert.Equal(("", 2), Run("a|b", inSync: "ab"));
+
+    [Theory]
+    [InlineData("abcx", "", true)]
+    [InlineData("abx", "", false)] // A voter is down.
+    [InlineData("abc", "", false)] // The other replica is restarting.
+    [InlineData("abc", "x", false)] // The other replica restarts first.
+    [InlineData("abcx", "z", true)]
+    public void A_replica_without_a_vote_restarts_in_its_turn_while_the_voters_and_another_replica_are_alive(
+        string advertising,
+        string withdrawn,
+        bool restarts
+    )
+    {
+        var (split, state) = (new ClusterSplit(Id('y')), State(voters: "abc", inSync: "xy"));
+        var live = (advertising + withdrawn).ToDictionary(Id, advertising.Contains);
+
+        for (var round = 0; round < 100; round++)
+            split.Step(state, new HashSet<NodeId> { Id('y') }, live);
+
+        Assert.Equal((true, restarts), (split.HasWithdrawn, split.MustRestart));
+    }
 
     [Fact]
     public void A_node_advertises_its_cluster_again_when_the_other_one_is_gone()
