@@ -25,6 +25,7 @@ public sealed class CollectorTests : Akka.TestKit.Xunit2.TestKit
             akka.actor.provider = cluster
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
             akka.cluster.downing-provider-class = ""
+            akka.cluster { gossip-interval = 200 ms, leader-actions-interval = 200 ms }
             """
         ) => _voter = CreateTestProbe();
 

@@ -213,7 +213,8 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit2.TestKit
                 Look(Repeat);
                 return _runs.TryTake(out run, TimeSpan.FromMilliseconds(10));
             },
-            Patience
+            Patience,
+            interval: TimeSpan.FromMilliseconds(10)
         );
         return run!;
     }

@@ -109,6 +109,7 @@ public sealed class LoopTransportTests : IDisposable
                       loglevel = OFF
                       stdout-loglevel = OFF
                       actor.provider = remote
+                      remote.retry-gate-closed-for = 1 s
                       remote.dot-netty.tcp { hostname = "127.0.0.1", maximum-frame-size = 16 MiB }
                     }
                     """
