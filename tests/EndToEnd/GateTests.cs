@@ -49,16 +49,5 @@ public sealed class GateTests(UsualFormation formations) : IDisposable
             ]
         );
 
-    /// <summary>Neither gone nor a zombie.</summary>
-    private static bool Runs(string pid)
-    {
-        try
-        {
-            return !File.ReadAllText($"/proc/{pid.Trim()}/stat").Contains(") Z ", StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
+    private static bool Runs(string pid) => ProcessExit.IsRunning(int.Parse(pid, provider: null));
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Failover.EndToEnd;
 
 /// <summary>A running primary lacks something for a while. <c>bench/Failover shortage</c> takes away much more.</summary>
@@ -64,13 +62,13 @@ public sealed class ShortageTests(UsualFormation usual)
     {
         var (formation, before) = await usual.Whole();
         var primary = formation.Node(before.Primary()!);
-        using var process = Process.GetProcessById(primary.Pid!.Value);
+        var process = formation.ProcessOf(primary.Name);
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
         await writer.More(20, Patience);
 
         Directory.Delete(Path.Combine(formation.Directory, primary.Name), recursive: true);
         await writer.FirstAfter(before.Epoch(), Patience);
-        await process.WaitForExitAsync().WaitAsync(Patience);
+        await process.WaitForExit();
         await writer.More(20, Patience);
         var logged = formation.LogOf(primary.Name).Length;
         await formation.StartNode(primary.Name);

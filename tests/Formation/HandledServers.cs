@@ -76,7 +76,7 @@ public abstract class HandledServers : IAsyncDisposable
         foreach (var process in Process.GetProcesses().Where(p => IsOurs(Read(p, "cmdline"))))
         {
             process.Kill();
-            await process.WaitForExitAsync();
+            await ProcessExit.Wait(process.Id);
         }
 
         await StopServers();

@@ -196,7 +196,7 @@ public sealed class LocalFormation : IAsyncDisposable
         foreach (var process in Process.GetProcesses().Where(IsOurs))
         {
             process.Kill();
-            await process.WaitForExitAsync();
+            await ProcessExit.Wait(process.Id);
         }
 
         Http.Dispose();

@@ -65,18 +65,7 @@ public sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <exception cref="TimeoutException">It still runs after a minute.</exception>
-    public async Task WaitForExit()
-    {
-        try
-        {
-            using var process = Process.GetProcessById(Id);
-            await process.WaitForExitAsync().WaitAsync(ExitTimeout);
-        }
-        catch (ArgumentException)
-        {
-            // It has already exited.
-        }
-    }
+    public Task WaitForExit() => ProcessExit.Wait(Id);
 
     /// <summary>Waits until a process from <see cref="Start"/> has exited.</summary>
     public async Task<int> ExitCode()

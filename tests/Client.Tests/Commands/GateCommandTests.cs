@@ -172,18 +172,7 @@ public sealed class GateCommandTests
         );
     }
 
-    /// <summary>Neither gone nor a zombie.</summary>
-    private static bool Runs(string pid)
-    {
-        try
-        {
-            return !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ", StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
+    private static bool Runs(string pid) => ProcessExit.IsRunning(int.Parse(pid, provider: null));
 
     /// <param name="ended">The epoch up to which nothing of the command runs any more, as the map says; 0: it does not know the command.</param>
     private static FakeAnswer Answer(FakeRequest request, FakeAnswer role, long ended = 0) =>

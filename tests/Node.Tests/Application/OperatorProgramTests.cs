@@ -85,18 +85,7 @@ public sealed class OperatorProgramTests
             Assert.Throws<SettingsException>(() => Program(Patience, "chek-disk")).Message
         );
 
-    /// <summary>Neither gone nor a zombie.</summary>
-    private static bool Runs(string pid)
-    {
-        try
-        {
-            return !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ", StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
+    private static bool Runs(string pid) => ProcessExit.IsRunning(int.Parse(pid, provider: null));
 
     private static OperatorProgram Program(TimeSpan timeout, params string[] argv) =>
         new("failover.health.command", new NodeId("app1"), [.. argv], timeout);
