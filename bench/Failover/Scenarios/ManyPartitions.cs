@@ -11,6 +11,7 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static class ManyPartitions
 {
     private const int Count = 1024;
+    private const int Starts = 5;
 
     /// <summary>The runtime compiles hot code during the first half minute.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(35);
@@ -19,13 +20,21 @@ internal static class ManyPartitions
     /// <summary>A picture of all partitions is expensive, and would slow down what is measured.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
 
-    public static Task<Row> Run(Order order)
+    public static async Task<Row> Run(Order order)
     {
-        var started = Stopwatch.StartNew();
-        return Stage.On(["--partitions", $"{Count}", .. order.Options], f => Run(order, f, started.Elapsed));
+        string[] options = ["--partitions", $"{Count}", .. order.Options];
+        List<TimeSpan> ready = [];
+        for (var start = 0; start < Starts; start++)
+        {
+            var started = Stopwatch.StartNew();
+            await using var formation = await LocalFormation.Start(options);
+            ready.Add(started.Elapsed);
+        }
+
+        return await Stage.On(options, formation => Run(order, formation, ready));
     }
 
-    private static async Task<Row> Run(Order order, LocalFormation formation, TimeSpan ready)
+    private static async Task<Row> Run(Order order, LocalFormation formation, List<TimeSpan> ready)
     {
         var (entry, nodes) = (formation.Node(Stage.Entry(formation)), Stage.DataNodes(formation));
         var keys = Enumerable
@@ -70,7 +79,8 @@ internal static class ManyPartitions
         return new Row(
             "many-partitions",
             [
-                ("ready", Row.Ms(ready)),
+                ("ready p50", Row.Ms(ready, 0.5)),
+                ("max", Row.Ms(ready, 1)),
                 ("disk", $"{disk >> 20} MiB"),
                 ("threads", Row.Number(threads)),
                 ("idle CPU", cpu),
