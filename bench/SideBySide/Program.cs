@@ -1,5 +1,5 @@
 // Ours beside etcd, Redis with Sentinel, and Garnet: the same machine, the same run, the same clients. See docs/comparison.md.
-//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|tls|start|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
+//   dotnet run -c Release --project bench/SideBySide -- [disk|memory|tls|start|restart|footprint|kill|freeze|others]… [--rounds N] [--only NAME]
 //   dotnet run -c Release --project bench/SideBySide -- [kill|cut]… --round-trip MS…
 //   dotnet run -c Release --project bench/SideBySide -- queues [--framework NAME…] [--system NAME…] [--jobs N] [--faults K]
 using System.CommandLine;
@@ -52,6 +52,7 @@ command.SetAction(
                     Measure.Memory,
                     Measure.Tls,
                     Measure.Start,
+                    Measure.Restart,
                     Measure.Footprint,
                     Measure.Kill,
                     Measure.Freeze,
@@ -87,6 +88,7 @@ static async Task<bool> Run(IEnumerable<Entrant> all, Measure measure, int round
                 measure switch
                 {
                     Measure.Start => StartTable.Print(rounds, only, stop),
+                    Measure.Restart => RestartTable.Print(rounds, only, stop),
                     Measure.Footprint => FootprintTable.Print(stop),
                     Measure.Others => WriteTable.Print(Introduce(all, measure, rounds, only), rounds, stop),
                     _ => WorkloadTable.Print(measure, rounds, only, stop),

@@ -26,6 +26,9 @@ internal enum Measure
     /// <summary>Writes in the first seconds after a start, beside the same formation once it is warm.</summary>
     Start,
 
+    /// <summary>Writes during and after a rolling restart, against the rate before it.</summary>
+    Restart,
+
     /// <summary>Resident memory per key, beside Redis.</summary>
     Footprint,
 

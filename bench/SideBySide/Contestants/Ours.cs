@@ -69,6 +69,8 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
     public Task Replaced(int server, CancellationToken cancellation) =>
         Reports(c => c.Serves() && c.Primary() != _nodes[server].Name, "a successor serves", cancellation);
 
+    public Task Stop(int server) => Formation.StopNode(_nodes[server].Name);
+
     public async Task Restart(int server)
     {
         await Formation.StartNode(_nodes[server].Name);

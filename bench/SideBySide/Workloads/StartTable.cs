@@ -17,6 +17,8 @@ internal static class StartTable
         end
         """;
 
+    public static IEnumerable<string> Settings => ["warm-up=0s", "warm-up=1m"];
+
     public static async Task Print(int rounds, string only, CancellationToken stop)
     {
         Console.WriteLine($"\nStart, {rounds} rounds\n");
@@ -29,7 +31,7 @@ internal static class StartTable
         foreach (var (protocol, rate) in protocols)
         {
             await JitWarmUp.Run(warm.Processes, () => Task.Run(() => rate(warm, primary, 1), stop));
-            foreach (var setting in (string[])["warm-up=0s", "warm-up=1m"])
+            foreach (var setting in Settings)
             {
                 var name = $"{protocol}, {setting}";
                 if (!name.Contains(only, StringComparison.OrdinalIgnoreCase))
