@@ -99,6 +99,6 @@ internal sealed record Catalog(DataId Log, long FirstSegment, long LastSegment, 
             writer.Write7BitEncodedInt64(entry.FirstFrame);
             writer.Write7BitEncodedInt64(entry.PrivateEnd);
         }
-        new DurableFile(PathIn(directory), disk) { Format = FileFormat.Newest }.Save(content.ToArray());
+        new DurableFile(PathIn(directory), disk) { Format = FileFormat.Shared }.Save(content.ToArray());
     }
 }

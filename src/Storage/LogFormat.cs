@@ -41,7 +41,7 @@ internal readonly record struct SectionHeader(Guid Replica, int Length)
 /// The head of each frame. A frame is a group of records that was written and synced together. The next frame is written only
 /// after this one's sync, so a valid later header proves that this frame was whole on disk.
 /// </summary>
-/// <param name="Length">Bytes of content; never 0, so that zeros are never a header.</param>
+/// <param name="Length">Bytes of content. Only an <see cref="EndMark"/> has none, so zeros are never a frame.</param>
 /// <param name="ContentSum">The content's checksum.</param>
 /// <param name="Number">Counts the frames of a log without gaps.</param>
 /// <param name="Sum">
@@ -51,11 +51,15 @@ internal readonly record struct SectionHeader(Guid Replica, int Length)
 internal readonly record struct FrameHeader(int Length, uint ContentSum, long Number, uint Sum)
 {
     public const int Bytes = 20;
+    public const int NumberOffset = 8;
 
     public static FrameHeader For(ReadOnlySpan<byte> content, long number, uint segment) =>
         new FrameHeader(content.Length, Checksum.Of(content), number, 0).Sealed(segment);
 
-    /// <returns>Null: the bytes do not begin with a header that was written whole.</returns>
+    /// <summary>Separates a recycled segment's frames from its stale content, until frame <paramref name="next"/> overwrites it.</summary>
+    public static FrameHeader EndMark(long next, uint segment) => For([], next, segment);
+
+    /// <returns>Null: the bytes do not begin with a frame's header that was written whole.</returns>
     public static FrameHeader? Read(ReadOnlySpan<byte> bytes, uint segment) =>
         bytes.Length >= Bytes
         && MemoryMarshal.Read<FrameHeader>(bytes) is { Length: > 0 } header

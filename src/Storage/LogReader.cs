@@ -14,6 +14,9 @@ internal sealed class LogSegment(string path, long firstFrame)
     /// <summary>The length of its frames.</summary>
     public long Bytes { get; set; }
 
+    /// <summary>This process has created the file, with the usual size.</summary>
+    public bool IsRecyclable { get; init; }
+
     /// <summary>The largest sequence ever written to it; 0 when there is none. Meaningless in the shared log.</summary>
     /// <remarks>
     /// Truncations do not lower it. Say this segment ends with 61, and the next one begins with 62 and then truncates
@@ -42,14 +45,14 @@ internal readonly record struct LogSection(
 /// <remarks>
 /// A frame is written only after the sync of the one before. So a place where no valid frame stands is
 /// <list type="number">
-/// <item>the clean end, when only zeros follow;</item>
+/// <item>the clean end, when only zeros follow, or the end mark of a recycled segment;</item>
 /// <item>a torn write, when something follows, but no later frame's header: it is moved to a <c>.torn</c> file;</item>
 /// <item>damage, when a later frame or a later segment follows: acknowledged entries would be missing.</item>
 /// </list>
 /// Damage to exactly the last frame looks like a torn write until a new segment follows it. That is one reason why a
 /// restarted replica's log is compared with the others before a promotion.
 /// </remarks>
-/// <param name="format">Format 3 is one replica's log and has its id; format 6 is the shared log.</param>
+/// <param name="format">Format 3 is one replica's log and has its id; format 6 is the shared log, which may have recycled segments.</param>
 internal sealed class LogReader(IDisk disk, string directory, int format, DataId id, long firstFrame)
 {
     public string Directory => directory;
@@ -94,8 +97,8 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
     private void Read(string path, bool isLast, long end, Action<LogSection> found)
     {
         var bytes = disk.ReadAll(path);
-        FileFormat.Detect(path, bytes, SegmentHeader.Kind, format);
-        var header = new SegmentHeader(format, id, NextFrame);
+        int[] known = format == FileFormat.Shared ? [format, FileFormat.Recycled] : [format];
+        var header = new SegmentHeader(FileFormat.Detect(path, bytes, SegmentHeader.Kind, known), id, NextFrame);
         if (!bytes.AsSpan().StartsWith(header.Bytes))
             throw new CorruptFileException(path, 0, $"is not the log of {id} from frame {NextFrame} on");
         var segment = new LogSegment(path, NextFrame);
@@ -122,13 +125,7 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
 
         segment.Bytes = at - header.Bytes.Length;
         if (NextFrame < end && bytes.AsSpan(at).ContainsAnyExcept((byte)0))
-        {
-            CheckTornTail(path, bytes, at, header.Sum, isLast);
-            using var torn = disk.Open(path + ".torn", FileMode.Create);
-            torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
-            torn.Sync();
-        }
-
+            CheckTail(path, bytes, at, header.Sum, isLast);
         if (isLast)
             Seal(path, bytes.AsSpan(lastFrame..at), lastFrame);
     }
@@ -148,18 +145,38 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
         }
     }
 
-    private void CheckTornTail(string path, byte[] bytes, int at, uint sum, bool isLast)
+    /// <summary>Checks what follows the last valid frame, and keeps a copy of a torn write.</summary>
+    private void CheckTail(string path, byte[] bytes, int at, uint sum, bool isLast)
     {
-        TailCut = new StorageProblem(path, at, $"frame {NextFrame} was only partially written");
-        if (!isLast)
+        var isMarked =
+            MemoryMarshal.TryRead(bytes.AsSpan(at), out FrameHeader mark)
+            && mark == FrameHeader.EndMark(NextFrame, sum);
+        // If the disk has lost a write, an outdated mark remains. The next segment's header or a later frame reveals that.
+        if (isLast)
+            RequireNoLaterFrame(path, bytes, at, sum);
+        else if (!isMarked)
             throw new CorruptFileException(path, at, $"frame {NextFrame} is corrupt, but another file follows");
-        for (var next = at; next < bytes.Length; next++)
+        if (isMarked)
+            return;
+
+        TailCut = new StorageProblem(path, at, $"frame {NextFrame} was only partially written");
+        using var torn = disk.Open(path + ".torn", FileMode.Create);
+        torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
+        torn.Sync();
+    }
+
+    private void RequireNoLaterFrame(string path, byte[] bytes, int at, uint sum)
+    {
+        // Megabytes of stale content would match a 32-bit checksum too often, so the number must be possible too.
+        var (first, last) = (NextFrame + 1, NextFrame + (bytes.Length / FrameHeader.Bytes));
+        for (var next = at; next <= bytes.Length - FrameHeader.Bytes; next++)
         {
-            if (FrameHeader.Read(bytes.AsSpan(next), sum) is { } later && later.Number > NextFrame)
+            var number = BitConverter.ToInt64(bytes, next + FrameHeader.NumberOffset);
+            if (number >= first && number <= last && FrameHeader.Read(bytes.AsSpan(next), sum) is not null)
                 throw new CorruptFileException(
                     path,
                     at,
-                    $"frame {NextFrame} is corrupt, but frame {later.Number} follows at offset {next}"
+                    $"frame {NextFrame} is corrupt, but frame {number} follows at offset {next}"
                 );
         }
     }

@@ -75,7 +75,7 @@ internal sealed partial class NodeFiles
             (entry, memory) => ReadBase(disk, layout, entry, memory, progress),
             progress
         );
-        var log = new LogReader(disk, layout.Store, FileFormat.Newest, catalog.Log, catalog.FirstSegment);
+        var log = new LogReader(disk, layout.Store, FileFormat.Shared, catalog.Log, catalog.FirstSegment);
         log.Recover(replay.Read);
         if ((log.Segments.LastOrDefault()?.FirstFrame ?? 0) < catalog.LastSegment)
             throw new CorruptFileException(LogSegment.PathIn(layout.Store, catalog.LastSegment), 0, "is missing");
@@ -150,7 +150,7 @@ internal sealed partial class NodeFiles
     }
 
     private void ReadSections(CatalogEntry entry, long firstSegment, long end, Action<LogSection> found) =>
-        new LogReader(_disk, _layout.Store, FileFormat.Newest, _id, firstSegment).ReadBefore(
+        new LogReader(_disk, _layout.Store, FileFormat.Shared, _id, firstSegment).ReadBefore(
             end,
             section =>
             {

@@ -96,6 +96,9 @@ internal sealed partial class NodeFiles : IDisposable
     public void Add(PartitionId partition, LogMark mark) =>
         LogOf(Writable(partition, needsShared: false), LogMark.UsualBytes).Add(mark);
 
+    /// <summary>From now on, the shared log overwrites its obsolete segments, in a format that older releases cannot read.</summary>
+    public void RecycleSegments() => _log.MaxSpares = (int)Math.Clamp(_options.LogBytes / _options.SegmentBytes, 1, 8);
+
     /// <summary>Makes all changes durable: with one write and one sync, if they are records in the shared log.</summary>
     /// <param name="listAll">Also lists new empty replicas in the catalog.</param>
     public void Commit(bool listAll = false)

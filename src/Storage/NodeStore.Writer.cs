@@ -24,6 +24,8 @@ internal sealed partial class NodeStore
         while (Take(ref batch))
         {
             _files.Shares = _shares;
+            if (_callbacks.MayRecycle())
+                _files.RecycleSegments();
             foreach (var operation in batch)
                 Dispatch(operation);
             TryCommit(listAll: batch.Count == 0);

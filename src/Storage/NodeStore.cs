@@ -6,6 +6,9 @@ internal sealed record NodeStoreCallbacks
     /// <inheritdoc cref="NodeFiles.BeforeSharing"/>
     public Action BeforeSharing { get; init; } = () => { };
 
+    /// <summary>Whether every node can read recycled segments. Called on the writer thread before each group.</summary>
+    public Func<bool> MayRecycle { get; init; } = () => false;
+
     /// <summary>
     /// Runs an action once the caller has queued all operations that belong together, so that they form one group.
     /// </summary>

@@ -7,8 +7,8 @@ namespace Failover.Storage;
 
 /// <summary>Appends to a log. Records are buffered and become durable one frame at a time.</summary>
 /// <remarks>
-/// Not thread-safe, except for <see cref="DropBefore"/>. After an exception the end of the log on disk is unknown, and
-/// nothing more may be committed.
+/// Not thread-safe, except for <see cref="DropBefore"/> in a log without <see cref="MaxSpares"/>. After an exception the
+/// end of the log on disk is unknown, and nothing more may be committed.
 /// </remarks>
 internal sealed class SegmentedLog : IDisposable
 {
@@ -17,6 +17,8 @@ internal sealed class SegmentedLog : IDisposable
     /// metadata, which makes fdatasync wait for the journal too.
     /// </summary>
     private const int ZeroedAheadBytes = 256 << 10;
+
+    private const int PageBytes = 4096;
 
     private static readonly byte[] _zeros = new byte[ZeroedAheadBytes];
 
@@ -28,8 +30,10 @@ internal sealed class SegmentedLog : IDisposable
     private readonly MemoryStream _group = new();
     private readonly BinaryWriter _writer;
     private readonly ConcurrentQueue<LogSegment> _segments;
+    private readonly Queue<string> _spares = new();
 
     private LogSegment _active;
+    private bool _isRecycled;
     private IDiskFile? _file;
     private uint _segmentSum;
     private long _offset;
@@ -57,6 +61,12 @@ internal sealed class SegmentedLog : IDisposable
     /// <summary>Called when a new segment exists, before anything is written to it.</summary>
     public Action? Rolled { get; init; }
 
+    /// <summary>
+    /// How many obsolete segments are kept, to be overwritten by later ones. Their blocks are allocated, so they need no
+    /// zeros ahead of the frames. Older releases cannot read a recycled segment.
+    /// </summary>
+    public int MaxSpares { get; set; }
+
     /// <summary>The frame that the buffered records will be in.</summary>
     public long NextFrame { get; private set; }
 
@@ -67,6 +77,8 @@ internal sealed class SegmentedLog : IDisposable
 
     /// <summary>The length of all frames read and written. Any thread may read it.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
+
+    private Span<byte> Buffered => _group.GetBuffer().AsSpan(0, (int)_group.Length);
 
     /// <summary>In the shared log, names the replica of the records that follow in this frame.</summary>
     public void Select(DataId replica)
@@ -92,12 +104,15 @@ internal sealed class SegmentedLog : IDisposable
         if (PendingBytes == 0)
             return;
         EndSection();
-        var frame = _group.GetBuffer().AsSpan(0, (int)_group.Length);
+        var frame = Buffered;
         if (_file is null || _offset + frame.Length > _length)
             Roll(frame.Length);
         MemoryMarshal.Write(frame, FrameHeader.For(frame[FrameHeader.Bytes..], NextFrame, _segmentSum));
-        ZeroAheadOf(_offset + frame.Length);
-        _file.Write(frame, _offset);
+        if (_isRecycled)
+            AddEndMark();
+        else
+            ZeroAheadOf(_offset + frame.Length);
+        _file.Write(Buffered, _offset);
         _file.Sync();
 
         _offset += frame.Length;
@@ -126,13 +141,20 @@ internal sealed class SegmentedLog : IDisposable
     /// <returns>The first frame of the segment that holds <paramref name="frame"/>, or of the newest one.</returns>
     public long SegmentOf(long frame) => _segments.LastOrDefault(s => s.FirstFrame <= frame)?.FirstFrame ?? NextFrame;
 
-    /// <summary>Forgets the segments before <paramref name="firstFrame"/>.</summary>
-    /// <returns>Their files. Deleting them needs no sync: recovery deletes an obsolete segment that reappears.</returns>
+    /// <summary>Forgets the segments before <paramref name="firstFrame"/>, which recovery must already skip.</summary>
+    /// <returns>
+    /// The files that do not become spares. Deleting them needs no sync: recovery deletes an obsolete segment that reappears.
+    /// </returns>
     public List<string> DropBefore(long firstFrame)
     {
         List<string> paths = [];
         while (_segments.TryPeek(out var oldest) && oldest.FirstFrame < firstFrame && _segments.TryDequeue(out _))
-            paths.Add(oldest.Path);
+        {
+            if (oldest.IsRecyclable && _spares.Count < MaxSpares)
+                _spares.Enqueue(oldest.Path);
+            else
+                paths.Add(oldest.Path);
+        }
         return paths;
     }
 
@@ -154,6 +176,14 @@ internal sealed class SegmentedLog : IDisposable
         _section = null;
     }
 
+    /// <summary>Also fills the last page, which the kernel would have to read first if it has left the cache.</summary>
+    private void AddEndMark()
+    {
+        var mark = FrameHeader.EndMark(NextFrame + 1, _segmentSum);
+        _group.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<FrameHeader>(in mark)));
+        _group.Write(_zeros, 0, (int)(-(_offset + _group.Length) & (PageBytes - 1)));
+    }
+
     private void ZeroAheadOf(long end)
     {
         if (end <= _zeroedTo)
@@ -171,15 +201,34 @@ internal sealed class SegmentedLog : IDisposable
         var header = new SegmentHeader(_format, _id, NextFrame);
         _length = Math.Max(_segmentBytes, header.Bytes.Length + frameBytes);
         var path = LogSegment.PathIn(_directory, NextFrame);
-        // Atomically, so that a bad header always means corruption.
+        _isRecycled = _length == _segmentBytes && _spares.Count > 0;
+        // Either way the header is durable before the name, so that a bad header always means corruption.
         // Only the shared log is preallocated: a node may have a thousand of the others.
-        _disk.WriteAtomically(path, header.Bytes, reserve: _format == FileFormat.Legacy ? 0 : _length);
+        if (_isRecycled)
+            header = Recycle(_spares.Dequeue(), path);
+        else
+            _disk.WriteAtomically(path, header.Bytes, reserve: _format == FileFormat.Legacy ? 0 : _length);
 
         _file = _disk.Open(path, FileMode.Open);
         _segmentSum = header.Sum;
         _zeroedTo = _offset = header.Bytes.Length;
         if (_active.FirstFrame != NextFrame)
-            _segments.Enqueue(_active = new LogSegment(path, NextFrame));
+            _segments.Enqueue(_active = new LogSegment(path, NextFrame) { IsRecyclable = _length == _segmentBytes });
         Rolled?.Invoke();
+    }
+
+    private SegmentHeader Recycle(string spare, string path)
+    {
+        var header = new SegmentHeader(FileFormat.Recycled, _id, NextFrame);
+        var start = new byte[header.Bytes.Length + FrameHeader.Bytes];
+        header.Bytes.CopyTo(start, 0);
+        MemoryMarshal.Write(start.AsSpan(header.Bytes.Length), FrameHeader.EndMark(NextFrame, header.Sum));
+        using (var file = _disk.Open(spare, FileMode.Open))
+        {
+            file.Write(start, 0);
+            file.Sync();
+        }
+        _disk.Move(spare, path);
+        return header;
     }
 }

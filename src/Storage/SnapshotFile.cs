@@ -41,7 +41,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
     public void Write(IDisk disk, string path, CancellationToken cancellation = default)
     {
         var isLegacy = Snapshot.Entries.Time == 0;
-        var preamble = FileFormat.Preamble(Kind, isLegacy ? FileFormat.Legacy : FileFormat.Newest);
+        var preamble = FileFormat.Preamble(Kind, isLegacy ? FileFormat.Legacy : FileFormat.Shared);
         using var file = disk.Open(path, FileMode.Create);
         using var buffer = new MemoryStream();
         using var writer = new BinaryWriter(buffer);
@@ -120,7 +120,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
     {
         var file = reader.BaseStream;
         var preamble = reader.ReadBytes(FileFormat.MagicBytes + FileFormat.ReleaseBytes);
-        var format = FileFormat.Detect(path, preamble, Kind, FileFormat.Legacy, FileFormat.Newest);
+        var format = FileFormat.Detect(path, preamble, Kind, FileFormat.Legacy, FileFormat.Shared);
         file.Position = FileFormat.Preamble(Kind, format).Length;
         var content = file.Position + sizeof(uint);
         if (file.Length <= content || reader.ReadUInt32() != ChecksumOfRest(file))

@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text;
@@ -83,7 +81,7 @@ public sealed class ReleaseTests
             async formation =>
             {
                 await using var redis = await ConnectionMultiplexer.ConnectAsync(formation.Node("monitor1").Redis);
-                await using var file = Open("ae7d4e1.redis.json.gz");
+                await using var file = StoredRelease.Open("ae7d4e1.redis.json.gz");
                 // Each row is [database, key, type, value or fields, has a TTL], with keys and values in base64.
                 foreach (var row in (await JsonSerializer.DeserializeAsync<JsonElement[]>(file))!)
                 {
@@ -99,16 +97,8 @@ public sealed class ReleaseTests
 
     private static async Task GoesOn(string release, Func<LocalFormation, Task>? check = null, params string[] options)
     {
-        await using var formation = await LocalFormation.Start();
-        (await formation.Run("down")).Succeeded();
-        foreach (var directory in Directory.GetDirectories(formation.Directory))
-            Directory.Delete(directory, recursive: true);
-        await using (var archive = Open($"{release}.tar.gz"))
-            await TarFile.ExtractToDirectoryAsync(archive, formation.Directory, overwriteFiles: true);
-
-        await formation.Up(options);
-
-        await using var file = Open($"{release}.json.gz");
+        await using var formation = await StoredRelease.Start(release, options);
+        await using var file = StoredRelease.Open($"{release}.json.gz");
         var expected = (await JsonSerializer.DeserializeAsync<Dictionary<string, JsonElement>>(file))!;
         var keys = $"{formation.Node("monitor1").Http}/kv-store/v1/kv";
         foreach (var (key, stored) in expected)
@@ -140,13 +130,4 @@ public sealed class ReleaseTests
                 ? Convert.FromBase64String(encoded)
                 : Encoding.UTF8.GetBytes(key)
         );
-
-    private static GZipStream Open(string name)
-    {
-        var root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Failover.Actors.sln")))
-            root =
-                Path.GetDirectoryName(root) ?? throw new DirectoryNotFoundException("no repository around the tests");
-        return new(File.OpenRead(Path.Combine(root, "tests", "releases", name)), CompressionMode.Decompress);
-    }
 }

@@ -16,7 +16,7 @@ internal sealed partial class NodeActors
     private void BeginRecovery(FormationState known)
     {
         var file = RecoveryFile;
-        file.Format = FileFormat.Newest;
+        file.Format = FileFormat.Shared;
         file.Save(StateCodec.Encode(new AcceptorState(Ballot.None, Ballot.None, known)));
         _system.Scheduler.Advanced.ScheduleOnce(
             RestartAfter,

@@ -105,7 +105,8 @@ internal sealed partial class NodeActors : IDisposable
             Notices = new CommitNotices(dataLoop, _directory),
             MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
         };
-        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading ?? new(settings.Memory), _log);
+        loading ??= new(settings.Memory);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, Passport.Of(system), loading, _log);
         FinishRecovery();
         _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
@@ -26,6 +27,7 @@ internal sealed partial class ReplicaDisk : IDisposable
         NodeDirectory disk,
         FailoverMetrics metrics,
         LocalRoutes local,
+        Passport passport,
         LoadProgress loading,
         ILogger log
     )
@@ -35,7 +37,8 @@ internal sealed partial class ReplicaDisk : IDisposable
             return;
         var callbacks = new NodeStoreCallbacks
         {
-            BeforeSharing = () => disk.Upgrade(FileFormat.Newest),
+            BeforeSharing = () => disk.Upgrade(FileFormat.Shared),
+            MayRecycle = () => passport.Level >= Level.Overlapped,
             Synced = metrics.LogFsync,
             Reported = Deliver,
         };
@@ -78,7 +81,7 @@ internal sealed partial class ReplicaDisk : IDisposable
             return (null, empty, _ => { });
         }
 
-        if (_disk.Format == FileFormat.Newest)
+        if (_disk.Format == FileFormat.Shared)
             _store.UseSharedLog();
         // Nothing is written, so nothing is answered, before the actor exists.
         IActorRef actor = ActorRefs.Nobody;

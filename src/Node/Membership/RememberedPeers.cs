@@ -55,7 +55,7 @@ internal sealed class RememberedPeers
         if (text == _saved)
             return;
         _saved = text;
-        _file.Format = FileFormat.Newest;
+        _file.Format = FileFormat.Shared;
         _file.Save(Encoding.UTF8.GetBytes(text));
     }
 

@@ -12,7 +12,10 @@ internal static class FileFormat
     public const int Legacy = 3;
 
     /// <summary>Adds executed entries, typed values and the shared log.</summary>
-    public const int Newest = 6;
+    public const int Shared = 6;
+
+    /// <summary>Only for a segment of the shared log that overwrites an obsolete one.</summary>
+    public const int Recycled = 7;
 
     public const int MagicBytes = 8;
 
@@ -30,6 +33,7 @@ internal static class FileFormat
             Legacy => "",
             4 => "0.2.0\0\0\0",
             5 or 6 => "0.3.0\0\0\0",
+            Recycled => "0.4.0\0\0\0",
             _ => throw new ArgumentOutOfRangeException(nameof(format)),
         };
         return Encoding.ASCII.GetBytes($"{kind}{format}{release}");

@@ -69,7 +69,7 @@ public sealed class FormatTests : IDisposable
         new DurableFile("/votes", _disk).Save([1, 2, 3]);
         Assert.Equal(7, _disk["/votes"].Length);
 
-        new DurableFile("/votes", _disk) { Format = FileFormat.Newest }.Save([1, 2, 3]);
+        new DurableFile("/votes", _disk) { Format = FileFormat.Shared }.Save([1, 2, 3]);
         Assert.StartsWith(
             "FOVRNOD60.3.0",
             System.Text.Encoding.ASCII.GetString(_disk["/votes"]),
@@ -79,7 +79,7 @@ public sealed class FormatTests : IDisposable
         var file = new DurableFile("/votes", _disk);
         Assert.Equal([1, 2, 3], file.Load());
         file.Save([4]);
-        Assert.Equal(FileFormat.Newest, Found("/votes"));
+        Assert.Equal(FileFormat.Shared, Found("/votes"));
 
         var whole = _disk["/votes"];
         for (var at = 0; at < whole.Length; at++)
@@ -97,7 +97,7 @@ public sealed class FormatTests : IDisposable
     [Fact]
     public void A_small_file_in_a_later_format_names_the_release_that_reads_it()
     {
-        new DurableFile("/votes", _disk) { Format = FileFormat.Newest }.Save([1, 2, 3]);
+        new DurableFile("/votes", _disk) { Format = FileFormat.Shared }.Save([1, 2, 3]);
         var later = Later(_disk["/votes"]);
         const int sum = 16;
         BinaryPrimitives.WriteUInt32LittleEndian(

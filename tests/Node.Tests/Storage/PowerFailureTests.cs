@@ -15,19 +15,31 @@ public sealed class PowerFailureTests
     public void What_a_restart_finds_after_a_failed_sync_of_any_file_survives_a_power_failure() =>
         Run(seeds: 50, syncsFail: true);
 
-    private static void Run(int seeds, bool syncsFail)
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Committed_entries_survive_in_recycled_segments(bool syncsFail) =>
+        Assert.InRange(Run(seeds: 60, syncsFail, recycles: true), 60, int.MaxValue);
+
+    /// <returns>How many restarts found a recycled segment at the end of the log.</returns>
+    private static int Run(int seeds, bool syncsFail, bool recycles = false)
     {
+        var recycled = 0;
         for (var seed = 0; seed < seeds; seed++)
         {
             try
             {
-                new Life(seed, syncsFail).Live();
+                var life = new Life(seed, syncsFail, recycles);
+                life.Live();
+                recycled += life.RecycledTails;
             }
             catch (Exception e)
             {
                 throw new InvalidOperationException($"Seed {seed}: {e.Message}", e);
             }
         }
+
+        return recycled;
     }
 
     private sealed class Replica(int partition)
@@ -54,27 +66,32 @@ public sealed class PowerFailureTests
         }
     }
 
-    private sealed class Life(int seed, bool syncsFail)
+    private sealed class Life(int seed, bool syncsFail, bool recycles)
     {
         private readonly Random _random = new(seed);
-        private readonly StorageOptions _options = new(SegmentBytes: 16 << 10);
+        private readonly StorageOptions _options = new(SegmentBytes: recycles ? 6 << 10 : 16 << 10);
         private readonly Replica[] _replicas = [new(0), new(1), new(2)];
         private SimulatedDisk _disk = new();
         private NodeFiles _files = null!;
         private long _epoch = 1;
         private bool _refusesOlderReleases;
 
+        public int RecycledTails { get; private set; }
+
         public void Live()
         {
-            var sharesFrom = _random.Next(12);
+            // A process recycles only segments that it has filled itself, which takes longer.
+            var (sharesFrom, stretch) = recycles ? (0, 4) : (_random.Next(12), 1);
             for (var life = 0; life < 12; life++)
             {
-                _disk.PowerFailsAfter = _random.Next(3) == 0 ? _random.Next(30) : _random.Next(250);
-                _disk.FailsSync = _ => syncsFail && _random.Next(25) == 0 ? _random : null;
+                _disk.PowerFailsAfter = _random.Next(3) == 0 ? _random.Next(30) : _random.Next(250 * stretch);
+                _disk.FailsSync = _ => syncsFail && _random.Next(25 * stretch) == 0 ? _random : null;
                 try
                 {
                     Open();
                     _files.Shares = life >= sharesFrom;
+                    if (recycles)
+                        _files.RecycleSegments();
                     while (true)
                         Step(_replicas[_random.Next(_replicas.Length)]);
                 }
@@ -99,6 +116,8 @@ public sealed class PowerFailureTests
         {
             if (!_refusesOlderReleases)
                 Assert.Empty(_disk.List("/data/store", LogSegment.Extension));
+            if (_disk.List("/data/store", LogSegment.Extension) is [.., var last] && _disk[last][7] == '7')
+                RecycledTails++;
             _files = NodeFiles.Open(_disk, "/data", _options);
             _files.BeforeSharing = () => _refusesOlderReleases = true;
             Assert.Null(_files.Damage);
