@@ -13,7 +13,7 @@ public sealed class ReleaseTests : IDisposable
     private readonly TemporaryDirectory _directory = new();
 
     /// <summary>The fixtures with one partition and a list of its keys and versions.</summary>
-    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0"];
+    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0", "0.4.0"];
 
     public void Dispose() => _directory.Dispose();
 
@@ -42,6 +42,19 @@ public sealed class ReleaseTests : IDisposable
                 files.Commit();
             }
         }
+    }
+
+    [Theory]
+    [InlineData("app1")]
+    [InlineData("app2")]
+    public void The_fixture_of_format_7_keeps_keys_that_are_only_in_a_recycled_segment(string node)
+    {
+        ReleaseData.Unpack("0.4.0", _directory.Path);
+        var files = Directory.GetFiles(_directory[$"{node}/store"]).Select(File.ReadAllBytes);
+
+        var holder = Assert.Single(files, bytes => bytes.AsSpan().IndexOf("after/text"u8) >= 0);
+
+        Assert.Equal("FOVRLOG7"u8, holder.AsSpan(0, FileFormat.MagicBytes));
     }
 
     /// <remarks><c>tests/releases/check</c> compares the contents of these partitions through a running formation.</remarks>
