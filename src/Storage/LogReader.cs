@@ -88,7 +88,8 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
             throw new CorruptFileException(directory, 0, $"frame {NextFrame} is missing");
     }
 
-    private string[] Paths()
+    /// <summary>The segments that remain to be read. Obsolete ones, such as spares, precede them.</summary>
+    public string[] Paths()
     {
         var first = LogSegment.PathIn(directory, NextFrame);
         return [.. disk.List(directory, LogSegment.Extension).Where(p => string.CompareOrdinal(p, first) >= 0)];

@@ -64,18 +64,14 @@ internal sealed partial class NodeFiles
         var catalog = OpenCatalog(disk, layout);
         var slots = catalog.Entries.ToDictionary(e => e.Partition, e => new Slot(e));
         CatalogEntry[] shared = [.. catalog.Entries.Where(e => e.Kind == ReplicaKind.Shared)];
+        var log = new LogReader(disk, layout.Store, FileFormat.Shared, catalog.Log, catalog.FirstSegment);
         var progress = options.Loading;
-        progress?.Expect(
-            disk.List(layout.Store, SnapshotFile.Extension)
-                .Concat(disk.List(layout.Store, LogSegment.Extension))
-                .Sum(disk.LengthOf)
-        );
+        progress?.Expect(disk.List(layout.Store, SnapshotFile.Extension).Concat(log.Paths()).Sum(disk.LengthOf));
         var replay = new SharedReplay(
             shared,
             (entry, memory) => ReadBase(disk, layout, entry, memory, progress),
             progress
         );
-        var log = new LogReader(disk, layout.Store, FileFormat.Shared, catalog.Log, catalog.FirstSegment);
         log.Recover(replay.Read);
         if ((log.Segments.LastOrDefault()?.FirstFrame ?? 0) < catalog.LastSegment)
             throw new CorruptFileException(LogSegment.PathIn(layout.Store, catalog.LastSegment), 0, "is missing");

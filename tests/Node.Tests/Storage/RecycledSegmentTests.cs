@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Failover.Core.Memory;
 using static Failover.Node.Tests.Storage.StorageSamples;
 
 namespace Failover.Node.Tests.Storage;
@@ -88,6 +89,25 @@ public sealed class RecycledSegmentTests : IDisposable
 
         Assert.Equal(3, Segments.Length);
         Assert.Equal(Segments[^1..], Recover().Disk.List("/data/store", LogSegment.Extension));
+    }
+
+    /// <remarks>The node's estimate of the memory that it needs is proportional to this total.</remarks>
+    [Fact]
+    public void Spares_are_not_counted_as_data_to_load()
+    {
+        _files.RecycleSegments();
+        for (var i = 0; i < 3; i++)
+            FillSegment();
+        Checkpoint();
+        Assert.Equal(3, Segments.Length);
+        var snapshot = Assert.Single(_disk.List("/data/store", SnapshotFile.Extension));
+        var disk = _disk.AfterPowerFailure(new Random(0));
+        var needed = disk.LengthOf(snapshot) + disk.LengthOf(Segments[^1]);
+        var loading = new LoadProgress(MemoryBudget.OfProcess);
+
+        using var files = NodeFiles.Open(disk, "/data", Options with { Loading = loading });
+
+        Assert.Equal(needed, loading.TotalBytes);
     }
 
     [Fact]
