@@ -59,9 +59,11 @@ public abstract class HandledServers : IAsyncDisposable
 
     public virtual Task BringBack(string node) => Formation.StartNode(node);
 
-    /// <returns>The primary's node and the standby's, once the map says that both servers have all data.</returns>
+    /// <returns>The primary's node and the standby's, once both nodes and both servers have all data.</returns>
     public async Task<(string Primary, string Standby)> BothInSync()
     {
+        // A server can catch up before its restarted node does, and only a node in the in-sync set can take over.
+        await Formation.Until("monitor1", c => c.InSync().Length == 2, "both nodes are in sync", Patience);
         var nodes = await InSync(nodes => nodes.Length == 2);
         return (nodes[0], nodes[1]);
     }
