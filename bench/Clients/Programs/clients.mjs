@@ -55,6 +55,7 @@ for (const mode of modes) {
   write(ioredis[mode]().on('error', ignore), `ioredis,${mode}`);
   const subscriber = ioredis[mode]().on('error', ignore);
   await subscriber.on('message', () => console.log(`ioredis,${mode},message`)).subscribe('news');
+  if (mode === 'Cluster') setInterval(() => subscriber.subscribe('news').catch(ignore), 1000);
 
   const connect = () => nodeRedis[mode]().on('error', ignore).connect();
   write(await (mode === 'Cluster' ? replacedWhenSlow(connect) : connect()), `node-redis,${mode}`);
