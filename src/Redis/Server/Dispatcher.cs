@@ -207,7 +207,19 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
     /// <summary>The task also encodes its reply, which may be large.</summary>
     private Reply? Later(Func<Task<Reply>> task)
     {
-        pipeline.Add(async () => Reply.Encoded(UnitReply.Of(await task(), client.SpeaksResp3).Body));
+        pipeline.Add(async () =>
+        {
+            var (wasSubscribed, spokeResp3) = (client.IsSubscribed, client.SpeaksResp3);
+            var reply = Reply.Encoded(UnitReply.Of(await task(), client.SpeaksResp3).Body);
+            if (client.IsSubscribed)
+                return reply;
+            // RESET and EXEC can end the last subscription.
+            if (wasSubscribed)
+                return client.AfterMessages(reply, spokeResp3);
+            // One that began and ended in a transaction was never visible to the client.
+            client.SkipMessages();
+            return reply;
+        });
         return null;
     }
 

@@ -57,6 +57,7 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
 
     public bool IsEmpty => _slots.Count == 0;
     public bool IsWaiting => _inFlight > 0;
+    public bool IsAtLastRequest => _head == _slots.Count - 1;
 
     /// <summary>A task may change the client's state, so nothing is parsed after it.</summary>
     public bool IsFull =>

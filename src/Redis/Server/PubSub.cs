@@ -123,8 +123,9 @@ internal sealed class PubSub
     }
 
     /// <summary>Executes consecutive <c>SUBSCRIBE</c> requests and their relatives.</summary>
+    /// <param name="isInTransaction">The replies become elements of <c>EXEC</c>'s, so they must not include messages.</param>
     /// <returns>Their replies, once a <c>PUBLISH</c> on any node counts the result.</returns>
-    public async Task<Reply> Subscribe(IEnumerable<byte[][]> requests, RedisClient client)
+    public async Task<Reply> Subscribe(IEnumerable<byte[][]> requests, RedisClient client, bool isInTransaction = false)
     {
         var replies = new List<Reply>();
         foreach (var request in requests)
@@ -138,7 +139,8 @@ internal sealed class PubSub
             foreach (var topic in topics)
             {
                 Change(client, topic, subscribes);
-                replies.Add(Confirm(name, topic.Name, client));
+                var reply = Confirm(name, topic.Name, client);
+                replies.Add(subscribes || isInTransaction ? reply : client.AfterMessages(reply, client.SpeaksResp3));
             }
 
             if (topics is [])

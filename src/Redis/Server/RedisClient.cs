@@ -75,17 +75,46 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
         _messages.Clear();
     }
 
+    /// <summary>Unlike <see cref="DropMessages"/>, it leaves the connection usable.</summary>
+    public void SkipMessages()
+    {
+        while (_messages.TryDequeue(out var next))
+            Interlocked.Add(ref _messageBytes, -next.Size);
+    }
+
     /// <returns>Whether more may be queued.</returns>
     public bool WriteMessages(PackedBuffer output)
     {
-        while (Volatile.Read(ref _messageBytes) > 0 && _messages.TryDequeue(out var next))
+        while (TryWriteMessage(output, SpeaksResp3))
         {
-            Interlocked.Add(ref _messageBytes, -next.Size);
-            next.Message.WriteTo(output, SpeaksResp3);
             if (output.Length > 64 * 1024)
                 return true;
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// Moves the queued messages in front of a reply that ends a subscription. A RESP2 client would take a message
+    /// behind it for the reply to its next command.
+    /// </summary>
+    public Reply AfterMessages(Reply reply, bool isResp3)
+    {
+        if (_messages.IsEmpty)
+            return reply;
+        var messages = new PackedBuffer();
+        // Other subscriptions may keep adding to the queue.
+        for (var left = _messages.Count; left > 0; left--)
+            TryWriteMessage(messages, isResp3);
+        return Reply.Several([Reply.Encoded(new Bytes(messages.Written)), reply]);
+    }
+
+    private bool TryWriteMessage(PackedBuffer output, bool isResp3)
+    {
+        if (Volatile.Read(ref _messageBytes) <= 0 || !_messages.TryDequeue(out var next))
+            return false;
+        Interlocked.Add(ref _messageBytes, -next.Size);
+        next.Message.WriteTo(output, isResp3);
+        return true;
     }
 }

@@ -164,7 +164,8 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         // A blocking command holds back neither earlier replies nor messages, and must notice a disconnect.
         if (_client.IsAwaitingKeys && !_isBlocked)
         {
-            if (_client.WriteMessages(_output))
+            // The earlier replies may begin or end a subscription, so they go first.
+            if (_pipeline.IsAtLastRequest && _client.WriteMessages(_output))
                 Schedule();
             Flush();
         }

@@ -90,7 +90,8 @@ internal sealed class RedisServer
                     "PUBLISH" => Reply.Integer(PubSub.Publish(args[0], args[1])),
                     "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" => await PubSub.Subscribe(
                         [request],
-                        client
+                        client,
+                        isInTransaction: true
                     ),
                     "CLIENT" => await _clients.Run(Words.Wrap(args), client),
                     "CONFIG" => await _admin.Config(Words.Wrap(args)),
