@@ -51,6 +51,7 @@ public sealed class ClusterEntrySpecs
         var writer = Writer.Start(formation, "monitor1");
         await writer.Writes(20);
 
+        await formation.Until("the majority shows the alarm", ShowsSplit);
         await formation.UntilEnded(stray);
         await formation.Kill("app1");
         await formation.Start("app1");
@@ -61,5 +62,12 @@ public sealed class ClusterEntrySpecs
         await writer.Stop();
         await formation.UntilAllInSync();
         await formation.UntilHeldBy(writer.Acknowledged, "app1", "app2");
+        await formation.Until("the alarm has cleared", () => !ShowsSplit());
+
+        bool ShowsSplit() =>
+            formation["monitor1"]
+                .Service.Current.Alarms.Any(alarm =>
+                    alarm.StartsWith("app1: it is in a separate Akka.NET cluster", StringComparison.Ordinal)
+                );
     }
 }

@@ -144,10 +144,11 @@ internal sealed partial class FormationWatch(
         if (shortage is not null && !_isShort)
             LogShortage(shortage);
         _isShort = shortage is not null;
+        var split = host.Actors.Parts.Directory.SplitAlarm;
         host.Actors.Parts.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
-            .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage }.OfType<string>(),
+            .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage, split }.OfType<string>(),
         ];
     }
 

@@ -22,6 +22,13 @@ internal sealed class PeerDirectory(ActorSystem system)
         set => _standing = value;
     }
 
+    /// <summary>Set while this node waits to leave a second Akka.NET cluster. See <see cref="ClusterSplit"/>.</summary>
+    public string? SplitAlarm
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public NodeInfo? Find(NodeId node) => _nodes.GetValueOrDefault(node);
 
     /// <summary>Where a node runs, as the others reach it; null while it has not been met.</summary>

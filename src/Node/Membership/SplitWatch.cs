@@ -10,6 +10,7 @@ namespace Failover.Node.Membership;
 internal sealed class SplitWatch : ReceiveActor, IWithTimers
 {
     private const int GossipIntervalsPerRound = 5;
+    private const string Separated = "in a separate Akka.NET cluster, and restarts once it can be spared";
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -49,8 +50,9 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
         if (_split.HasWithdrawn != hadWithdrawn)
         {
             _setup.Board.HasCluster = !_split.HasWithdrawn;
+            _setup.Directory.SplitAlarm = _split.HasWithdrawn ? $"it is {Separated}" : null;
             if (_split.HasWithdrawn)
-                _log.Warning("this node is in a separate Akka.NET cluster, and restarts once it can be spared");
+                _log.Warning($"this node is {Separated}");
         }
 
         if (_split.MustRestart)
