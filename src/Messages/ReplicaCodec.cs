@@ -6,7 +6,13 @@ namespace Failover.Messages;
 
 internal static class ReplicaCodec
 {
+    private const int MaxSpareBytes = 256 * 1024;
+
+    [ThreadStatic]
+    private static byte[]? _spareRecords;
+
     /// <param name="reads">Whether every member reads entries as they stand in the log.</param>
+    /// <returns>Valid until this thread's next call.</returns>
     public static ReplicaEnvelopePb ToWire(ReplicaEnvelope envelope, bool reads)
     {
         var wire = new ReplicaEnvelopePb
@@ -190,15 +196,20 @@ internal static class ReplicaCodec
 
     private static ByteString Join(ImmutableArray<LogEntry> entries)
     {
-        var records = GC.AllocateUninitializedArray<byte>(entries.Sum(e => e.Record.Length));
+        var size = 0;
+        foreach (var entry in entries)
+            size += entry.Record.Length;
+        var records = _spareRecords?.Length >= size ? _spareRecords : GC.AllocateUninitializedArray<byte>(size);
+        if (size <= MaxSpareBytes)
+            _spareRecords = records;
         var length = 0;
         foreach (var entry in entries)
         {
-            entry.Record.CopyTo(records.AsMemory(length));
+            entry.Record.Span.CopyTo(records.AsSpan(length));
             length += entry.Record.Length;
         }
 
-        return UnsafeByteOperations.UnsafeWrap(records);
+        return UnsafeByteOperations.UnsafeWrap(records.AsMemory(0, length));
     }
 
     private static ReplicaMessage.SnapshotPart Part(Epoch epoch, SnapshotPartPb part) =>

@@ -91,11 +91,11 @@ internal sealed class Batch
     {
         if (Entries.Count == 0 && _wallOffset != Keys.Committed.WallOffset)
             Keys.SetWallOffset(_wallOffset);
-        var entry = Writer.Write(
-            _next,
-            new Command.Effects(Keys.Now, Keys.Effects, result, fingerprint, continues),
-            session
-        );
+        Add(Writer.Write(_next, new Command.Effects(Keys.Now, Keys.Effects, result, fingerprint, continues), session));
+    }
+
+    private void Add(in LogEntry entry)
+    {
         Entries.Add(entry);
         Bytes += entry.Size;
         _next = _next with { Sequence = _next.Sequence + 1 };
@@ -133,10 +133,14 @@ internal sealed class Batch
     private int LogUnit(Command.Execute request, SessionStamp? session, int logged)
     {
         Invariant.Holds(!request.IsReadOnly);
-        CommandResult result =
-            _replies.Length > MaxLoggedReplyBytes
-                ? CommandResult.SessionExpired.Instance
-                : new CommandResult.Reply(new Bytes(_replies.Written[logged..]));
+        var (reply, isKept) = (new Bytes(_replies.Written[logged..]), _replies.Length <= MaxLoggedReplyBytes);
+        if (logged > 0 && isKept && session is not null)
+        {
+            Add(Writer.Write(_next, new Continuation(Keys.Now, Keys.Effects, reply, session.Request)));
+            return _replies.Length;
+        }
+
+        CommandResult result = isKept ? new CommandResult.Reply(reply) : CommandResult.SessionExpired.Instance;
         if (logged == 0)
             Log(result, session, request.Fingerprint);
         else

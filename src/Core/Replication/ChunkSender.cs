@@ -172,9 +172,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
 
     /// <summary>A retry whose result is known logs nothing. Transferring it again would delay other writes until they retry too.</summary>
     private bool IsAnswered(ReplicaInput.Write write) =>
-        context.LogsEffects
-        && write.Session is { } session
-        && context.Data.Sessions.Find(session, fingerprint: 0) is not null;
+        context.LogsEffects && write.Session is { } session && context.Data.Sessions.MayHaveExecuted(session);
 
     private void SendChunk(ChunkedEntry entry, Follower follower, ChunkProgress progress)
     {

@@ -90,6 +90,19 @@ public static class EntryCodec
         return ReadOptional(ref reader) is { } request ? new(time, changes, reply, request) : null;
     }
 
+    /// <summary>Writes the same bytes as for the equivalent <see cref="Command.Effects"/>.</summary>
+    internal static void Write(ref PackedWriter writer, Position position, in Continuation continuation)
+    {
+        writer.Write(Effects);
+        writer.Write(continuation.Time);
+        writer.Write(continuation.Changes);
+        writer.Write(ResultCodec.Reply);
+        writer.Write(continuation.Reply);
+        writer.Write(0L);
+        Write(ref writer, continuation.Request);
+        Write(ref writer, position, session: null);
+    }
+
     /// <summary>Whether it needs format 6.</summary>
     internal static bool IsExecuted(in LogEntry entry) => entry.Record.Span[0] == Effects;
 
@@ -330,60 +343,3 @@ public static class EntryCodec
 
 /// <summary>The fields of a <see cref="Command.Effects"/> that continues a request.</summary>
 internal readonly record struct Continuation(long Time, Bytes Changes, Bytes Reply, long Request);
-
-/// <summary>Encodes entries one behind the other. Many share a piece of memory, which goes when the last of them does.</summary>
-internal sealed class EntryWriter
-{
-    /// <summary>The garbage collector would treat larger ones as if they stayed for ever.</summary>
-    public const int MaxPieceBytes = 32 * 1024;
-
-    private byte[] _piece = [];
-    private int _filled;
-
-    public int PieceBytes { get; set; } = MaxPieceBytes;
-
-    public LogEntry Write(Position position, Command command, SessionStamp? session)
-    {
-        var most = MostOf(command, session);
-        if (most > PieceBytes)
-            return new LogEntry(position, command, session);
-        if (_piece.Length - _filled < most)
-            (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(PieceBytes), 0);
-        var length = Encode(_piece.AsSpan(_filled), position, command, session);
-        _filled += length;
-        return new LogEntry(position, _piece.AsMemory(_filled - length, length));
-    }
-
-    /// <summary>In memory of its own.</summary>
-    public static ReadOnlyMemory<byte> Encode(Position position, Command command, SessionStamp? session)
-    {
-        var record = new byte[MostOf(command, session)];
-        return record.AsMemory(0, Encode(record, position, command, session));
-    }
-
-    /// <summary>An entry without its place, which <see cref="Place"/> writes behind it.</summary>
-    public static (byte[] Record, int Length) Draft(Command command, SessionStamp? session)
-    {
-        var record = new byte[MostOf(command, session)];
-        var writer = new PackedWriter(record);
-        EntryCodec.Write(ref writer, command);
-        return (record, writer.Length);
-    }
-
-    public static ReadOnlyMemory<byte> Place(Memory<byte> to, Position position, SessionStamp? session)
-    {
-        var writer = new PackedWriter(to.Span);
-        EntryCodec.Write(ref writer, position, session);
-        return to[..writer.Length];
-    }
-
-    private static int MostOf(Command command, SessionStamp? session) =>
-        command.Size + EntryCodec.MostBesides + (session?.Client.Length ?? 0);
-
-    private static int Encode(Span<byte> to, Position position, Command command, SessionStamp? session)
-    {
-        var writer = new PackedWriter(to);
-        EntryCodec.Write(ref writer, position, command, session);
-        return writer.Length;
-    }
-}

@@ -9,6 +9,8 @@ namespace Failover.Core.Replication;
 /// <remarks>Two are equal if their bytes are.</remarks>
 public readonly struct LogEntry : IEquatable<LogEntry>
 {
+    internal const int Overhead = 32;
+
     /// <param name="position">Where it stands.</param>
     /// <param name="command">Its command.</param>
     /// <param name="session">Whose request it carries out; null for what a primary does by itself.</param>
@@ -25,7 +27,7 @@ public readonly struct LogEntry : IEquatable<LogEntry>
     public long Sequence => Position.Sequence;
 
     /// <summary>Bytes that it takes in memory, roughly.</summary>
-    public int Size => Record.Length + 32;
+    public int Size => Record.Length + Overhead;
 
     /// <summary>Decoded anew each time.</summary>
     public Command Command => Decode().Command;

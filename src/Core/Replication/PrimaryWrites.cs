@@ -211,7 +211,8 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             CommandResult? known = null;
             if (write.Session is { } session && !Mutant.ForgetSession)
             {
-                known = _data.Sessions.Find(session, write.Command.Fingerprint);
+                if (_data.Sessions.MayHaveExecuted(session))
+                    known = _data.Sessions.Find(session, write.Command.Fingerprint);
                 if (known is null && !_inBatch.Add((session.Client, session.Request)) && !Mutant.DuplicateInBatch)
                 {
                     _duplicates.Enqueue(queue.Dequeue());

@@ -11,8 +11,7 @@ internal sealed class ReplicatedLog
     private const int EpochsKept = 1_000;
 
     private readonly List<EpochStart> _epochs = [];
-    private readonly List<LogEntry> _entries = [];
-    private int _dropped;
+    private readonly EntryIndex _entries = new();
     private long _bytes;
 
     public ReplicatedLog(Position start, ImmutableArray<EpochStart> epochs) => Reset(start, epochs);
@@ -35,7 +34,7 @@ internal sealed class ReplicatedLog
     /// <summary>The position before the first entry held.</summary>
     public Position Start { get; private set; }
 
-    public Position Last => Count == 0 ? Start : _entries[^1].Position;
+    public Position Last => Count == 0 ? Start : _entries.PositionAt(Count - 1);
 
     public long Bytes => _bytes;
 
@@ -45,12 +44,13 @@ internal sealed class ReplicatedLog
     /// <summary>Those that had begun by then.</summary>
     public ImmutableArray<EpochStart> EpochsThrough(long sequence) => [.. _epochs.Where(e => e.First <= sequence)];
 
-    private int Count => _entries.Count - _dropped;
+    private int Count => _entries.Count;
 
     public void Append(LogEntry entry)
     {
-        Invariant.Holds(entry.Sequence == Last.Sequence + 1);
-        Invariant.Holds(entry.Position.Epoch >= Last.Epoch);
+        var last = Last;
+        Invariant.Holds(entry.Sequence == last.Sequence + 1);
+        Invariant.Holds(entry.Position.Epoch >= last.Epoch);
         if (_epochs.Count == 0 || _epochs[^1].Epoch < entry.Position.Epoch)
             _epochs.Add(new EpochStart(entry.Position.Epoch, entry.Sequence));
         _entries.Add(entry);
@@ -93,9 +93,12 @@ internal sealed class ReplicatedLog
         var from = IndexOf(first);
         var to = from;
         var bytes = 0;
-        while (to < _entries.Count && to - from < maxEntries && (to == from || bytes + _entries[to].Size <= maxBytes))
-            bytes += _entries[to++].Size;
-        return to == from ? [] : [.. CollectionsMarshal.AsSpan(_entries)[from..to]];
+        while (to < _entries.Count && to - from < maxEntries && (to == from || bytes + _entries.SizeAt(to) <= maxBytes))
+            bytes += _entries.SizeAt(to++);
+        var slice = to == from ? [] : new LogEntry[to - from];
+        for (var i = 0; i < slice.Length; i++)
+            slice[i] = _entries[from + i];
+        return ImmutableCollectionsMarshal.AsImmutableArray(slice);
     }
 
     /// <summary>Whether one <see cref="Slice"/> can hold the entries after <paramref name="after"/>, up to <paramref name="through"/>.</summary>
@@ -103,7 +106,7 @@ internal sealed class ReplicatedLog
     {
         var bytes = 0L;
         for (var sequence = Math.Max(after, Start.Sequence) + 1; sequence <= through && bytes <= maxBytes; sequence++)
-            bytes += this[sequence].Size;
+            bytes += _entries.SizeAt(IndexOf(sequence));
         return bytes <= maxBytes || through - after <= 1;
     }
 
@@ -113,8 +116,8 @@ internal sealed class ReplicatedLog
         Invariant.Holds(sequence >= Start.Sequence);
         var keep = IndexOf(sequence + 1);
         for (var i = keep; i < _entries.Count; i++)
-            _bytes -= _entries[i].Size;
-        _entries.RemoveRange(keep, _entries.Count - keep);
+            _bytes -= _entries.SizeAt(i);
+        _entries.KeepFirst(keep);
         while (_epochs.Count > 0 && _epochs[^1].First > sequence)
             _epochs.RemoveAt(_epochs.Count - 1);
     }
@@ -126,21 +129,9 @@ internal sealed class ReplicatedLog
             return;
         var keep = IndexOf(sequence + 1);
         Start = this[sequence].Position;
-        for (var i = _dropped; i < keep; i++)
-        {
-            _bytes -= _entries[i].Size;
-            _entries[i] = default; // Never read again; the list itself is compacted below, not on every drop.
-        }
-
-        _dropped = keep;
-        if (_dropped > _entries.Count / 2)
-        {
-            _entries.RemoveRange(0, _dropped);
-            _dropped = 0;
-            if (_entries.Capacity > 64 + (8 * _entries.Count))
-                _entries.Capacity = 2 * _entries.Count;
-        }
-
+        for (var i = 0; i < keep; i++)
+            _bytes -= _entries.SizeAt(i);
+        _entries.RemoveFirst(keep);
         if (_epochs.Count > EpochsKept)
             _epochs.RemoveRange(0, _epochs.Count - EpochsKept);
     }
@@ -152,28 +143,17 @@ internal sealed class ReplicatedLog
         var start = Start.Sequence;
         while (_bytes > maxBytes && Start.Sequence < Math.Min(commit, unneededThrough))
             DropThrough(Math.Clamp((Start.Sequence + commit) / 2, Start.Sequence + 1, unneededThrough));
-        if (Start.Sequence != start)
-            ReleaseMessage(maxBytes);
-    }
 
-    /// <summary>The oldest entries may be the rest of a large message, and would keep all of it alive.</summary>
-    private void ReleaseMessage(long maxBytes)
-    {
-        if (Count == 0 || ArrayOf(_entries[_dropped]) is not { } message || message.Length <= maxBytes)
-            return;
-        for (var i = _dropped; i < _entries.Count && _bytes <= maxBytes && ArrayOf(_entries[i]) == message; i++)
-            _entries[i] = new LogEntry(_entries[i].Position, _entries[i].Record.ToArray());
-
-        static byte[]? ArrayOf(LogEntry entry) =>
-            MemoryMarshal.TryGetArray(entry.Record, out var slice) ? slice.Array : null;
+        // The oldest entries may be the rest of a large message, and would keep all of it alive.
+        if (Start.Sequence != start && _bytes <= maxBytes && _entries.FirstArrayBytes > maxBytes)
+            _entries.TrimFirstArray();
     }
 
     /// <summary>Holds nothing but what a snapshot stands for.</summary>
     public void Reset(Position start, ImmutableArray<EpochStart> epochs)
     {
         Start = start;
-        _entries.Clear();
-        _dropped = 0;
+        _entries.KeepFirst(0);
         _bytes = 0;
         _epochs.Clear();
         _epochs.AddRange(epochs);
@@ -207,5 +187,5 @@ internal sealed class ReplicatedLog
         return null;
     }
 
-    private int IndexOf(long sequence) => (int)(sequence - Start.Sequence - 1) + _dropped;
+    private int IndexOf(long sequence) => (int)(sequence - Start.Sequence - 1);
 }

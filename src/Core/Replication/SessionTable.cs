@@ -141,6 +141,9 @@ internal sealed class SessionTable
             : null;
     }
 
+    /// <summary>Whether <see cref="Find"/> has a result. This needs no fingerprint, which takes a pass over the whole request.</summary>
+    public bool MayHaveExecuted(SessionStamp stamp) => Find(stamp, fingerprint: 0) is not null;
+
     /// <summary>Remembers the answer to a request that the entry at <paramref name="position"/> carried out.</summary>
     public void Record(SessionStamp stamp, uint fingerprint, CommandResult result, Position position)
     {

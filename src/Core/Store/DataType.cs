@@ -31,8 +31,7 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     public string Name => name;
     public KeyEvents Events => events;
 
-    public static DataType Of(byte tag) =>
-        tag < ByTag.Length ? ByTag[tag] : throw new InvalidDataException($"unknown value type ({tag})");
+    public static DataType Of(byte tag) => tag < ByTag.Length ? ByTag[tag] : throw Unknown(tag);
 
     /// <returns>Null for an unknown name. A JSON document has no name of its own.</returns>
     public static DataType? Named(string name) => Array.Find(ByTag, type => type != Json && type.Name == name);
@@ -70,6 +69,8 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
 
         yield return closing;
     }
+
+    private static InvalidDataException Unknown(byte tag) => new($"unknown value type ({tag})");
 
     private sealed class JsonType(byte tag) : DataType(tag, "string", KeyEvents.String)
     {

@@ -58,7 +58,7 @@ internal readonly record struct Effect(
     {
         var kind = (EffectKind)reader.ReadByte();
         if (kind > EffectKind.Event)
-            throw new InvalidDataException($"unknown effect kind ({kind})");
+            throw Unknown(kind);
         var key = HasKey(kind) ? reader.ReadText() : default;
         var type = kind <= EffectKind.Edit ? DataType.Of(reader.ReadByte()).Tag : default;
         var operand = HasOperand(kind) ? reader.ReadText() : default;
@@ -147,6 +147,8 @@ internal readonly record struct Effect(
             EffectKind.Copy => new(Key, before.Value, version, before.Deadline),
             _ => default,
         };
+
+    private static InvalidDataException Unknown(EffectKind kind) => new($"unknown effect kind ({kind})");
 
     private static bool HasKey(EffectKind kind) => kind is <= EffectKind.AddScript or EffectKind.Event;
 

@@ -11,7 +11,10 @@ internal enum ChangeKind
 internal interface IChangeSink
 {
     /// <summary>One entry may change a key several times; only the last state was ever visible.</summary>
-    /// <param name="item">May be kept. After a deletion it has the key and the entry's version, but no value.</param>
+    /// <param name="item">
+    /// Immutable. Copy a small item to keep it for long, because it is a slice of the log's or the map's memory. After a deletion it has
+    /// the key and the entry's version, but no value.
+    /// </param>
     void Changed(ChangeKind kind, in Item item);
 
     /// <summary>A keyspace notification. Both arguments are valid only during the call.</summary>

@@ -17,7 +17,7 @@ internal sealed class ItemHeap
 
     /// <summary>A larger value is a separate object, so that a new deadline does not copy it.</summary>
     public const int MaxInlineBytes = 2048;
-    private const int HeaderBytes = 24;
+    public const int HeaderBytes = 24;
     private const int PageBits = 6;
     private const int PageMask = (1 << PageBits) - 1;
     private const int DescriptorBytes = 40;
@@ -93,6 +93,10 @@ internal sealed class ItemHeap
     }
 
     public long DeadlineAt(ItemAddress at) => HeaderAt(at).Deadline;
+
+    /// <inheritdoc cref="Item.Size"/>
+    public long SizeAt(ItemAddress at) =>
+        Get(at.Segment).Large is null ? HeaderAt(at).Length + Item.IndexBytes : Read(at).Size;
 
     public Item Read(ItemAddress at)
     {

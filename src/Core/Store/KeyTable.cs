@@ -116,14 +116,17 @@ internal sealed partial class KeyTable
     }
 
     /// <returns>The item in the table's own memory.</returns>
-    public Item Set(in Item item)
+    public Item Set(in Item item) => _heap.Read(Store(item));
+
+    /// <summary>Like <see cref="Set"/>, without reading the item back.</summary>
+    public ItemAddress Store(in Item item)
     {
         Compact();
         var key = item.Key.Span;
         var (hash, deadline) = (Bytes.HashOf(key), item.Deadline == 0 ? long.MaxValue : item.Deadline);
         var leaf = OwnLeafOf(hash, deadline, out var shift);
         var slot = new Slot(hash, Coarse(deadline), _heap.Add(item));
-        Account(item, 1);
+        Account(item.Size, item.Deadline, 1);
         if (IndexOf(leaf, hash, key) is >= 0 and var index)
         {
             Free(leaf.Slots[index].At);
@@ -138,7 +141,7 @@ internal sealed partial class KeyTable
             _indexBytes += leaf.Bytes;
         }
 
-        return _heap.Read(slot.At);
+        return slot.At;
     }
 
     /// <summary>Applications often set a deadline right after a write. That record is not stored a second time.</summary>
@@ -155,8 +158,8 @@ internal sealed partial class KeyTable
         var after = before with { Version = version, Deadline = deadline };
         if (!_heap.TrySetDeadline(slot.At, deadline, version))
             return Set(after);
-        Account(before, -1);
-        Account(after, 1);
+        Account(before.Size, before.Deadline, -1);
+        Account(after.Size, deadline, 1);
         leaf.Slots[index] = slot with { CoarseDeadline = Coarse(bound) };
         return after;
     }
@@ -169,7 +172,8 @@ internal sealed partial class KeyTable
         var leaf = OwnLeafOf(hash, long.MaxValue, out var shift);
         if (IndexOf(leaf, hash, key) is not (>= 0 and var index))
             return default;
-        var removed = Free(leaf.Slots[index].At);
+        var removed = _heap.Read(leaf.Slots[index].At);
+        Free(leaf.Slots[index].At);
         _indexBytes -= leaf.Bytes;
         leaf.RemoveAt(index);
         _indexBytes += leaf.Bytes;
@@ -206,26 +210,28 @@ internal sealed partial class KeyTable
         _indexBytes += parent.Bytes;
     }
 
-    private Item Free(ItemAddress at)
+    private void Free(ItemAddress at)
     {
-        var item = _heap.Read(at);
-        Account(item, -1);
+        Account(_heap.SizeAt(at), _heap.DeadlineAt(at), -1);
         _heap.Free(at);
-        return item;
     }
 
-    private void Account(in Item item, int sign)
+    private void Account(long size, long deadline, int sign)
     {
         Count += sign;
-        ItemBytes += sign * item.Size;
-        Expiring += item.Deadline == 0 ? 0 : sign;
+        ItemBytes += sign * size;
+        Expiring += deadline == 0 ? 0 : sign;
     }
 
     /// <summary>Moves the live items of at most one segment.</summary>
     public void Compact()
     {
-        if (_heap.NextToCompact() is not { } records)
-            return;
+        if (_heap.NextToCompact() is { } records)
+            Move(records);
+    }
+
+    private void Move(List<ItemAddress> records)
+    {
         var moved = 0;
         for (var i = 0; i < records.Count; i++)
         {

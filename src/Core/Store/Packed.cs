@@ -20,10 +20,11 @@ internal ref struct PackedWriter(Span<byte> to)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(long number)
     {
-        var rest = (ulong)number;
+        var (rest, at) = ((ulong)number, Length);
         for (; rest > 0x7F; rest >>= 7)
-            Write((byte)(rest | 0x80));
-        Write((byte)rest);
+            _to[at++] = (byte)(rest | 0x80);
+        _to[at] = (byte)rest;
+        Length = at + 1;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -68,12 +69,16 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
     private long ReadLongNumber(byte first)
     {
         var number = first & 0x7FUL;
-        for (var shift = 7; shift < 70; shift += 7)
+        var rest = _span[At..];
+        for (var i = 0; i < 9; i++)
         {
-            var next = ReadByte();
-            number |= (ulong)(next & 0x7F) << shift;
-            if (next <= 0x7F)
-                return (long)number;
+            if (i >= rest.Length)
+                ThrowTruncated();
+            number |= (ulong)(rest[i] & 0x7F) << (7 * (i + 1));
+            if (rest[i] > 0x7F)
+                continue;
+            At += i + 1;
+            return (long)number;
         }
 
         throw new InvalidDataException("number exceeds 64 bits");

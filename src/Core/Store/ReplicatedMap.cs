@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
@@ -94,34 +95,53 @@ public sealed class ReplicatedMap
         _keys.Open(_entries, _entries.Time);
         _keys.Version = sequence;
         var result = MapCommands.Execute(command, _keys);
-        Apply(_keys.Effects, sequence);
+        for (var reader = new PackedReader(_keys.Effects.Memory); !reader.IsAtEnd; )
+        {
+            var effect = Effect.Read(ref reader);
+            Apply(effect, sequence);
+            if (effect.Kind is EffectKind.Set or EffectKind.Delete)
+                _expirations?.Set(effect.Key, new TimeSpan(effect.Number), Now);
+        }
+
         return result;
     }
 
+    /// <param name="effects">Must never change, because the sink may keep slices of them.</param>
     internal void ApplyExecuted(long time, Bytes effects, long version)
     {
         Invariant.Holds(time >= _entries.Time);
         (_entries.Time, _expirations) = (time, null);
-        Apply(effects, version);
-    }
-
-    private void Apply(Bytes effects, long version)
-    {
         for (var reader = new PackedReader(effects.Memory); !reader.IsAtEnd; )
         {
             var effect = Effect.Read(ref reader);
-            var item = effect.ApplyTo(_entries, version);
-            if (effect.Kind is EffectKind.Set or EffectKind.Delete)
-                _expirations?.Set(effect.Key, new TimeSpan(effect.Number), Now);
-            if (effect.ChangesKey)
-                Changes?.Changed(
-                    item.Exists ? ChangeKind.Written
-                        : effect.Kind == EffectKind.Expire ? ChangeKind.Expired
-                        : ChangeKind.Deleted,
-                    item
-                );
-            else if (effect.Kind == EffectKind.Event)
-                Changes?.Notified(effect.Key, effect.Operand);
+            if (effect.Kind == EffectKind.Set && effect.Operand.Length <= ItemHeap.MaxInlineBytes)
+                SetSmall(effect, version);
+            else
+                Apply(effect, version);
         }
+    }
+
+    /// <summary>The most common effect. Reporting the log's copy of the item saves reading it back from the map.</summary>
+    private void SetSmall(in Effect set, long version)
+    {
+        var item = new Item(set.Key, new Value(DataType.Of(set.Type), set.Operand), version, set.Number);
+        _entries.Store(item);
+        Changes?.Changed(ChangeKind.Written, item);
+    }
+
+    /// <remarks>If it were inlined, the caller would clear its large stack frame for every entry.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Apply(in Effect effect, long version)
+    {
+        var item = effect.ApplyTo(_entries, version);
+        if (effect.ChangesKey)
+            Changes?.Changed(
+                item.Exists ? ChangeKind.Written
+                    : effect.Kind == EffectKind.Expire ? ChangeKind.Expired
+                    : ChangeKind.Deleted,
+                item
+            );
+        else if (effect.Kind == EffectKind.Event)
+            Changes?.Notified(effect.Key, effect.Operand);
     }
 }

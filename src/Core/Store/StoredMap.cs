@@ -127,12 +127,17 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         Set(new Item(key, JsonValues.Parse(value.Json), value.Version, DeadlineAfter(Time, value.Ttl)));
 
     /// <inheritdoc cref="KeyTable.Set"/>
-    internal Item Set(in Item item)
+    internal Item Set(in Item item) => TableFor(item.Key).Set(item);
+
+    /// <inheritdoc cref="KeyTable.Store"/>
+    internal void Store(in Item item) => TableFor(item.Key).Store(item);
+
+    private KeyTable TableFor(Bytes key)
     {
-        var database = KeyList.DatabaseOf(item.Key.Span);
+        var database = KeyList.DatabaseOf(key.Span);
         if (database >= _databases.Length)
             Array.Resize(ref _databases, database + 1);
-        return (_databases[database] ??= new KeyTable()).Set(item);
+        return _databases[database] ??= new KeyTable();
     }
 
     /// <inheritdoc cref="KeyTable.SetDeadline"/>

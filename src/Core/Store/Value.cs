@@ -24,7 +24,7 @@ internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Co
 internal readonly record struct Item(Bytes Key, Value Value, long Version, long Deadline)
 {
     /// <summary>The record header and an index slot at average load.</summary>
-    private const int Overhead = 24 + IndexBytes;
+    private const int Overhead = ItemHeap.HeaderBytes + IndexBytes;
 
     /// <summary>The objects around a value that is not stored inline.</summary>
     private const int LargeOverhead = 96;

@@ -18,12 +18,14 @@ public sealed class ReplicatedLogProperties
     private static bool Behaves((byte What, byte How)[] steps)
     {
         var log = new ReplicatedLog(Position.Zero, []);
+        // The log indexes entries by the array that they share.
+        var writer = new EntryWriter { PieceBytes = 160 };
         List<LogEntry> model = [];
         var start = 0;
         var epoch = 1L;
         foreach (var (what, how) in steps)
         {
-            switch (what % 6)
+            switch (what % 8)
             {
                 case 0 when model.Count > start:
                     start += how % (model.Count - start + 1);
@@ -33,12 +35,18 @@ public sealed class ReplicatedLogProperties
                     var keep = start + (how % (model.Count - start + 1));
                     model.RemoveRange(keep, model.Count - keep);
                     log.TruncateAfter(keep);
-                    // Whoever cuts a tail writes on in a later epoch: an epoch has one writer.
+                    // Only a later epoch can overwrite a tail, because an epoch has one writer.
                     epoch++;
+                    break;
+                case 2:
+                    log.Shrink(maxBytes: how, commit: model.Count);
+                    start = (int)log.Start.Sequence;
+                    if (log.Bytes > how)
+                        return false;
                     break;
                 default:
                     epoch += what % 2;
-                    model.Add(new LogEntry(Pos(epoch, model.Count + 1), new Command.Put($"{how}", "")));
+                    model.Add(writer.Write(Pos(epoch, model.Count + 1), new Command.Put($"{how}", ""), session: null));
                     log.Append(model[^1]);
                     break;
             }

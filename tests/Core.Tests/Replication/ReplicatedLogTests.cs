@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Replication;
@@ -141,6 +142,29 @@ public sealed class ReplicatedLogTests
     {
         Assert.Equal(Position.Zero, LogOf(2, 2).SharedWith([Starts(1, 1)], Pos(1, 5)));
         Assert.Equal(Position.Zero, LogOf(2, 2).SharedWith([], Position.Zero));
+    }
+
+    [Fact]
+    public void The_rest_of_a_large_message_does_not_keep_all_of_it_in_memory()
+    {
+        var writer = new EntryWriter();
+        var entries = Enumerable
+            .Range(1, 200)
+            .Select(i => writer.Write(Pos(1, i), new Command.Put($"key {i}", "value"), session: null))
+            .Append(Entry(1, 201))
+            .ToList();
+        var log = new ReplicatedLog(Position.Zero, []);
+        entries.ForEach(log.Append);
+
+        log.Shrink(maxBytes: 1000, commit: 201);
+
+        var kept = log.Slice(log.Start.Sequence + 1, int.MaxValue, int.MaxValue);
+        Assert.InRange(kept.Length, 2, 30);
+        Assert.Equal(entries.TakeLast(kept.Length), kept);
+        Assert.All(
+            kept,
+            entry => Assert.True(MemoryMarshal.TryGetArray(entry.Record, out var slice) && slice.Array!.Length <= 1000)
+        );
     }
 
     internal static ReplicatedLog LogOf(params long[] epochs)

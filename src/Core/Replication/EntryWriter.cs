@@ -1,0 +1,79 @@
+using Failover.Core.Store;
+
+namespace Failover.Core.Replication;
+
+/// <summary>Encodes consecutive entries into shared arrays, each of which lives as long as its last entry.</summary>
+internal sealed class EntryWriter
+{
+    /// <summary>Well below the threshold of the large object heap.</summary>
+    public const int MaxPieceBytes = 32 * 1024;
+
+    private byte[] _piece = [];
+    private int _filled;
+
+    public int PieceBytes { get; set; } = MaxPieceBytes;
+
+    public LogEntry Write(Position position, Command command, SessionStamp? session)
+    {
+        var space = Reserve(MostOf(command, session));
+        return Complete(position, space, Encode(space, position, command, session));
+    }
+
+    /// <summary>Most entries of a pipeline are of this kind, which needs no objects for its command and result.</summary>
+    public LogEntry Write(Position position, in Continuation continuation)
+    {
+        var space = Reserve(continuation.Changes.Length + continuation.Reply.Length + EntryCodec.MostBesides);
+        var writer = new PackedWriter(space);
+        EntryCodec.Write(ref writer, position, continuation);
+        return Complete(position, space, writer.Length);
+    }
+
+    /// <summary>In memory of its own.</summary>
+    public static ReadOnlyMemory<byte> Encode(Position position, Command command, SessionStamp? session)
+    {
+        var record = new byte[MostOf(command, session)];
+        return record.AsMemory(0, Encode(record, position, command, session));
+    }
+
+    /// <summary>An entry without its position and session, which <see cref="Place"/> appends.</summary>
+    public static (byte[] Record, int Length) Draft(Command command, SessionStamp? session)
+    {
+        var record = new byte[MostOf(command, session)];
+        var writer = new PackedWriter(record);
+        EntryCodec.Write(ref writer, command);
+        return (record, writer.Length);
+    }
+
+    public static ReadOnlyMemory<byte> Place(Memory<byte> to, Position position, SessionStamp? session)
+    {
+        var writer = new PackedWriter(to.Span);
+        EntryCodec.Write(ref writer, position, session);
+        return to[..writer.Length];
+    }
+
+    private ArraySegment<byte> Reserve(int bytes)
+    {
+        if (bytes > PieceBytes)
+            return new byte[bytes];
+        if (_piece.Length - _filled < bytes)
+            (_piece, _filled) = (GC.AllocateUninitializedArray<byte>(PieceBytes), 0);
+        return new(_piece, _filled, bytes);
+    }
+
+    private LogEntry Complete(Position position, ArraySegment<byte> space, int length)
+    {
+        if (space.Array == _piece)
+            _filled += length;
+        return new LogEntry(position, new(space.Array, space.Offset, length));
+    }
+
+    private static int MostOf(Command command, SessionStamp? session) =>
+        command.Size + EntryCodec.MostBesides + (session?.Client.Length ?? 0);
+
+    private static int Encode(Span<byte> to, Position position, Command command, SessionStamp? session)
+    {
+        var writer = new PackedWriter(to);
+        EntryCodec.Write(ref writer, position, command, session);
+        return writer.Length;
+    }
+}
