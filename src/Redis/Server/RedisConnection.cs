@@ -11,6 +11,7 @@ namespace Failover.Redis.Server;
 internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
 {
     private const int MaxReadAhead = 128 * 1024;
+    private const int MaxDeferredBytes = 2048;
 
     /// <summary>An array's header, and its place in the queue.</summary>
     private const int ChunkOverhead = 32;
@@ -184,6 +185,13 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         {
             Reply.Error(error).WriteTo(_output, isResp3: false);
             _farewell = null;
+        }
+
+        // The next round sends a short reply, after the other ready clients' requests. A burst of sends costs less CPU time.
+        if (_output.Length is > 0 and <= MaxDeferredBytes)
+        {
+            Schedule();
+            return;
         }
 
         Flush();
