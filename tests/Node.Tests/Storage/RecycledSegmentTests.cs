@@ -61,6 +61,22 @@ public sealed class RecycledSegmentTests : IDisposable
     }
 
     [Fact]
+    public void A_recycled_segment_without_a_frame_is_not_reported_as_a_torn_write()
+    {
+        StartRecycledSegment();
+        Checkpoint();
+        var crashed = _disk;
+        _disk.Before = (operation, _) =>
+            crashed = operation == "pwrite" ? _disk.AfterPowerFailure(new Random(0)) : crashed;
+
+        Append(SegmentBytes - 200);
+
+        Assert.Equal((byte)'7', crashed[Segments[^1]][7]);
+        using var files = NodeFiles.Open(crashed, "/data", Options);
+        Assert.Equal((null, null, At(1, _last - 1)), (files.Damage, files.TailCut, files.Load(Partition)().Tail));
+    }
+
+    [Fact]
     public void A_power_failure_at_any_step_of_recycling_loses_nothing()
     {
         StartRecycledSegment();
