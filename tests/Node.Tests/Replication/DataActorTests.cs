@@ -9,6 +9,7 @@ using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Configuration;
+using Failover.Node.Feed;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
@@ -20,6 +21,7 @@ namespace Failover.Node.Tests.Replication;
 public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
 {
     private const string SupervisorOfANode = "akka.actor.guardian-supervisor-strategy";
+    private const int EarlyWrites = 8;
     private static readonly PartitionId P0 = new(0);
     private static readonly NodeId App2 = new("app2");
     private static readonly ReplicaId Self = new(new NodeId("app1"), new DataId(new Guid(1, 0, 0, new byte[8])));
@@ -31,6 +33,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
     private readonly TestProbe _peer;
     private readonly StatusBoard _board = new(1);
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
+    private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly IActorRef _data;
     private readonly StrongBox<Recovered?> _content;
 
@@ -71,6 +74,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
         )
         {
             Limits = new(1024, 1 << 20, 8 << 20, _memory) { ScriptTime = TimeSpan.FromSeconds(1) },
+            Feed = _feed,
         };
         var nothing = new Recovered(Self.Data, Snapshot.Empty, [], [], null);
         var content = _content = new(nothing);
@@ -216,32 +220,29 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
     [InlineData(true)]
     public void A_stale_read_at_the_primary_sees_a_batch_that_was_answered_early(bool readsAll)
     {
-        const int Writes = 8;
-        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
-        Leads(Peer);
-        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2) { Executes = true });
-        HoldsLease();
-        Acknowledges(NextBatchEnd());
-        // The first batch is never answered early.
-        _data.Tell(Put(0));
-        Acknowledges(NextBatchEnd());
-        ExpectMsg<Answer>();
-        TellTogether([.. Enumerable.Range(1, Writes).Select(Put)]);
-
-        TellTogether(
-            new ReplicaEnvelope(P0, App2, new ReplicaMessage.Ack(new Epoch(1), Peer, NextBatchEnd())),
-            readsAll ? new Request.CopyMap(Writes + 1, P0) : new Request.Peek(Writes + 1, P0, "k")
+        AnswersEarly(() =>
+            _data.Tell(readsAll ? new Request.CopyMap(EarlyWrites + 1, P0) : new Request.Peek(EarlyWrites + 1, P0, "k"))
         );
 
-        Assert.All(ReceiveN(Writes), answer => Assert.IsType<RequestOutcome.Written>(((Answer)answer).Outcome));
         var read = ExpectMsg<Answer>().Outcome;
         var value = readsAll
             ? Assert.Single(Assert.IsType<RequestOutcome.ReadMany>(read).Entries).Value
             : Assert.IsType<RequestOutcome.ReadOne>(read).Value;
-        Assert.Equal($"{Writes}", value?.Json);
+        Assert.Equal($"{EarlyWrites}", value?.Json);
+    }
 
-        static Request.Write Put(int id) => new(id, P0, new Command.Put("k", $"{id}"), null);
-        long NextBatchEnd() => ExpectEntries() is [.., var last] ? last.Sequence : NextBatchEnd();
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_watch_at_the_primary_starts_after_a_batch_that_was_answered_early(bool listsAll)
+    {
+        var listing = Task.FromResult<PartitionListing?>(null);
+
+        var end = AnswersEarly(() => listing = _feed.History.List(P0.Value, listsAll ? default(Bytes?) : "k"));
+
+        var listed = Assert.IsType<PartitionListing>(await listing);
+        Assert.Equal(end, listed.At.Sequence);
+        Assert.Equal(listed.At.Version, Assert.Single(listed.Items).Version);
     }
 
     [Fact]
@@ -308,13 +309,46 @@ public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
             _data.Tell(ReplicaInput.LeaseRenewed.Instance);
     }
 
+    /// <summary>Commits a batch of writes to the key <c>k</c> that is large enough to be answered before it is applied.</summary>
+    /// <param name="meanwhile">Sends a message that arrives between the two.</param>
+    /// <returns>The batch's last sequence number.</returns>
+    private long AnswersEarly(Action meanwhile)
+    {
+        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
+        Leads(Peer);
+        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2) { Executes = true });
+        HoldsLease();
+        Acknowledges(NextBatchEnd());
+        // The first batch is never answered early.
+        Put(0);
+        Acknowledges(NextBatchEnd());
+        ExpectMsg<Answer>();
+        Together(() =>
+        {
+            for (var id = 1; id <= EarlyWrites; id++)
+                Put(id);
+        });
+
+        var end = NextBatchEnd();
+        Together(() =>
+        {
+            Acknowledges(end);
+            meanwhile();
+        });
+
+        Assert.All(ReceiveN(EarlyWrites), answer => Assert.IsType<RequestOutcome.Written>(((Answer)answer).Outcome));
+        return end;
+
+        void Put(int id) => _data.Tell(new Request.Write(id, P0, new Command.Put("k", $"{id}"), null));
+        long NextBatchEnd() => ExpectEntries() is [.., var last] ? last.Sequence : NextBatchEnd();
+    }
+
     /// <summary>The messages precede whatever the actor sends to itself while it handles them.</summary>
-    private void TellTogether(params object[] messages)
+    private void Together(Action send)
     {
         var actor = (IInternalActorRef)_data;
         actor.Suspend();
-        foreach (var message in messages)
-            actor.Tell(message);
+        send();
         actor.Resume();
     }
 
