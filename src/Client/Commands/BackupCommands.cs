@@ -33,11 +33,16 @@ internal static class BackupCommands
                 {
                     var file = parsed.GetRequiredValue(to);
                     if (file == Stream)
+                    {
                         await MapExport.WriteAsync(api, surroundings.Out, cancel);
-                    else
-                        surroundings.Out.WriteLine(
-                            $"exported {Keys(await ExportAsync(api, Path.Combine(surroundings.WorkingDirectory, file), cancel))} to {file}"
-                        );
+                        return;
+                    }
+
+                    var count = await BackupFile.SaveAsync(
+                        Path.Combine(surroundings.WorkingDirectory, file),
+                        writer => MapExport.WriteAsync(api, writer, cancel)
+                    );
+                    surroundings.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },
                 to
             ),
@@ -93,29 +98,6 @@ internal static class BackupCommands
                 ignoreUnknown
             ),
         ];
-    }
-
-    /// <summary>The file gets its name when it is whole: what is cut off never passes for a backup.</summary>
-    private static async Task<long> ExportAsync(FormationApi api, string file, CancellationToken cancel)
-    {
-        var unfinished = file + ".tmp";
-        long count;
-        try
-        {
-            await using var stream = File.Create(unfinished);
-            await using var writer = new StreamWriter(stream);
-            count = await MapExport.WriteAsync(api, writer, cancel);
-            await writer.FlushAsync(cancel);
-            stream.Flush(flushToDisk: true);
-        }
-        catch
-        {
-            File.Delete(unfinished);
-            throw;
-        }
-
-        File.Move(unfinished, file, overwrite: true);
-        return count;
     }
 
     /// <summary>A file of this process's own, gone with it.</summary>

@@ -61,6 +61,17 @@ internal sealed partial class LocalDisk : IDisk
         Check("fsync", SyncAll, directory, path);
     }
 
+    /// <inheritdoc cref="IDiskFile.Sync"/>
+    public static void Sync(SafeFileHandle file, string path)
+    {
+        if (OperatingSystem.IsLinux())
+            Check("fdatasync", SyncData, file, path);
+        else
+#pragma warning disable RS0030 // Banned because it hides errors on Linux.
+            RandomAccess.FlushToDisk(file);
+#pragma warning restore RS0030
+    }
+
     /// <summary>Never repeats a sync that failed: the kernel has dropped the pages, and the next call would claim success.</summary>
     private static void Check(string operation, Func<SafeFileHandle, int> sync, SafeFileHandle file, string path)
     {
@@ -88,15 +99,7 @@ internal sealed partial class LocalDisk : IDisk
 
         public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
 
-        public void Sync()
-        {
-            if (OperatingSystem.IsLinux())
-                Check("fdatasync", SyncData, _handle, path);
-            else
-#pragma warning disable RS0030 // Banned because it hides errors on Linux.
-                RandomAccess.FlushToDisk(_handle);
-#pragma warning restore RS0030
-        }
+        public void Sync() => LocalDisk.Sync(_handle, path);
 
         public void Dispose() => file.Dispose();
     }

@@ -1,0 +1,76 @@
+using System.Runtime.InteropServices;
+using Failover.Storage.Disk;
+
+namespace Failover.Client.Api;
+
+/// <summary>Saves a backup, so that a failure or a power loss leaves the previous file or the whole new one.</summary>
+internal static partial class BackupFile
+{
+    private const int AccessDenied = 13; // EACCES
+    private const int Invalid = 22; // EINVAL
+    private const int NotSupported = 95; // EOPNOTSUPP
+
+    /// <summary>Follows a symbolic link, and keeps the permissions of the file that it replaces.</summary>
+    /// <returns>The result of <paramref name="write"/>.</returns>
+    /// <exception cref="CommandException">The path cannot hold a backup; <paramref name="write"/> has not run.</exception>
+    public static async Task<long> SaveAsync(string path, Func<TextWriter, Task<long>> write)
+    {
+        path = Path.GetFullPath(path);
+        var previous = FileStatus.Of(path);
+        if (previous is { IsRegular: false })
+            throw new CommandException($"{path} is not a regular file; name a file, or omit it to use standard output");
+        var file = FollowLinks(path);
+
+        // Unique, because scheduled exports can overlap.
+        var unfinished = $"{file}.{Random.Shared.Next():x8}{DiskExtensions.Unfinished}";
+        var stream = previous is null
+            ? new FileStream(unfinished, FileMode.CreateNew)
+            : PrivateFiles.Open(unfinished, FileMode.CreateNew, FileShare.None);
+        long count;
+        try
+        {
+            await using (var writer = new StreamWriter(stream, bufferSize: 1 << 16))
+            {
+                count = await write(writer);
+                await writer.FlushAsync();
+                previous?.CopyAccessTo(stream.SafeFileHandle);
+                Sync(() => LocalDisk.Sync(stream.SafeFileHandle, file), Invalid, NotSupported);
+            }
+
+            File.Move(unfinished, file, overwrite: true);
+        }
+        catch
+        {
+            File.Delete(unfinished);
+            throw;
+        }
+
+        // A directory that the user may write but not read cannot be opened for a sync.
+        Sync(() => LocalDisk.Instance.SyncDirectory(Path.GetDirectoryName(file)!), Invalid, NotSupported, AccessDenied);
+        return count;
+    }
+
+    /// <summary>.NET's own resolution removes <c>..</c> textually, which leads to another file in a linked directory.</summary>
+    private static string FollowLinks(string path)
+    {
+        var named = Path.GetDirectoryName(path)!;
+        var directory = OperatingSystem.IsWindows() ? named : RealPath(named, 0);
+        if (!Directory.Exists(directory))
+            throw new CommandException($"the directory {named} does not exist");
+        var file = Path.Join(directory, Path.GetFileName(path));
+        return new FileInfo(file).LinkTarget is { } target ? FollowLinks(Path.Combine(directory, target)) : file;
+    }
+
+    /// <param name="unavailable">Errors that mean a sync is not offered, as on some network file systems.</param>
+    private static void Sync(Action sync, params int[] unavailable)
+    {
+        try
+        {
+            sync();
+        }
+        catch (StorageException refused) when (unavailable.Contains(refused.HResult)) { }
+    }
+
+    [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial string? RealPath(string path, nint buffer);
+}
