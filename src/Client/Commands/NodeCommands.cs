@@ -144,11 +144,13 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         CancellationToken cancel
     )
     {
+        using var ports = new PortReservations();
         var node = await local.AddAsync(
             name,
             parsed.GetValue(_monitor),
             parsed.GetValue(_zone),
             like,
+            ports,
             NodeProgram.BesideThisOne,
             cancel
         );

@@ -120,7 +120,8 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
     {
         var start = Stopwatch.GetTimestamp();
         var isNew = fresh || local.TryRead() is null;
-        var formation = await local.StartAllAsync(request, fresh, NodeProgram.BesideThisOne, cancel);
+        using var ports = new PortReservations();
+        var formation = await local.StartAllAsync(request, fresh, ports, NodeProgram.BesideThisOne, cancel);
         var isDetached = false;
         try
         {
@@ -133,6 +134,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
                 clusters = await ReadyAsync();
             if (formation.Garnet is not null)
                 await Garnet.ReadyAsync(api, formation, clusters[0].Partitions[0].Epoch, cancel);
+            ports.Release();
             surroundings.Out.WriteLine($"ready after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s");
             foreach (var cluster in clusters)
                 surroundings.Console.Write(StatusView.Of(cluster, surroundings.Console.Profile.Width));

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Failover.Client.Local;
 
@@ -31,7 +29,7 @@ internal static class FormationPlan
     private const int FirstGarnetPort = 7001;
 
     /// <param name="former">The formation that was started in the same directory before, if any: its data expects the same nodes.</param>
-    public static FormationDocument Make(UpRequest request, FormationDocument? former)
+    public static FormationDocument Make(UpRequest request, FormationDocument? former, PortReservations ports)
     {
         var monitors = Choose("--monitors", request.Monitors, former?.Sites.First().Count(node => node.IsMonitor), 1);
         var apps = Choose(
@@ -78,10 +76,10 @@ internal static class FormationPlan
             var (name, site) = node;
             var kept = former?.Nodes.FirstOrDefault(each => each.Name == name);
             var isMonitor = kept?.IsMonitor ?? index % (monitors + apps) < monitors;
-            if (http.Length > 0 && !IsFree(http[index]))
+            if (http.Length > 0 && !ports.TryReserve(http[index]))
                 throw InUse(http[index], "HTTP");
-            var port = http.Length > 0 ? http[index] : Keep(kept?.Endpoint.Port) ?? FreePort(taken);
-            var remote = Keep(kept?.RemotePort) ?? FreePort(taken);
+            var port = http.Length > 0 ? http[index] : Keep(kept?.Endpoint.Port) ?? FreePort(taken, ports);
+            var remote = Keep(kept?.RemotePort) ?? FreePort(taken, ports);
             return new LocalNode(
                 name,
                 kept?.Roles ?? RolesOf(isMonitor, areEqual: monitors == 0),
@@ -101,10 +99,10 @@ internal static class FormationPlan
             string AddressFor(string what, string? known, int usual)
             {
                 var before = known is null ? (int?)null : PortOf(known);
-                if (http.Length > 0 && before is { } lost && !IsFree(lost))
+                if (http.Length > 0 && before is { } lost && !ports.TryReserve(lost))
                     throw InUse(lost, what);
-                var isUsual = before is null && http.Length > 0 && IsFree(usual) && taken.Add(usual);
-                return $"127.0.0.1:{(isUsual ? usual : Keep(before) ?? FreePort(taken))}";
+                var isUsual = before is null && http.Length > 0 && ports.TryReserve(usual) && taken.Add(usual);
+                return $"127.0.0.1:{(isUsual ? usual : Keep(before) ?? FreePort(taken, ports))}";
             }
 
             CommandException InUse(int port, string what) =>
@@ -113,7 +111,7 @@ internal static class FormationPlan
                 );
         }
 
-        int? Keep(int? port) => port is { } known && !http.Contains(known) && IsFree(known) ? known : null;
+        int? Keep(int? port) => port is { } known && !http.Contains(known) && ports.TryReserve(known) ? known : null;
     }
 
     /// <summary>A node to add to a running formation. Its ports follow those of the last node where they are free.</summary>
@@ -123,7 +121,8 @@ internal static class FormationPlan
         string name,
         bool isMonitor,
         string? zone,
-        LocalNode member
+        LocalNode member,
+        PortReservations ports
     )
     {
         HashSet<int> taken = [.. formation.Nodes.SelectMany(PortsOf)];
@@ -133,29 +132,14 @@ internal static class FormationPlan
             RolesOf(isMonitor, areEqual: formation.Nodes.Any(node => node.Roles.Count > 1)),
             $"{last.Endpoint.Scheme}://127.0.0.1:{After(last.Endpoint.Port)}",
             Pid: null,
-            FreePort(taken),
+            FreePort(taken, ports),
             last.Redis is null ? null : $"127.0.0.1:{After(PortOf(last.Redis))}",
             member.Site,
             Zone: zone,
             Joined: $"127.0.0.1:{member.RemotePort}"
         );
 
-        int After(int port) => IsFree(port + 1) && taken.Add(port + 1) ? port + 1 : FreePort(taken);
-    }
-
-    public static bool IsFree(int port)
-    {
-        // The listening socket itself decides; asking by connecting would miss a bound socket that does not listen yet.
-        using var listener = new TcpListener(IPAddress.Loopback, port);
-        try
-        {
-            listener.Start();
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
+        int After(int port) => ports.TryReserve(port + 1) && taken.Add(port + 1) ? port + 1 : FreePort(taken, ports);
     }
 
     private static string[] RolesOf(bool isMonitor, bool areEqual) =>
@@ -186,12 +170,12 @@ internal static class FormationPlan
 
     // Below the range from which kernels serve outgoing connections: a port from there may be taken by any client
     // connection while its node is down, and the node could not come back to it.
-    private static int FreePort(HashSet<int> taken)
+    private static int FreePort(HashSet<int> taken, PortReservations ports)
     {
         while (true)
         {
             var port = Random.Shared.Next(10_240, 32_768);
-            if (IsFree(port) && taken.Add(port))
+            if (ports.TryReserve(port) && taken.Add(port))
                 return port;
         }
     }

@@ -68,6 +68,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     public async Task<FormationDocument> StartAllAsync(
         UpRequest request,
         bool fresh,
+        PortReservations ports,
         NodeProgram program,
         CancellationToken cancel
     )
@@ -79,7 +80,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             throw new CommandException(
                 $"a formation is already running in {directory}; stop it with `failover down`, or use another --dir"
             );
-        var formation = FormationPlan.Make(request, fresh ? null : former);
+        var formation = FormationPlan.Make(request, fresh ? null : former, ports);
         if (fresh)
             Discard([.. formation.Nodes, .. former?.Nodes ?? []]);
         if (formation.Nodes[0].Site is not null)
@@ -111,6 +112,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         bool isMonitor,
         string? zone,
         string? like,
+        PortReservations ports,
         NodeProgram program,
         CancellationToken cancel
     )
@@ -140,7 +142,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
                 name,
                 isMonitor || model?.IsMonitor == true,
                 zone ?? model?.Zone,
-                member
+                member,
+                ports
             );
             SetAside(node);
             formation = formation with { Nodes = [.. formation.Nodes, node] };

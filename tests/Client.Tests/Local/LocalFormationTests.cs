@@ -19,6 +19,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         """;
 
     private readonly TemporaryDirectory _directory = new();
+    private readonly PortReservations _ports = new();
     private readonly LocalFormation _local;
 
     public LocalFormationTests() => _local = new(Path.Combine(_directory.Path, LocalFormation.DefaultDirectory));
@@ -32,7 +33,11 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
             await _local.EndAllAsync(new CancellationToken(canceled: true));
     }
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose()
+    {
+        _ports.Dispose();
+        _directory.Dispose();
+    }
 
     [Fact]
     public async Task Every_node_is_a_process_with_a_log_and_other_programs_find_them_in_the_file()
@@ -193,7 +198,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         await _local.EndAllAsync(new CancellationToken(canceled: true));
         var (old, own) = (_directory.Write(".failover/app1/log", "old"), _directory.Write(".failover/notes", "mine"));
 
-        await _local.StartAllAsync(new(HttpPort: 0), fresh: true, Program(Stubborn), default);
+        await _local.StartAllAsync(new(HttpPort: 0), fresh: true, _ports, Program(Stubborn), default);
 
         Assert.Equal((false, true), (File.Exists(old), File.Exists(own)));
     }
@@ -201,7 +206,7 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
     private async Task<FormationDocument> UpAsync(string script, FakeNode? http = null, params string[] settings)
     {
         var request = new UpRequest(HttpPort: 0, Settings: settings);
-        var formation = await _local.StartAllAsync(request, fresh: false, Program(script), default);
+        var formation = await _local.StartAllAsync(request, fresh: false, _ports, Program(script), default);
         if (http is null)
             return formation;
         var file = Path.Combine(_local.Directory, "formation.json");
