@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -56,14 +57,13 @@ internal sealed record MapLine(
     /// <summary>Reads a file line by line; blank lines do not count.</summary>
     /// <exception cref="CommandException">A line is no such document; the message names it.</exception>
     public static async IAsyncEnumerable<MapLine> ReadAsync(
-        string file,
+        PipeReader input,
         string name,
         bool ignoreUnknownFields,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
-        await using var stream = File.OpenRead(file);
-        await foreach (var (number, line, problem) in TextLines.ReadAsync(stream, cancel))
+        await foreach (var (number, line, problem) in TextLines.ReadAsync(input, cancel))
         {
             if (problem is not null)
                 throw Refused(problem);

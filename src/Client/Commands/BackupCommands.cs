@@ -58,9 +58,11 @@ internal static class BackupCommands
                         return;
                     }
 
-                    // It is read twice: first to see whether all of it can be understood.
-                    using var copy = name == Stream ? await TemporaryCopy.OfInputAsync(cancel) : null;
-                    var file = copy?.Path ?? Path.Combine(surroundings.WorkingDirectory, name);
+                    using var file = await (
+                        name == Stream
+                            ? ImportFile.CopyAsync(Console.OpenStandardInput(), name, cancel)
+                            : ImportFile.OpenAsync(Path.Combine(surroundings.WorkingDirectory, name), name, cancel)
+                    );
                     var check = new BackupCheck();
                     await foreach (var line in Lines())
                         check.Add(line);
@@ -89,8 +91,7 @@ internal static class BackupCommands
                     if (import.LostTypes)
                         surroundings.Error.WriteLine($"failover: warning: {LostTypes}");
 
-                    IAsyncEnumerable<MapLine> Lines() =>
-                        MapLine.ReadAsync(file, name, parsed.GetValue(ignoreUnknown), cancel);
+                    IAsyncEnumerable<MapLine> Lines() => file.Lines(parsed.GetValue(ignoreUnknown), cancel);
                 },
                 from,
                 partial,
@@ -98,21 +99,5 @@ internal static class BackupCommands
                 ignoreUnknown
             ),
         ];
-    }
-
-    /// <summary>A file of this process's own, gone with it.</summary>
-    private sealed class TemporaryCopy : IDisposable
-    {
-        public string Path { get; } = System.IO.Path.GetTempFileName();
-
-        public static async Task<TemporaryCopy> OfInputAsync(CancellationToken cancel)
-        {
-            var copy = new TemporaryCopy();
-            await using var file = File.Create(copy.Path);
-            await Console.OpenStandardInput().CopyToAsync(file, cancel);
-            return copy;
-        }
-
-        public void Dispose() => File.Delete(Path);
     }
 }

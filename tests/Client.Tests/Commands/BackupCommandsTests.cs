@@ -1,3 +1,6 @@
+using System.IO.Compression;
+using System.IO.Pipes;
+using System.Text;
 using System.Text.Json;
 
 namespace Failover.Client.Tests.Commands;
@@ -75,6 +78,57 @@ public sealed class BackupCommandsTests : IDisposable
         Assert.Contains("did not send the whole map", run.Error, StringComparison.Ordinal);
         Assert.Equal("the last one", await File.ReadAllTextAsync(file));
         Assert.Single(Directory.GetFiles(_directory.Path));
+    }
+
+    [Fact]
+    public async Task Import_reads_a_pipe()
+    {
+        using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
+        using var readEnd = pipe.ClientSafePipeHandle;
+        await using var node = await FakeNode.StartAsync(r => r.Target == "/cluster" ? Cluster : "{}");
+        await pipe.WriteAsync(Encoding.UTF8.GetBytes(Lines));
+        pipe.Close();
+
+        // What a shell passes for <(zcat map.gz).
+        var run = await CommandRun.AgainstAsync(node, "import", $"/dev/fd/{readEnd.DangerousGetHandle()}");
+
+        run.Succeeds("imported 2 keys");
+        Assert.Contains(node.Requests, r => r.Body.Contains("9007199254740999", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Import_applies_the_file_that_it_validated_although_an_export_replaces_it()
+    {
+        var (file, newer) = (
+            _directory.Write("map.jsonl", Lines),
+            _directory.Write("newer", """{"key":"b","value":1}""")
+        );
+        await using var node = await FakeNode.StartAsync(request =>
+        {
+            // The first request follows the validation.
+            if (File.Exists(newer))
+                File.Move(newer, file, overwrite: true);
+            return request.Target == "/cluster" ? Cluster : "{}";
+        });
+
+        (await CommandRun.AgainstAsync(node, "import", file)).Succeeds("imported 2 keys");
+    }
+
+    [Fact]
+    public async Task Import_explains_a_compressed_file_and_a_directory()
+    {
+        var file = _directory["map.gz"];
+        await using (var compressed = new GZipStream(File.Create(file), CompressionMode.Compress))
+            await compressed.WriteAsync(Encoding.UTF8.GetBytes(Lines));
+        await using var node = await FakeNode.StartAsync(_ => Cluster);
+
+        (await CommandRun.AgainstAsync(node, "import", file)).Fails(
+            $"{file} is compressed; use `zcat FILE | failover import -`; nothing was applied"
+        );
+        (await CommandRun.AgainstAsync(node, "import", _directory.Path)).Fails(
+            $"{_directory.Path} is a directory; name a file written by export"
+        );
+        Assert.Empty(node.Requests);
     }
 
     [Fact]

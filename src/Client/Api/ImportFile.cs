@@ -1,0 +1,64 @@
+using System.IO.Pipelines;
+using Failover.Storage.Disk;
+
+namespace Failover.Client.Api;
+
+/// <summary>
+/// The input of an import, which is read twice: to validate it, and to apply it. It is opened only once, because a pipe
+/// has no second reading and a scheduled export may replace a file meanwhile.
+/// </summary>
+internal sealed class ImportFile : IDisposable
+{
+    private readonly FileStream _file;
+    private readonly string _name;
+
+    private ImportFile(FileStream file, string name) => (_file, _name) = (file, name);
+
+    private static ReadOnlySpan<byte> GzipHeader => [0x1F, 0x8B];
+
+    /// <param name="name">The file's name in messages.</param>
+    public static async Task<ImportFile> OpenAsync(string path, string name, CancellationToken cancel)
+    {
+        if (Directory.Exists(path))
+            throw new CommandException($"{name} is a directory; name a file written by export");
+        // Opening a named pipe blocks until it has a writer.
+        var file = await Task.Run(() => File.OpenRead(path), cancel).WaitAsync(cancel);
+        return file.CanSeek ? new(file, name) : await CopyAsync(file, name, cancel);
+    }
+
+    /// <summary>Copies the input to a temporary file, and closes it.</summary>
+    public static async Task<ImportFile> CopyAsync(Stream input, string name, CancellationToken cancel)
+    {
+        var path = Path.Combine(Path.GetTempPath(), $"failover-import-{Guid.NewGuid():N}");
+        var copy = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Delete);
+        try
+        {
+            // The open file stays usable, and a killed import leaves no data behind.
+            File.Delete(path);
+            // A read from a silent pipe ignores the token.
+            await input.CopyToAsync(copy, cancel).WaitAsync(cancel);
+            await input.DisposeAsync();
+            return new(copy, name);
+        }
+        catch
+        {
+            await copy.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Reads from the beginning.</summary>
+    /// <exception cref="CommandException">The file is not a backup; the message names the line.</exception>
+    public IAsyncEnumerable<MapLine> Lines(bool ignoreUnknownFields, CancellationToken cancel)
+    {
+        Span<byte> header = stackalloc byte[GzipHeader.Length];
+        if (header[..RandomAccess.Read(_file.SafeFileHandle, header, 0)].SequenceEqual(GzipHeader))
+            throw new CommandException(
+                $"{_name} is compressed; use `zcat FILE | failover import -`; nothing was applied"
+            );
+        _file.Position = 0;
+        return MapLine.ReadAsync(PipeReader.Create(_file, new(leaveOpen: true)), _name, ignoreUnknownFields, cancel);
+    }
+
+    public void Dispose() => _file.Dispose();
+}
