@@ -20,9 +20,10 @@ internal static partial class BackupFile
         if (previous is { IsRegular: false })
             throw new CommandException($"{path} is not a regular file; name a file, or omit it to use standard output");
         var file = FollowLinks(path);
+        var directory = Path.GetDirectoryName(file)!;
 
         // Unique, because scheduled exports can overlap.
-        var unfinished = $"{file}.{Random.Shared.Next():x8}{DiskExtensions.Unfinished}";
+        var unfinished = Path.Join(directory, $"failover-export-{Guid.NewGuid():N}.tmp");
         var stream = previous is null
             ? new FileStream(unfinished, FileMode.CreateNew)
             : PrivateFiles.Open(unfinished, FileMode.CreateNew, FileShare.None);
@@ -46,7 +47,7 @@ internal static partial class BackupFile
         }
 
         // A directory that the user may write but not read cannot be opened for a sync.
-        Sync(() => LocalDisk.Instance.SyncDirectory(Path.GetDirectoryName(file)!), Invalid, NotSupported, AccessDenied);
+        Sync(() => LocalDisk.Instance.SyncDirectory(directory), Invalid, NotSupported, AccessDenied);
         return count;
     }
 

@@ -112,6 +112,16 @@ public sealed class BackupFileTests : IDisposable
     }
 
     [Fact]
+    public async Task The_name_may_be_as_long_as_the_file_system_allows()
+    {
+        var name = new string('n', 255);
+
+        await Save(name, "new");
+
+        Assert.Equal([name], Names());
+    }
+
+    [Fact]
     public async Task A_missing_directory_is_named()
     {
         var refused = await Assert.ThrowsAsync<CommandException>(() => Save("none/map", "new"));
