@@ -89,7 +89,7 @@ public sealed class BackupCommandsTests : IDisposable
         await pipe.WriteAsync(Encoding.UTF8.GetBytes(Lines));
         pipe.Close();
 
-        // What a shell passes for <(zcat map.gz).
+        // A shell expands <(zcat map.gz) to a path of this form.
         var run = await CommandRun.AgainstAsync(node, "import", $"/dev/fd/{readEnd.DangerousGetHandle()}");
 
         run.Succeeds("imported 2 keys");
