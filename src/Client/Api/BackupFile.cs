@@ -1,10 +1,9 @@
-using System.Runtime.InteropServices;
 using Failover.Storage.Disk;
 
 namespace Failover.Client.Api;
 
 /// <summary>Saves a backup, so that a failure or a power loss leaves the previous file or the whole new one.</summary>
-internal static partial class BackupFile
+internal static class BackupFile
 {
     private const int AccessDenied = 13; // EACCES
     private const int Invalid = 22; // EINVAL
@@ -51,11 +50,10 @@ internal static partial class BackupFile
         return count;
     }
 
-    /// <summary>.NET's own resolution removes <c>..</c> textually, which leads to another file in a linked directory.</summary>
     private static string FollowLinks(string path)
     {
         var named = Path.GetDirectoryName(path)!;
-        var directory = OperatingSystem.IsWindows() ? named : RealPath(named, 0);
+        var directory = Paths.Real(named);
         if (!Directory.Exists(directory))
             throw new CommandException($"the directory {named} does not exist");
         var file = Path.Join(directory, Path.GetFileName(path));
@@ -71,7 +69,4 @@ internal static partial class BackupFile
         }
         catch (StorageException refused) when (unavailable.Contains(refused.HResult)) { }
     }
-
-    [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial string? RealPath(string path, nint buffer);
 }

@@ -82,7 +82,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             );
         var formation = FormationPlan.Make(request, fresh ? null : former, ports);
         if (fresh)
-            Discard([.. formation.Nodes, .. former?.Nodes ?? []]);
+            FormationFiles.Delete(this, [.. formation.Nodes, .. former?.Nodes ?? []]);
         if (formation.Nodes[0].Site is not null)
             System.IO.Directory.CreateDirectory(Path.Combine(directory, Witness));
         if (formation.Garnet is not null)
@@ -271,10 +271,11 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         patience.CancelAfter(StopPatience);
-        await new NodeProcess(node.Pid!.Value, DataOf(node)).EndAsync(patience.Token);
+        await new NodeProcess(node.Pid!.Value, DataOf(node), LogOf(node)).EndAsync(patience.Token);
     }
 
-    private bool IsAlive(LocalNode node) => node.Pid is { } pid && new NodeProcess(pid, DataOf(node)).IsAlive;
+    private bool IsAlive(LocalNode node) =>
+        node.Pid is { } pid && new NodeProcess(pid, DataOf(node), LogOf(node)).IsAlive;
 
     private static LocalNode Find(FormationDocument formation, string name) =>
         formation.Nodes.FirstOrDefault(node => node.Name == name)
@@ -318,22 +319,6 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     }
 
     private CommandException Missing() => new($"no formation in {directory}; start one with: failover up");
-
-    private void Discard(LocalNode[] nodes)
-    {
-        foreach (var log in nodes.Select(LogOf))
-            File.Delete(log);
-        // Beside the nodes' own data lies what the log pipeline's nodes share, the data of each Garnet, and the witness of two sites.
-        foreach (
-            var data in nodes
-                .Select(DataOf)
-                .Append(Path.Combine(directory, "logs"))
-                .Append(Path.Combine(directory, "garnet"))
-                .Append(Path.Combine(directory, Witness))
-                .Where(System.IO.Directory.Exists)
-        )
-            System.IO.Directory.Delete(data, recursive: true);
-    }
 
     /// <summary>The end of what the node logged since it was last started.</summary>
     private string LastWordsOf(LocalNode node)

@@ -5,7 +5,8 @@ namespace Failover.Client.Local;
 
 /// <summary>The operating system's process of one node.</summary>
 /// <param name="Directory">Where the node keeps its data. It is on the command line, and proves that the process is the node: ids are handed out again.</param>
-internal sealed partial record NodeProcess(int Pid, string Directory)
+/// <param name="Log">The node's standard output. On Linux, it also identifies a node that was started under another path to its directory.</param>
+internal sealed partial record NodeProcess(int Pid, string Directory, string Log)
 {
     /// <summary>The first line of each run in a node's log.</summary>
     public const string Beginning = "==== started ";
@@ -36,7 +37,7 @@ internal sealed partial record NodeProcess(int Pid, string Directory)
                 // It is empty while the process replaces its program, as the shell above does, and once it has ended (Z, X) but
                 // its parent has not noticed. The state follows the name, which is in brackets and may hold anything.
                 return command.Length > 0
-                    ? command.Contains(Mark, StringComparison.Ordinal)
+                    ? command.Contains(Mark, StringComparison.Ordinal) || WritesLog
                     : File.ReadAllText($"/proc/{Pid}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -47,6 +48,8 @@ internal sealed partial record NodeProcess(int Pid, string Directory)
     }
 
     private string Mark => NodeProgram.DataDirectory(Directory);
+
+    private bool WritesLog => Paths.Real(Log) is { } log && log == Paths.Real($"/proc/{Pid}/fd/1");
 
     public static int Start(string log, IReadOnlyList<string> command)
     {

@@ -196,11 +196,56 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
     {
         await UpAsync(Stubborn);
         await _local.EndAllAsync(new CancellationToken(canceled: true));
-        var (old, own) = (_directory.Write(".failover/app1/log", "old"), _directory.Write(".failover/notes", "mine"));
+        var (old, own) = (_directory.Write(".failover/app1/node", "old"), _directory.Write(".failover/notes", "mine"));
 
         await _local.StartAllAsync(new(HttpPort: 0), fresh: true, _ports, Program(Stubborn), default);
 
         Assert.Equal((false, true), (File.Exists(old), File.Exists(own)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Running_nodes_are_found_under_another_path_to_their_directory(bool isRenamed)
+    {
+        var formation = await UpAsync(Obedient);
+        await Task.WhenAll(formation.Nodes.Select(ListensAsync));
+        var other = Path.Combine(_directory.Path, "other");
+        if (isRenamed)
+            Directory.Move(_local.Directory, other);
+        else
+            Directory.CreateSymbolicLink(other, _local.Directory);
+        try
+        {
+            Assert.Equal(
+                formation.Nodes.Select(node => node.Pid),
+                new LocalFormation(other).Read().Running.Select(node => node.Pid)
+            );
+            (await CommandRun.OfAsync(["up", "--fresh", "--dir", other])).Fails(
+                $"a formation is already running in {other}; stop it with `failover down`, or use another --dir"
+            );
+            (await CommandRun.OfAsync(["down", "--dir", other])).Succeeds(
+                $"stopped {string.Join(", ", formation.Nodes)}"
+            );
+        }
+        finally
+        {
+            if (isRenamed)
+                Directory.Move(other, _local.Directory);
+        }
+    }
+
+    [Fact]
+    public async Task A_copy_of_the_directory_does_not_own_the_running_nodes()
+    {
+        var formation = await UpAsync(Obedient);
+        await Task.WhenAll(formation.Nodes.Select(ListensAsync));
+        foreach (var file in Directory.GetFiles(_local.Directory))
+            _directory.Write($"copy/{Path.GetFileName(file)}", await File.ReadAllTextAsync(file));
+
+        (await CommandRun.OfAsync(["down", "--dir", "copy"], _directory.Path)).Succeeds("nothing was running");
+
+        Assert.Equal(3, _local.Read().Running.Count());
     }
 
     private async Task<FormationDocument> UpAsync(string script, FakeNode? http = null, params string[] settings)
