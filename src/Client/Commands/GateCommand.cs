@@ -50,10 +50,15 @@ internal static class GateCommand
                     return ExitCode.Done;
                 }
 
+                // Only a warning: the program may be installed or mounted by the time this node is primary.
+                if (Find(words[0], surroundings) is not { } found || !IsExecutable(found))
+                    surroundings.Error.WriteLine(
+                        $"failover: warning: \"{words[0]}\" is missing or not executable; the gate will fail if it still is when this node becomes primary"
+                    );
                 var patience = TimeSpan.FromSeconds(parsed.GetValue(grace)!.Value);
                 var record = new GateRecord(api, node, name, words);
                 var role = await gate.OpenAsync(Gate.LostAfter * 2 + patience, record.IsVacantAsync, cancel);
-                using var running = Start(words, role);
+                using var running = Start(words, role, surroundings);
                 // The site's gates are open on all of its nodes at once: they have nothing to tell each other.
                 var noted = role.Epoch > 0 ? record.BeganAsync(role.Epoch) : Task.CompletedTask;
                 var exitCode = await EndedAsync(running, words[0], role, gate, patience, surroundings, cancel);
@@ -88,22 +93,35 @@ internal static class GateCommand
         return program.Process.ExitCode;
     }
 
-    private static SupervisedProcess Start(string[] words, PrimaryDocument role)
+    private static SupervisedProcess Start(string[] words, PrimaryDocument role, Surroundings surroundings)
     {
-        var start = new ProcessStartInfo(Find(words[0]), words[1..]);
+        var start = new ProcessStartInfo(
+            Find(words[0], surroundings) ?? throw new CommandException($"program \"{words[0]}\" not found"),
+            words[1..]
+        );
         start.Environment["FAILOVER_NODE"] = role.Node;
         if (role.Epoch > 0)
             start.Environment["FAILOVER_EPOCH"] = $"{role.Epoch}";
         return SupervisedProcess.Start(start);
     }
 
-    /// <summary>In the current directory or in PATH.</summary>
-    private static string Find(string program)
+    /// <summary>Searches the current directory and then PATH. As in a shell, a file that is not executable hides no program.</summary>
+    private static string? Find(string program, Surroundings surroundings)
     {
         var folders = Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
-        return
-            folders.Prepend("").Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) is { } found
-            ? Path.GetFullPath(found)
-            : throw new CommandException($"program \"{program}\" not found");
+        return folders
+            .Prepend("")
+            .Select(folder => Path.Combine(surroundings.WorkingDirectory, folder, program))
+            .Where(File.Exists)
+            .Select(Path.GetFullPath)
+            .OrderByDescending(IsExecutable)
+            .FirstOrDefault();
     }
+
+    private static bool IsExecutable(string file) =>
+        OperatingSystem.IsWindows()
+        || (
+            FileStatus.Of(file)?.Mode
+            & (UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute)
+        ) > 0;
 }

@@ -1,3 +1,5 @@
+using System.Runtime.Versioning;
+
 namespace Failover.Client.Tests.Commands;
 
 public sealed class GateCommandTests
@@ -156,9 +158,49 @@ public sealed class GateCommandTests
     {
         await using var node = await FakeNode.StartAsync(request => Answer(request, Primary(2), ended: 1));
 
-        (await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}", "--", "wroker"])).Fails(
-            "program \"wroker\" not found"
-        );
+        var run = await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}", "--", "wroker"]);
+
+        Assert.Equal((1, $"{Warning("wroker")}failover: program \"wroker\" not found\n"), (run.ExitCode, run.Error));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [UnsupportedOSPlatform("windows")]
+    public async Task A_standby_warns_of_a_program_that_cannot_run_yet_and_starts_it_once_it_can(bool exists)
+    {
+        using var directory = new TemporaryDirectory();
+        var worker = exists ? directory.Write("worker", "") : Path.Combine(directory.Path, "worker");
+        var isInstalled = 0;
+        await using var node = await FakeNode.StartAsync(request =>
+        {
+            if (Interlocked.Exchange(ref isInstalled, 1) == 1)
+                return Answer(request, Primary(2), ended: 1);
+            File.SetUnixFileMode(directory.Write("worker", "exit 7"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+            return Standby;
+        });
+
+        var run = await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}", "--", worker]);
+
+        Assert.Equal((7, Warning(worker)), (run.ExitCode, run.Error));
+    }
+
+    [Theory]
+    [InlineData(UnixFileMode.UserRead, 0)]
+    [InlineData(UnixFileMode.UserRead | UnixFileMode.UserExecute, 7)]
+    [UnsupportedOSPlatform("windows")]
+    public async Task A_file_in_the_current_directory_precedes_PATH_only_if_it_is_executable(
+        UnixFileMode mode,
+        int exitCode
+    )
+    {
+        using var directory = new TemporaryDirectory();
+        File.SetUnixFileMode(directory.Write("true", "exit 7"), mode);
+        await using var node = await FakeNode.StartAsync(request => Answer(request, Primary(2), ended: 1));
+
+        var run = await CommandRun.OfAsync(["gate", "--endpoint", $"{node.Endpoint}", "--", "true"], directory.Path);
+
+        Assert.Equal((exitCode, ""), (run.ExitCode, run.Error));
     }
 
     [Fact]
@@ -171,6 +213,9 @@ public sealed class GateCommandTests
             (run.ExitCode, run.Error)
         );
     }
+
+    private static string Warning(string program) =>
+        $"failover: warning: \"{program}\" is missing or not executable; the gate will fail if it still is when this node becomes primary\n";
 
     private static bool Runs(string pid) => ProcessExit.IsRunning(int.Parse(pid, provider: null));
 
