@@ -21,6 +21,9 @@ internal sealed class Surroundings
     /// <summary>Reads the reply to a question.</summary>
     public Func<string?> ReadLine { get; init; } = System.Console.ReadLine;
 
+    /// <summary>Blocks until the reader of the output has gone, and returns false if it is cancelled or cannot tell.</summary>
+    public Func<CancellationToken, bool> WaitForClosedOutput { get; init; } = _ => false;
+
     public Interruption Interruption { get; } = new();
 
     /// <summary>In the interactive console: how its data commands reach the cluster. Null: over HTTP, as outside of it.</summary>
@@ -29,6 +32,35 @@ internal sealed class Surroundings
     public TextWriter Out => Console.Profile.Out.Writer;
 
     public bool IsTerminal => Console.Profile.Out.IsTerminal;
+
+    /// <summary>Runs a command that prints until it is cancelled, and ends it normally when its reader has gone, as after <c>| head</c>.</summary>
+    public async Task StreamAsync(Func<CancellationToken, Task> print, CancellationToken cancel)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var watching = Task.Factory.StartNew(
+            () =>
+            {
+                if (WaitForClosedOutput(stop.Token))
+                    stop.Cancel();
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+        try
+        {
+            await print(stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancel.IsCancellationRequested)
+        {
+            // The reader has what it wanted.
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await watching;
+        }
+    }
 
     public static Surroundings OfThisProcess()
     {
@@ -41,6 +73,7 @@ internal sealed class Surroundings
             Error = System.Console.Error,
             WorkingDirectory = Environment.CurrentDirectory,
             Variable = Environment.GetEnvironmentVariable,
+            WaitForClosedOutput = StandardStreams.WaitForClosedOutput,
             HasKeyboard = !System.Console.IsInputRedirected && !System.Console.IsOutputRedirected,
         };
     }

@@ -12,7 +12,8 @@ internal static class EventStream
     /// <summary>Returns when it is cancelled.</summary>
     /// <param name="tell">Called with a line for each event, from one thread at a time.</param>
     /// <param name="only">The kind of events that are wanted; null: all.</param>
-    public static Task FollowAsync(
+    /// <exception cref="IOException"><paramref name="tell"/> could not write a line.</exception>
+    public static async Task FollowAsync(
         FormationClient client,
         Action<string> tell,
         CancellationToken cancel,
@@ -20,19 +21,22 @@ internal static class EventStream
     )
     {
         var one = new Lock();
-        return Task.WhenAll(client.Endpoints.Select(FollowAsync));
+        IOException? unwritten = null;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await Task.WhenAll(client.Endpoints.Select(FollowAsync));
+        if (unwritten is not null)
+            throw unwritten;
 
         async Task FollowAsync(Uri endpoint)
         {
-            while (!cancel.IsCancellationRequested)
+            while (!stop.IsCancellationRequested)
             {
                 try
                 {
-                    await using var body = await client.OpenAsync(endpoint, "/events", cancel);
-                    await foreach (var item in SseParser.Create(body).EnumerateAsync(cancel))
-                        if (only is null || only == item.EventType)
-                            lock (one)
-                                tell(Line(item));
+                    await using var body = await client.OpenAsync(endpoint, "/events", stop.Token);
+                    await foreach (var item in SseParser.Create(body).EnumerateAsync(stop.Token))
+                        if ((only is null || only == item.EventType) && !TryTell(Line(item)))
+                            await stop.CancelAsync();
                 }
                 catch (Exception e)
                     when (e is HttpRequestException or SocketException or IOException or OperationCanceledException)
@@ -40,7 +44,22 @@ internal static class EventStream
                     // The node is gone, or not there yet; the others tell why.
                 }
 
-                await Task.Delay(ReconnectAfter, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(ReconnectAfter, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        bool TryTell(string line)
+        {
+            try
+            {
+                lock (one)
+                    tell(line);
+                return true;
+            }
+            catch (IOException e)
+            {
+                unwritten = e;
+                return false;
             }
         }
     }

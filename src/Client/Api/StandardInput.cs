@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Runtime.InteropServices;
 
 namespace Failover.Client.Api;
 
@@ -7,11 +6,8 @@ namespace Failover.Client.Api;
 /// Standard input that ends when the command is told to end. The input up to then can still be used, and nothing is
 /// read after that.
 /// </summary>
-internal sealed partial class StandardInput
+internal sealed class StandardInput
 {
-    private const short Readable = 1;
-    private const int LookEveryMs = 100;
-
     private readonly Pipe _pipe = new();
     private volatile bool _isOpen = true;
 
@@ -28,7 +24,8 @@ internal sealed partial class StandardInput
         try
         {
             await using var input = Console.OpenStandardInput();
-            while (Wait(ended) && input.Read(_pipe.Writer.GetSpan()) is var count and > 0)
+            // A read cannot be cancelled, so it begins only when there is input.
+            while (StandardStreams.WaitForInput(ended) && input.Read(_pipe.Writer.GetSpan()) is var count and > 0)
             {
                 _pipe.Writer.Advance(count);
                 await _pipe.Writer.FlushAsync(CancellationToken.None);
@@ -41,29 +38,5 @@ internal sealed partial class StandardInput
 
         _isOpen = false;
         await _pipe.Writer.CompleteAsync(failure);
-    }
-
-    /// <summary>A read cannot be called off, and would take what nobody uses any more. So it begins only when there is something.</summary>
-    /// <returns>False: the command has been told to end.</returns>
-    private static bool Wait(CancellationToken ended)
-    {
-        while (!ended.IsCancellationRequested)
-        {
-            var standardInput = new Watched { Events = Readable };
-            if (OperatingSystem.IsWindows() || Poll(ref standardInput, 1, LookEveryMs) > 0)
-                return true;
-        }
-
-        return false;
-    }
-
-    [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(ref Watched file, nuint count, int timeoutMs);
-
-    private struct Watched
-    {
-        public int File;
-        public short Events;
-        public short Seen;
     }
 }

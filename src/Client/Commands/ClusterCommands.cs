@@ -52,7 +52,10 @@ internal static class ClusterCommands
                 {
                     foreach (var line in Show(await api.ClusterAsync(cancel)))
                         output.WriteLine(line);
-                    await EventStream.FollowAsync(api.Client, output.WriteLine, cancel, "membership");
+                    await surroundings.StreamAsync(
+                        stop => EventStream.FollowAsync(api.Client, output.WriteLine, stop, "membership"),
+                        cancel
+                    );
                 }
             ),
             Change("leave", "Make a member leave the cluster; its process exits", leaving),

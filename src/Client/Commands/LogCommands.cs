@@ -90,9 +90,22 @@ internal static class LogCommands
                     (parsed.GetValue(level) is { } l ? $"&level={Uri.EscapeDataString(l)}" : "")
                     + (parsed.GetValue(source) is { } s ? $"&source={Uri.EscapeDataString(s)}" : "");
                 var after = 0L;
-                for (var limit = -parsed.GetValue(last)!.Value; ; limit = 1000)
+                await PrintAsync(-parsed.GetValue(last)!.Value, cancel);
+                if (parsed.GetValue(follow))
+                    await surroundings.StreamAsync(FollowAsync, cancel);
+
+                async Task FollowAsync(CancellationToken stop)
                 {
-                    var answer = await api.GetAsync($"/api/logs?after={after}&limit={limit}{filter}", cancel);
+                    while (true)
+                    {
+                        await Task.Delay(LookEvery, stop);
+                        await PrintAsync(1000, stop);
+                    }
+                }
+
+                async Task PrintAsync(long limit, CancellationToken stop)
+                {
+                    var answer = await api.GetAsync($"/api/logs?after={after}&limit={limit}{filter}", stop);
                     foreach (var one in FormationApi.Parse(answer, DocumentsContext.Default.LogEventsDocument).Events)
                     {
                         after = one.Number;
@@ -102,10 +115,6 @@ internal static class LogCommands
                                 : $"{one.Timestamp.LocalDateTime:yyyy-MM-dd HH:mm:ss.fff}  {one.Level, -5}  {one.Source}  {one.Message}"
                         );
                     }
-
-                    if (!parsed.GetValue(follow))
-                        return;
-                    await Task.Delay(LookEvery, cancel);
                 }
             },
             last,

@@ -47,16 +47,23 @@ internal static class ViewCommands
                         parsed.GetValue(after)
                     );
                     await api.ClusterAsync(cancel);
-                    if (target is not null)
+                    await surroundings.StreamAsync(PrintAsync, cancel);
+
+                    Task PrintAsync(CancellationToken stop)
                     {
-                        await KeyWatch.PrintAsync(api.Client, target, parsed.GetValue(after), surroundings.Out, cancel);
-                        return;
+                        if (target is not null)
+                            return KeyWatch.PrintAsync(
+                                api.Client,
+                                target,
+                                parsed.GetValue(after),
+                                surroundings.Out,
+                                stop
+                            );
+                        // A pipe cannot be redrawn.
+                        return parsed.GetValue(events) || !surroundings.IsTerminal
+                            ? EventStream.FollowAsync(api.Client, surroundings.Out.WriteLine, stop)
+                            : DrawAsync(() => remote.Connect(parsed, RedrawEvery), surroundings.Console, stop);
                     }
-                    // A pipe cannot be redrawn.
-                    if (parsed.GetValue(events) || !surroundings.IsTerminal)
-                        await EventStream.FollowAsync(api.Client, surroundings.Out.WriteLine, cancel);
-                    else
-                        await DrawAsync(() => remote.Connect(parsed, RedrawEvery), surroundings.Console, cancel);
                 },
                 events,
                 key,

@@ -35,4 +35,18 @@ public sealed class EventStreamTests
                 enough.Cancel();
         }
     }
+
+    [Fact]
+    public async Task A_line_that_cannot_be_written_ends_the_streams_of_all_nodes()
+    {
+        await using var node = await FakeNode.StartAsync("event: role\ndata: {}\n\n");
+        using var client = new FormationClient([node.Endpoint, await FakeNode.GoneAsync()]);
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+
+        await Assert.ThrowsAsync<IOException>(() =>
+            EventStream.FollowAsync(client, _ => throw new IOException("No space left on device"), patience.Token)
+        );
+
+        Assert.False(patience.IsCancellationRequested);
+    }
 }
