@@ -4,8 +4,8 @@ namespace Failover.Client.Api;
 
 /// <summary>Hands events to the log pipeline. Those that it refuses are named, and do not hold up the others.</summary>
 /// <param name="error">Where they are named.</param>
-/// <param name="isLasting">While it says so, the sender goes on trying although no node takes events any more.</param>
-internal sealed class LogSender(FormationClient client, TextWriter error, Func<bool> isLasting)
+/// <param name="keepsTrying">Whether to wait through an outage once an event has been accepted.</param>
+internal sealed class LogSender(FormationClient client, TextWriter error, bool keepsTrying)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -73,7 +73,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, Func<b
         }
 
         // If nothing was ever accepted, the address is wrong, or there is no pipeline.
-        bool MayWait() => Accepted > 0 && isLasting();
+        bool MayWait() => Accepted > 0 && keepsTrying;
     }
 
     private static string ReasonOf(ApiAnswer answer) =>

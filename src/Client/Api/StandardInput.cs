@@ -2,21 +2,23 @@ using System.IO.Pipelines;
 
 namespace Failover.Client.Api;
 
-/// <summary>
-/// Standard input that ends when the command is told to end. The input up to then can still be used, and nothing is
-/// read after that.
-/// </summary>
+/// <summary>Standard input that ends when the command is told to end, after the line that it is reading.</summary>
 internal sealed class StandardInput
 {
+    /// <summary>A writer that has paused in the middle of a line is not waited for any longer.</summary>
+    private static readonly TimeSpan RestOfLineWithin = TimeSpan.FromSeconds(1);
+
     private readonly Pipe _pipe = new();
-    private volatile bool _isOpen = true;
+    private long _length;
+    private bool _isUtf16;
+    private (byte Previous, byte Last) _end;
 
     public StandardInput(CancellationToken ended) => _ = Task.Run(() => PumpAsync(ended), CancellationToken.None);
 
     public PipeReader Reader => _pipe.Reader;
 
-    /// <summary>Whether more may come.</summary>
-    public bool IsOpen => _isOpen;
+    private bool IsWithinLine =>
+        _length > 0 && (_isUtf16 ? _length % 2 == 1 || _end is not ((10, 0) or (0, 10)) : _end.Last != '\n');
 
     private async Task PumpAsync(CancellationToken ended)
     {
@@ -25,18 +27,32 @@ internal sealed class StandardInput
         {
             await using var input = Console.OpenStandardInput();
             // A read cannot be cancelled, so it begins only when there is input.
-            while (StandardStreams.WaitForInput(ended) && input.Read(_pipe.Writer.GetSpan()) is var count and > 0)
-            {
-                _pipe.Writer.Advance(count);
+            while (StandardStreams.WaitForInput(ended) && Read(input, int.MaxValue))
                 await _pipe.Writer.FlushAsync(CancellationToken.None);
-            }
+
+            // Byte by byte, so that the next reader of this input continues with a whole line.
+            using var limit = new CancellationTokenSource(RestOfLineWithin);
+            for (var isOpen = ended.IsCancellationRequested; isOpen && IsWithinLine; )
+                isOpen = StandardStreams.WaitForInput(limit.Token) && Read(input, 1);
         }
         catch (IOException unreadable)
         {
             failure = unreadable;
         }
 
-        _isOpen = false;
         await _pipe.Writer.CompleteAsync(failure);
+    }
+
+    /// <returns>False at the end of the input.</returns>
+    private bool Read(Stream input, int most)
+    {
+        var buffer = _pipe.Writer.GetSpan();
+        var read = buffer[..input.Read(buffer[..Math.Min(most, buffer.Length)])];
+        if (read is not [.., var last])
+            return false;
+        _isUtf16 |= _length == 0 && read[0] >= 0xFE;
+        (_length, _end) = (_length + read.Length, (read is [.., var previous, _] ? previous : _end.Last, last));
+        _pipe.Writer.Advance(read.Length);
+        return true;
     }
 }

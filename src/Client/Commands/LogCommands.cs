@@ -41,7 +41,7 @@ internal static class LogCommands
                 var insisted = surroundings.Interruption.Insisted;
                 var input = parsed.GetValue(message) is null ? new StandardInput(cancel) : null;
                 var isLimited = parsed.GetResult("--timeout") is OptionResult { Implicit: false };
-                var sender = new LogSender(api.Client, surroundings.Error, () => !isLimited && input?.IsOpen == true);
+                var sender = new LogSender(api.Client, surroundings.Error, keepsTrying: !isLimited);
                 var lines = input is null
                     ? Only(ValueText.Typed(parsed.GetValue(message)!))
                     : TextLines.ReadAsync(input.Reader, CancellationToken.None);
@@ -90,7 +90,9 @@ internal static class LogCommands
                     (parsed.GetValue(level) is { } l ? $"&level={Uri.EscapeDataString(l)}" : "")
                     + (parsed.GetValue(source) is { } s ? $"&source={Uri.EscapeDataString(s)}" : "");
                 var after = 0L;
-                await PrintAsync(-parsed.GetValue(last)!.Value, cancel);
+                // Even without initial events, the latest one says where to continue.
+                var initial = parsed.GetValue(last)!.Value;
+                await PrintAsync(-Math.Max(1, initial), isShown: initial > 0, cancel);
                 if (parsed.GetValue(follow))
                     await surroundings.StreamAsync(FollowAsync, cancel);
 
@@ -99,16 +101,18 @@ internal static class LogCommands
                     while (true)
                     {
                         await Task.Delay(LookEvery, stop);
-                        await PrintAsync(1000, stop);
+                        await PrintAsync(1000, isShown: true, stop);
                     }
                 }
 
-                async Task PrintAsync(long limit, CancellationToken stop)
+                async Task PrintAsync(long limit, bool isShown, CancellationToken stop)
                 {
                     var answer = await api.GetAsync($"/api/logs?after={after}&limit={limit}{filter}", stop);
                     foreach (var one in FormationApi.Parse(answer, DocumentsContext.Default.LogEventsDocument).Events)
                     {
                         after = one.Number;
+                        if (!isShown)
+                            continue;
                         surroundings.Out.WriteLine(
                             parsed.GetValue(remote.Json)
                                 ? JsonSerializer.Serialize(one, DocumentsContext.Compact.LogEventDocument)

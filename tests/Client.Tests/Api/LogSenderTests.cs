@@ -11,24 +11,16 @@ public sealed class LogSenderTests
     };
 
     [Fact]
-    public async Task While_no_node_takes_events_those_of_an_input_that_goes_on_wait()
+    public async Task While_no_node_takes_events_they_wait()
     {
         var isAway = false;
         await using var node = await FakeNode.StartAsync(_ =>
             Volatile.Read(ref isAway) ? FakeAnswer.Problem(429, "too much waits", "full") : new FakeAnswer(202, "{}")
         );
         using var client = new FormationClient([node.Endpoint], Impatient);
-        using var error = new StringWriter();
-        var sender = new LogSender(
-            client,
-            error,
-            () =>
-            {
-                // It has been refused for as long as one request may take.
-                Volatile.Write(ref isAway, false);
-                return true;
-            }
-        );
+        // The notice comes when a request has been refused for as long as it may take.
+        using var error = new ObservedWriter(() => Volatile.Write(ref isAway, false));
+        var sender = new LogSender(client, error, keepsTrying: true);
         await sender.SendAsync([Event(1)], default);
 
         Volatile.Write(ref isAway, true);
@@ -45,10 +37,19 @@ public sealed class LogSenderTests
     public async Task An_address_where_nothing_was_ever_accepted_fails()
     {
         using var client = new FormationClient([await FakeNode.GoneAsync()], Impatient);
-        var sender = new LogSender(client, TextWriter.Null, () => true);
+        var sender = new LogSender(client, TextWriter.Null, keepsTrying: true);
 
         await Assert.ThrowsAsync<CommandException>(() => sender.SendAsync([Event(1)], default));
     }
 
     private static (int, NewLogEvent) Event(int line) => (line, new($"{line}", "INFO", "test", "text"));
+
+    private sealed class ObservedWriter(Action written) : StringWriter
+    {
+        public override Task WriteLineAsync(string? value)
+        {
+            written();
+            return base.WriteLineAsync(value);
+        }
+    }
 }

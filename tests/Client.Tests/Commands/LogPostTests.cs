@@ -49,6 +49,53 @@ public sealed class LogPostTests
         Assert.EndsWith("failover: 2 not accepted\n", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public async Task SIGTERM_ends_a_large_input_after_a_whole_line(string name)
+    {
+        var (encoding, line) = (Encoding.GetEncoding(name), new string('x', 1008));
+        await using var node = await FakeNode.StartAsync(Accept);
+        using var post = Start(node.Endpoint);
+        var writing = Task.Run(async () =>
+        {
+            await WriteAsync(post, encoding.GetPreamble());
+            for (var lines = encoding.GetBytes(string.Concat(Enumerable.Repeat($"{line}\n", 1000))); ; )
+                await WriteAsync(post, lines);
+        });
+        Assert.Equal(line, await NextAsync());
+
+        Assert.Equal(0, (await EndAsync(post)).ExitCode);
+
+        await Assert.ThrowsAsync<IOException>(() => writing);
+        while (_messages.Reader.TryRead(out var message))
+            Assert.Equal(line, message);
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task The_last_lines_outlast_an_outage_although_the_input_has_ended()
+    {
+        var isAway = false;
+        await using var node = await FakeNode.StartAsync(request =>
+            Volatile.Read(ref isAway) ? FakeAnswer.Problem(429, "too much waits", "full") : Accept(request)
+        );
+        using var post = Start(node.Endpoint);
+        await WriteAsync(post, "first\n"u8.ToArray());
+        Assert.Equal("first", await NextAsync());
+
+        Volatile.Write(ref isAway, true);
+        await WriteAsync(post, "last\n"u8.ToArray());
+        post.StandardInput.Close();
+        var notice = await post.StandardError.ReadLineAsync().WaitAsync(Patience);
+        Volatile.Write(ref isAway, false);
+
+        Assert.Equal("failover: too much waits; retrying until the events are accepted", notice);
+        await post.WaitForExitAsync().WaitAsync(Patience);
+        Assert.Equal((0, "2 accepted\n"), (post.ExitCode, await post.StandardOutput.ReadToEndAsync()));
+    }
+
     private FakeAnswer Accept(FakeRequest request)
     {
         foreach (var line in request.Body.Split('\n'))
