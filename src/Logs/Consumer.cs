@@ -50,8 +50,24 @@ internal sealed partial class Consumer(
         }
     }
 
+    /// <summary>A superseded consumer soon loses its term. A refusal that lasts is a failure, which the circuit reports.</summary>
     private Task<Progress> Begin(PrimaryTerm term) =>
-        circuits.Store.Insist(c => store.Begin(term.Epoch, settings.Node, c), term.Lost);
+        circuits.Store.Insist(
+            async cancellation =>
+            {
+                try
+                {
+                    return await store.Begin(term.Epoch, settings.Node, cancellation);
+                }
+                catch (FencedException)
+                {
+                    throw new InvalidOperationException(
+                        $"the store has a newer epoch than this formation's {term.Epoch}; if no other formation uses it, run: update log_consumer set epoch = 0"
+                    );
+                }
+            },
+            term.Lost
+        );
 
     /// <param name="origins">Where to read the partitions for which the store has no position.</param>
     private async Task ConsumeUntilStoreChanges(ImmutableDictionary<string, long> origins, PrimaryTerm term)

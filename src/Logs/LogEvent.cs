@@ -29,8 +29,8 @@ internal sealed record LogEvent
     public Dictionary<string, JsonElement>? Extra { get; set; }
 
     /// <summary>Why it cannot be stored; null if it can.</summary>
-    [JsonIgnore]
-    public string? Problem =>
+    /// <remarks>A property would swallow a sender's field of the same name, even if it were ignored.</remarks>
+    public string? Problem() =>
         Level is null || Source is null || Message is null ? "level, source and message must be text, not null"
         : Level.Length is 0 or > LongestName || Source.Length is 0 or > LongestName || Id?.Length is 0 or > LongestName
             ? $"level, source and id must have 1 to {LongestName} characters"
@@ -78,11 +78,9 @@ internal sealed record LogEvent
             // No gateway has written it.
         }
 
-        if (known is { Problem: null, Id: not null, Timestamp: not null })
-            return known.Completed(written);
+        if (known is not null && known.Problem() is null)
+            return known.Completed(written, known.Id ?? $"{partition}:{position}");
         var id = $"{partition}:{position}";
-        if (known is { Problem: null })
-            return known.Completed(written, id);
         if (WhyNoText(json, known) is { } reason)
         {
             refused.Add(new(reason, null, json.ToArray(), id));

@@ -18,7 +18,9 @@ internal static class LogServices
             LogSettings.From(provider.GetRequiredService<ActorSystem>().Settings.Config.GetConfig("failover"))
         );
         services.AddSingleton(provider => SourceOf(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
-        services.AddSingleton(provider => StoreOf(provider.GetRequiredService<LogSettings>()));
+        services.AddSingleton(provider =>
+            StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>())
+        );
         services.AddSingleton(provider => SetAsideIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider => LossesIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider =>
@@ -57,8 +59,8 @@ internal static class LogServices
             )
             : new KafkaSource(settings.Required("kafka.topic"), settings.KafkaClient());
 
-    private static Store StoreOf(LogSettings settings) =>
+    private static Store StoreOf(LogSettings settings, ILogger log) =>
         settings.Store == "sqlite"
-            ? new SqliteStore(Path.Combine(Directory.CreateDirectory(settings.Directory).FullName, "logs.db"))
+            ? new SqliteStore(Path.Combine(Directory.CreateDirectory(settings.Directory).FullName, "logs.db"), log)
             : new PostgresStore(settings.PostgresConnection());
 }

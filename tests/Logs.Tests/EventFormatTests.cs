@@ -29,6 +29,12 @@ public sealed class EventFormatTests
     public async Task Further_fields_are_kept_in_the_message() =>
         Assert.Equal("""paid {"user":"Zoë","tags":[1]}""", (await Read("\"user\":\"Zoë\",\"tags\":[1]")).Message);
 
+    [Theory]
+    [InlineData("problem")]
+    [InlineData("extra")]
+    public async Task A_field_is_kept_although_the_event_type_has_a_member_of_its_name(string name) =>
+        Assert.Equal($$"""paid {"{{name}}":"late"}""", (await Read($"\"{name}\":\"late\"")).Message);
+
     private static async Task<LogEvent> Read(string fields)
     {
         var json = $$"""{"level":"info","source":"shop","message":"paid",{{fields}}}""";

@@ -47,7 +47,7 @@ internal static class EventReader
                 if (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.EndArray)
                     continue;
                 var one = JsonSerializer.Deserialize(ref reader, LogDocuments.Default.LogEvent);
-                if ((one is null ? "an event must not be null" : one.Problem) is { } problem)
+                if ((one is null ? "an event must not be null" : one.Problem()) is { } problem)
                     throw new JsonException(problem);
                 events.Add(one!.Completed(now));
                 start = reader.BytesConsumed;

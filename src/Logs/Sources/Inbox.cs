@@ -115,9 +115,13 @@ internal sealed class Inbox(string directory, string node, long limit, long repl
     private static PartitionStatus Measure(string partition, long position)
     {
         var (number, offset) = Segment.Split(position);
-        if (Segment.From(partition, number) is not [var first, ..] waiting)
-            return new(Name(partition), 0, 0);
-        var read = first.CountAt(Math.Max(first.Number == number ? offset : 0, Segment.Beginning));
-        return new(Name(partition), read, waiting[^1].CountAt() - read);
+        var waiting = Segment.From(partition, number);
+        var read =
+            waiting
+                .Select(each => each.CountAt(Math.Max(each.Number == number ? offset : 0, Segment.Beginning)))
+                .FirstOrDefault(count => count is not null)
+            ?? 0;
+        // A write that failed is not counted, but may have been read.
+        return new(Name(partition), read, Math.Max(0, (Segment.CountAfter(waiting) ?? 0) - read));
     }
 }

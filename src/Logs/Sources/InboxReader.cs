@@ -12,6 +12,9 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
     private (long Number, long Offset) _at = Segment.Split(position);
     private SafeFileHandle? _file;
 
+    /// <summary>How many events the partition has had up to the position; null if that is unknown.</summary>
+    private long? _count;
+
     /// <returns>Null while there is nothing new.</returns>
     public Batch? Next()
     {
@@ -20,10 +23,18 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
             // Looked for before this one is read: once there is a next one, nothing is added to this one.
             var segments = Segment.From(directory, _at.Number);
             var next = segments.Where(segment => segment.Number > _at.Number).Take(1).ToArray();
-            _file ??= segments is [var current, ..] && current.Number == _at.Number ? current.Open() : null;
+            if (_file is null && segments is [var current, ..] && current.Number == _at.Number)
+            {
+                _count ??= current.CountAt(_at.Offset);
+                _file = current.Open();
+            }
+
             var text = _file is null ? [] : _buffer.AsSpan(0, RandomAccess.Read(_file, _buffer, _at.Offset));
+            if (_at.Offset == 0 && GapBefore(text) is { } gap)
+                return new Batch(_partition, Segment.PositionOf(_at.Number, 0), []) { Loss = gap };
             if (Segment.LastMark(text) is { } mark)
             {
+                _count = mark.Count;
                 var refused = new List<Refused>();
                 var events = Parse(text[..mark.End], refused);
                 _at.Offset += mark.End;
@@ -42,8 +53,10 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
                 var loss = _file is null ? LossBefore(following) : null;
                 Dispose();
                 _at = (following.Number, 0);
-                if (loss is not null)
-                    return new Batch(_partition, Segment.PositionOf(_at.Number, 0), []) { Loss = loss };
+                if (loss is null)
+                    continue;
+                _count = null;
+                return new Batch(_partition, Segment.PositionOf(_at.Number, 0), []) { Loss = loss };
             }
             else
             {
@@ -58,12 +71,28 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
         _file = null;
     }
 
+    /// <summary>Compares a segment's first mark with the last one that was read, and skips the difference.</summary>
+    private Loss? GapBefore(ReadOnlySpan<byte> segment)
+    {
+        if (
+            _count is not { } read
+            || Segment.LastMark(segment[..Math.Min(segment.Length, Segment.Beginning)]) is not (_, var written)
+            || written <= read
+        )
+            return null;
+        _count = written;
+        return new Loss(
+            _partition,
+            written - read,
+            $"the inbox lacks events {read + 1} to {written} of those that {_partition} accepted: a file was truncated or deleted"
+        );
+    }
+
     /// <summary>The segment of the position is gone, and this is the oldest one after it.</summary>
     /// <returns>Null if the partition begins with it.</returns>
     private Loss? LossBefore(Segment oldest)
     {
-        var before = oldest.CountAt(Segment.Beginning);
-        if (before == 0)
+        if (oldest.CountAt(Segment.Beginning) is not ({ } before and > 0))
             return null;
         // The count at the position was in the deleted segment.
         var isKnown = _at.Number == 0;

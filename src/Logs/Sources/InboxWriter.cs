@@ -16,7 +16,10 @@ internal sealed class InboxWriter : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly Channel<Lines> _waiting = Channel.CreateUnbounded<Lines>(new() { SingleReader = true });
     private readonly Task _writing;
+
+    /// <summary>The events that were acknowledged. A reader reports a loss if it finds fewer.</summary>
     private long _count;
+    private long _lastNumber;
 
     /// <param name="directory">Nobody else writes there.</param>
     /// <param name="limit">How many bytes may wait there.</param>
@@ -25,7 +28,7 @@ internal sealed class InboxWriter : IAsyncDisposable
     {
         (_directory, _limit, _time) = (directory, limit, time);
         SyncedFiles.CreateDirectory(directory);
-        _count = Segment.In(directory) is [.., var last] ? last.CountAt() : 0;
+        _count = Segment.CountAfter(Segment.In(directory)) ?? 0;
         _writing = Task.Run(Write);
     }
 
@@ -61,10 +64,16 @@ internal sealed class InboxWriter : IAsyncDisposable
 
             try
             {
-                if (Segment.In(_directory).Sum(segment => new FileInfo(segment.Path).Length) > _limit)
+                var segments = Segment.In(_directory);
+                if (segments.Sum(segment => new FileInfo(segment.Path).Length) > _limit)
                     throw new SourceFullException($"{_limit} bytes are already queued in {_directory}");
-                open ??= new OpenSegment(new Segment(_directory, NextNumber()), _count);
-                open.Append(group, _count += members.Sum(lines => lines.Count));
+                // The next consumer could not read a file that has been deleted.
+                if (open is not null && !segments.Contains(open.Segment))
+                    open = Close(open);
+                open ??= new OpenSegment(new Segment(_directory, NextNumber(segments)));
+                var count = _count + members.Sum(lines => lines.Count);
+                open.Append(group, _count, count);
+                _count = count;
                 foreach (var lines in members)
                     lines.Written.SetResult();
                 if (open.Length > SegmentBytes)
@@ -75,7 +84,9 @@ internal sealed class InboxWriter : IAsyncDisposable
                 foreach (var lines in members)
                     lines.Written.TrySetException(failed);
                 // Nobody knows how much of the group is there, or who has read it: nothing may be written in its place.
-                open = Close(open);
+                // An empty file is kept, so that a full disk does not collect one per attempt.
+                if (open is { IsEmpty: false })
+                    open = Close(open);
             }
 
             group.ResetWrittenCount();
@@ -91,29 +102,32 @@ internal sealed class InboxWriter : IAsyncDisposable
         return null;
     }
 
-    private long NextNumber()
-    {
-        var now = _time.GetUtcNow().ToUnixTimeSeconds();
-        return Segment.In(_directory) is [.., var last] ? Math.Max(now, last.Number + 1) : now;
-    }
+    private long NextNumber(Segment[] segments) =>
+        _lastNumber = Math.Max(
+            _time.GetUtcNow().ToUnixTimeSeconds(),
+            Math.Max(_lastNumber, segments.LastOrDefault().Number) + 1
+        );
 
     private sealed record Lines(ReadOnlyMemory<byte> Events, int Count, TaskCompletionSource Written);
 
-    private sealed class OpenSegment : IDisposable
+    private sealed class OpenSegment(Segment segment) : IDisposable
     {
-        private readonly FileStream _file;
+        private readonly FileStream _file = SyncedFiles.Open(segment.Path, FileMode.CreateNew);
 
-        public OpenSegment(Segment segment, long count)
-        {
-            _file = SyncedFiles.Open(segment.Path, FileMode.CreateNew);
-            _file.Write(Segment.Mark(count));
-        }
+        public Segment Segment => segment;
 
         public long Length => _file.Position;
 
-        public void Append(ArrayBufferWriter<byte> group, long count)
+        /// <summary>A failed write may have left bytes without advancing the position.</summary>
+        public bool IsEmpty => Length == 0 && new FileInfo(segment.Path) is { Exists: true, Length: 0 };
+
+        /// <param name="before">The partition's count of events without the group.</param>
+        /// <param name="after">The count with it.</param>
+        public void Append(ArrayBufferWriter<byte> group, long before, long after)
         {
-            group.Write(Segment.Mark(count));
+            if (Length == 0)
+                _file.Write(Segment.Mark(before));
+            group.Write(Segment.Mark(after));
             _file.Write(group.WrittenSpan);
         }
 

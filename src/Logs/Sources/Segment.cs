@@ -26,7 +26,7 @@ internal readonly record struct Segment(string Directory, long Number)
     public static (long Number, long Offset) Split(long position) =>
         (position >> OffsetBits, position & ((1L << OffsetBits) - 1));
 
-    /// <summary>Those of one partition that are there, the oldest first.</summary>
+    /// <summary>A partition's segments, the oldest first. Files with other names, such as copies, are ignored.</summary>
     public static Segment[] In(string directory)
     {
         var names = System
@@ -35,7 +35,11 @@ internal readonly record struct Segment(string Directory, long Number)
         return
         [
             .. names
-                .Select(name => new Segment(directory, long.Parse(name!, CultureInfo.InvariantCulture)))
+                .Select(name => new Segment(
+                    directory,
+                    long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1
+                ))
+                .Where(segment => segment.Number >= 0)
                 .OrderBy(segment => segment.Number),
         ];
     }
@@ -58,15 +62,18 @@ internal readonly record struct Segment(string Directory, long Number)
 
     public static byte[] Mark(long count) => Encoding.ASCII.GetBytes($"\n#{count}\n");
 
-    /// <summary>Finds the last whole mark.</summary>
+    /// <summary>Finds the last intact mark.</summary>
     /// <returns>Where it ends, and its number; null if there is none.</returns>
     public static (int End, long Count)? LastMark(ReadOnlySpan<byte> text)
     {
         while (text.LastIndexOf("\n#"u8) is var start and >= 0)
         {
             var number = text[(start + 2)..];
-            if (number.IndexOf((byte)'\n') is var length and >= 0)
-                return (start + 2 + length + 1, long.Parse(number[..length], CultureInfo.InvariantCulture));
+            if (
+                number.IndexOf((byte)'\n') is var length and >= 0
+                && long.TryParse(number[..length], CultureInfo.InvariantCulture, out var count)
+            )
+                return (start + 2 + length + 1, count);
             text = text[..(start + 1)];
         }
 
@@ -75,7 +82,8 @@ internal readonly record struct Segment(string Directory, long Number)
 
     /// <summary>How many events this partition has had up to a place in this segment.</summary>
     /// <param name="end">Null: its end.</param>
-    public long CountAt(long? end = null)
+    /// <returns>Null if it has no mark, because its first write failed.</returns>
+    public long? CountAt(long? end = null)
     {
         using var file = Open();
         var length = RandomAccess.GetLength(file);
@@ -89,7 +97,11 @@ internal readonly record struct Segment(string Directory, long Number)
             if (LastMark(text) is { } mark)
                 return mark.Count;
             if (from == 0)
-                return 0;
+                return null;
         }
     }
+
+    /// <summary>How many events a partition has had up to the end of these consecutive segments.</summary>
+    public static long? CountAfter(IEnumerable<Segment> segments) =>
+        segments.Reverse().Select(segment => segment.CountAt()).FirstOrDefault(count => count is not null);
 }

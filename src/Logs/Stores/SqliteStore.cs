@@ -1,20 +1,18 @@
 using System.Data.Common;
-using System.Diagnostics;
-using System.Globalization;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Logs.Stores;
 
 /// <summary>One file, for the nodes of one machine.</summary>
 /// <param name="file">Its folder must be there.</param>
-internal sealed class SqliteStore(string file)
-    : Store(SqliteFactory.Instance.CreateDataSource($"Data Source={file};Default Timeout=1"))
+internal sealed class SqliteStore(string file, ILogger? log = null)
+    : Store(SqliteFactory.Instance.CreateDataSource(ConnectionString(file, pooling: true)))
 {
     private const int Busy = 5;
     private const int SqlError = 1;
 
-    /// <summary>The writer.</summary>
-    private readonly string _writer = $"{file}-writer";
+    private readonly SqliteWriterFile _writer = new($"{file}-writer", log ?? NullLogger.Instance);
 
     protected override string Counter => "integer primary key";
 
@@ -25,6 +23,13 @@ internal sealed class SqliteStore(string file)
         await Execute(connection, "pragma journal_mode = wal; pragma synchronous = full", cancellation);
         return connection;
     }
+
+    /// <summary>A pooled connection would keep reading a file that has been deleted or replaced.</summary>
+    protected override Task<DbConnection> OpenToVerify(CancellationToken cancellation) =>
+        SqliteFactory
+            .Instance.CreateDataSource(ConnectionString(file, pooling: false))
+            .OpenConnectionAsync(cancellation)
+            .AsTask();
 
     protected override void StartAnew() => SqliteConnection.ClearAllPools();
 
@@ -37,16 +42,23 @@ internal sealed class SqliteStore(string file)
     )
     {
         using var command = (SqliteCommand)connection.CreateCommand();
+        // SQLite continues after the highest number that is left, so it would reuse those of deleted events.
         command.CommandText = """
-            insert into log_events (message_id, level, source, timestamp, message)
-            values (@id, @level, @source, @timestamp, @message) on conflict (message_id) do nothing
+            select max(coalesce((select max(number) from log_events), 0), coalesce((select processed from log_consumer), 0))
+            """;
+        var last = (long)command.ExecuteScalar()!;
+        command.CommandText = """
+            insert into log_events (number, message_id, level, source, timestamp, message)
+            values (@number, @id, @level, @source, @timestamp, @message) on conflict (message_id) do nothing
             """;
         var (id, level, source) = (Add("@id"), Add("@level"), Add("@source"));
         var (timestamp, message) = (Add("@timestamp"), Add("@message"));
+        var number = command.Parameters.Add("@number", SqliteType.Integer);
         var stored = 0;
         foreach (var one in events)
         {
             cancellation.ThrowIfCancellationRequested();
+            number.Value = last + stored + 1;
             id.Value = one.Id;
             level.Value = one.Level;
             source.Value = one.Source;
@@ -72,15 +84,12 @@ internal sealed class SqliteStore(string file)
             (command.CommandText, command.CommandTimeout) = ("begin immediate; commit", 1);
             await command.ExecuteNonQueryAsync(cancellation);
         }
-        catch (SqliteException locked) when (locked.SqliteErrorCode == Busy && File.Exists(_writer))
+        catch (SqliteException locked) when (locked.SqliteErrorCode == Busy)
         {
-            if ((await File.ReadAllTextAsync(_writer, cancellation)).Split(' ') is [var id, var start])
-                Find(int.Parse(id, CultureInfo.InvariantCulture), DateTime.Parse(start, CultureInfo.InvariantCulture))
-                    ?.Kill();
+            _writer.KillIfLocking();
         }
 
-        using var self = Process.GetCurrentProcess();
-        await File.WriteAllTextAsync(_writer, $"{self.Id} {self.StartTime:O}", cancellation);
+        _writer.Claim();
     }
 
     /// <summary>
@@ -90,13 +99,11 @@ internal sealed class SqliteStore(string file)
     protected override Task MakeDurable(DbConnection connection, CancellationToken cancellation) =>
         Execute(connection, "pragma wal_checkpoint(truncate)", cancellation);
 
-    /// <summary>Numbers of processes are given again, so the time of the start must fit as well, as exactly as it is known.</summary>
-    private static Process? Find(int id, DateTime start) =>
-        Process
-            .GetProcesses()
-            .FirstOrDefault(process =>
-                process.Id == id
-                && id != Environment.ProcessId
-                && (process.StartTime - start).Duration() < TimeSpan.FromSeconds(2)
-            );
+    private static string ConnectionString(string file, bool pooling) =>
+        new SqliteConnectionStringBuilder
+        {
+            DataSource = file,
+            DefaultTimeout = 1,
+            Pooling = pooling,
+        }.ConnectionString;
 }

@@ -157,13 +157,18 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     {
         try
         {
-            var progress = await Progress(cancellation);
-            return progress.Epoch == epoch && progress.Behind(positions) is [];
+            await using var connection = await OpenToVerify(cancellation);
+            var progress = await ReadProgress(connection, cancellation);
+            if (progress.Epoch == epoch && progress.Behind(positions) is [])
+                return true;
         }
         catch (DbException missing) when (IsMissing(missing))
         {
-            return false;
+            // The database is new.
         }
+
+        StartAnew();
+        return false;
     }
 
     /// <summary>How far everything is; any node may ask.</summary>
@@ -207,6 +212,9 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     public ValueTask DisposeAsync() => data.DisposeAsync();
 
     protected virtual Task<DbConnection> OpenToWrite(CancellationToken cancellation) =>
+        data.OpenConnectionAsync(cancellation).AsTask();
+
+    protected virtual Task<DbConnection> OpenToVerify(CancellationToken cancellation) =>
         data.OpenConnectionAsync(cancellation).AsTask();
 
     /// <summary>Closes all connections on which something was written. One that was opened to a read-only database stays read-only.</summary>
