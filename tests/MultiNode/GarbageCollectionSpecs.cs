@@ -1,4 +1,5 @@
 using System.Runtime;
+using Failover.Node.Hosting;
 using Failover.Testing;
 
 namespace Failover.MultiNode;
@@ -23,6 +24,32 @@ public sealed class GarbageCollectionSpecs : IDisposable
         await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
 
         Assert.Equal(expected, GCSettings.LatencyMode);
+    }
+
+    [Fact]
+    public async Task A_data_node_starts_full_collections_from_a_thread_that_preempts_no_other()
+    {
+        await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
+
+        // The policy is field 41 of a thread's stat; the first two end with its name.
+        var stat = Assert.Single(
+            Directory.GetDirectories("/proc/self/task").Select(StatOf),
+            line => line.Contains($"({EarlyCollections.ThreadName})", StringComparison.Ordinal)
+        );
+        const string batch = "3";
+        Assert.Equal(batch, stat.Split(") ")[1].Split(' ')[41 - 3]);
+
+        static string StatOf(string thread)
+        {
+            try
+            {
+                return File.ReadAllText($"{thread}/stat");
+            }
+            catch (IOException)
+            {
+                return "exited";
+            }
+        }
     }
 
     public void Dispose() => GCSettings.LatencyMode = _original;

@@ -87,6 +87,8 @@ internal sealed partial class NodeHost(
         // The default mode stops all threads to compact a fragmented heap, and a large deletion fragments it on every replica.
         if (settings.HasData && GCSettings.LatencyMode == GCLatencyMode.Interactive)
             GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
+        if (settings.HasData)
+            EarlyCollections.Start();
         if (settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
