@@ -132,8 +132,14 @@ internal sealed class MapImport(FormationApi api, int partitions)
         else if (!answer.IsSuccess)
         {
             var problem = FormationApi.Parse(answer, DocumentsContext.Default.ProblemDocument);
+            var remedy = answer.Status switch
+            {
+                400 => "correct the line, and ",
+                413 => "raise failover.limits, and ",
+                _ => "",
+            };
             throw new CommandException(
-                $"key '{lines[0].Key}'{(lines.Length > 1 ? $" and {lines.Length - 1} more" : "")}: {problem.Detail}; the import is incomplete: run it again"
+                $"key '{lines[0].Key}'{(lines.Length > 1 ? $" and {lines.Length - 1} more" : "")}: {problem.Detail}; the import is incomplete: {remedy}run it again"
             );
         }
     }

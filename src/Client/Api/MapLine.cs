@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Failover.Core.Store;
 
 namespace Failover.Client.Api;
 
@@ -19,7 +20,7 @@ namespace Failover.Client.Api;
 /// <param name="Part">Numbers the lines of a large value, from 1.</param>
 internal sealed record MapLine(
     string Key,
-    JsonElement Value,
+    [property: JsonConverter(typeof(Messages.VerbatimJsonConverter))] JsonElement Value,
     double? Ttl = null,
     long? Version = null,
     long? PartedAt = null,
@@ -104,7 +105,9 @@ internal sealed record MapLine(
                     $"the \"value\" of a {read.Type} must be an object",
                 { Type: "list" or "set" or "zset", Value.ValueKind: not JsonValueKind.Array } =>
                     $"the \"value\" of a {read.Type} must be an array",
+                { Type: { } type } when !read.HasValueOf(type) => $"the \"value\" is not a valid {type}",
                 { Ttl: <= 0 } => Invalid("ttl"),
+                { IsTyped: false, Ttl: < 0.001 or > 3e9 } => "\"ttl\" must be from 0.001 to 3 billion seconds",
                 { ExpiresAt: <= 0 } => Invalid("expiresAt"),
                 { Part: <= 0 } or { Part: not null, Type: null or "string" } => Invalid("part"),
                 _ => null,
@@ -119,18 +122,31 @@ internal sealed record MapLine(
         }
     }
 
+    private bool HasValueOf(string type)
+    {
+        var json = new Bytes(JsonMarshal.GetRawUtf8Value(Value).ToArray());
+        return type == "string"
+            ? Value.ValueKind != JsonValueKind.String || JsonSurrogates.Repair(json) == json
+            : DataType.Named(type)?.FromJson(Key, json) is not null;
+    }
+
     private static string? SyntaxFault(string line)
     {
         try
         {
-            JsonDocument.Parse(line, new() { AllowDuplicateProperties = false }).Dispose();
-            return null;
+            using var document = JsonDocument.Parse(line);
+            return
+                document.RootElement is { ValueKind: JsonValueKind.Object } fields
+                && fields
+                    .EnumerateObject()
+                    .CountBy(field => Convert.ToHexString(JsonMarshal.GetRawUtf8PropertyName(field)))
+                    .Any(name => name.Value > 1)
+                ? "duplicate field"
+                : null;
         }
         catch (JsonException malformed)
         {
-            return malformed.BytePositionInLine is { } at
-                ? $"{NotAnObject(line)} (invalid JSON at byte {at + 1})"
-                : "duplicate field";
+            return $"{NotAnObject(line)} (invalid JSON at byte {malformed.BytePositionInLine + 1})";
         }
     }
 

@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Unicode;
+using Failover.Core.Store;
 
 namespace Failover.Client.Api;
 
@@ -48,9 +50,15 @@ internal static class ValueText
     /// <summary>A string as it is, anything else as JSON on one line.</summary>
     public static string ToText(JsonElement value) =>
         value.ValueKind is JsonValueKind.String
-            ? value.GetString()!
-            : JsonSerializer.Serialize(value, DocumentsContext.Compact.JsonElement);
+            ? Printable(value).GetString()!
+            : JsonSerializer.Serialize(Printable(value), DocumentsContext.Compact.JsonElement);
 
     public static string Indent(JsonElement json) =>
-        JsonSerializer.Serialize(json, DocumentsContext.Indented.JsonElement);
+        JsonSerializer.Serialize(Printable(json), DocumentsContext.Indented.JsonElement);
+
+    private static JsonElement Printable(JsonElement json)
+    {
+        var raw = new Bytes(JsonMarshal.GetRawUtf8Value(json).ToArray());
+        return JsonSurrogates.Repair(raw) is var repaired && repaired != raw ? JsonElement.Parse(repaired.Span) : json;
+    }
 }

@@ -18,12 +18,16 @@ internal static class RedisImport
         CancellationToken cancel
     )
     {
-        var (partitions, refused, permanent) = ((await api.ClusterAsync(cancel)).Partitions.Count, 0, 0);
+        var (cluster, refused, permanent) = (await api.ClusterAsync(cancel), 0, 0);
         var (reported, error) = (Stopwatch.GetTimestamp(), TextWriter.Synchronized(surroundings.Error));
-        var import = new MapImport(api, partitions) { Refuse = Refuse };
+        var import = new MapImport(api, cluster.Partitions.Count) { Refuse = Refuse };
         try
         {
-            await using var source = await RedisSource.OpenAsync(address, surroundings.Variable("REDISCLI_AUTH"));
+            await using var source = await RedisSource.OpenAsync(
+                address,
+                surroundings.Variable("REDISCLI_AUTH"),
+                cluster.Formation
+            );
             error.WriteLine($"importing {Backup.Keys(source.TotalKeys)}");
             var count = await import.WriteAsync(
                 source.ReadAsync(Refuse, LoseFieldTtls, cancel).Select(line => Report(source, line)),

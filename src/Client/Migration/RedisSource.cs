@@ -28,15 +28,16 @@ internal sealed class RedisSource : IAsyncDisposable
         || text.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
 
     /// <param name="password">For an address without one.</param>
-    /// <exception cref="CommandException">The address is malformed.</exception>
+    /// <param name="target">The id of the formation that receives the keys.</param>
+    /// <exception cref="CommandException">The address is malformed, or the target's own.</exception>
     /// <exception cref="RedisException">The server is unreachable, or refuses.</exception>
-    public static async Task<RedisSource> OpenAsync(string address, string? password)
+    public static async Task<RedisSource> OpenAsync(string address, string? password, string? target)
     {
         var (options, only) = Parse(address, password);
         var source = new RedisSource(await ConnectionMultiplexer.ConnectAsync(options));
         try
         {
-            foreach (var server in await source.MastersAsync(source._redis.GetServer(options.EndPoints[0])))
+            foreach (var server in await source.MastersAsync(source._redis.GetServer(options.EndPoints[0]), target))
             {
                 // Each line is like "db0:keys=12,expires=0,avg_ttl=0".
                 foreach (var (name, counts) in (await server.InfoAsync("keyspace")).SelectMany(section => section))
@@ -101,12 +102,15 @@ internal sealed class RedisSource : IAsyncDisposable
         counts.Split(',').Any(count => count.Split('=') is ["subexpiry" or "keys_with_volatile_items", not "0"]);
 
     /// <summary>The library takes a cluster for a single server if the user may not list its nodes.</summary>
-    private async Task<IServer[]> MastersAsync(IServer first)
+    private async Task<IServer[]> MastersAsync(IServer first, string? target)
     {
-        var mode = (await first.InfoAsync("server"))
-            .SelectMany(section => section)
-            .FirstOrDefault(field => field.Key is "redis_mode" or "server_mode")
-            .Value;
+        var fields = (await first.InfoAsync("server")).SelectMany(section => section).ToArray();
+        // Writing the first part of a collection would replace the one that is still being read.
+        if (fields.Any(field => field.Key == "failover_formation" && field.Value == target))
+            throw new CommandException(
+                "that is an address of the target formation itself; specify the Redis server to copy from"
+            );
+        var mode = fields.FirstOrDefault(field => field.Key is "redis_mode" or "server_mode").Value;
         if (mode == "sentinel")
             throw new CommandException("that is the address of a Sentinel; specify the address of its master");
         if (mode != "cluster")

@@ -44,7 +44,7 @@ internal sealed class EventStream(
     /// <exception cref="ProblemException">There are too many readers.</exception>
     public async Task Follow(HttpContext context)
     {
-        var filter = KeyStream.FilterOf(context.Request.Query);
+        var filter = KeyStream.FilterOf(context.Request);
         var limit = filter is null ? _options.MaxReaders : _options.MaxWatchers;
         try
         {

@@ -9,7 +9,7 @@ namespace Failover.Node.Http;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
 internal sealed record ImportLine(
     [property: JsonRequired] string? Key,
-    [property: JsonRequired] JsonElement Value,
+    [property: JsonRequired, JsonConverter(typeof(VerbatimJsonConverter))] JsonElement Value,
     string? Type = null,
     double? Ttl = null,
     long? ExpiresAt = null,
@@ -23,13 +23,28 @@ internal static class ImportEndpoint
 {
     public static void MapImport(this IEndpointRouteBuilder api) =>
         api.MapPost("/state/import", Post)
+            .WithMetadata(new NodeEndpoint(BodyLimit(api.ServiceProvider.GetRequiredService<NodeSettings>())))
             .CountAs("update")
             .Accepts<ImportLine>("application/x-ndjson", "application/json")
             .ProducesProblem(400)
             .ProducesProblem(507);
 
+    /// <summary>
+    /// An element is exported on one line, which escapes can make six times as long as the changes that stored it. Parsing copies a
+    /// line several times, so a node with little memory accepts less.
+    /// </summary>
+    private static long BodyLimit(NodeSettings settings) =>
+        Math.Max(
+            settings.Http.BodyBytes,
+            Math.Min(6 * ChangeLimit(settings.Http), Math.Min(settings.Memory.Total / 32, 1 << 30))
+        );
+
+    /// <summary>The same as for a Redis request.</summary>
+    private static long ChangeLimit(HttpSettings limits) => limits.BodyBytes / 2 * 3;
+
     private static async Task<ImportDone> Post(HttpContext context, NodeSettings settings, INodeService node)
     {
+        RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var (import, keys) = await RequestBody.Read(context.Request, settings.Http, Parse);
@@ -52,7 +67,16 @@ internal static class ImportEndpoint
             item.WriteTo(items);
             keys += item.Continues ? 0 : 1;
         }
-        return (new Command.Import(items.Take()), keys);
+
+        return items.Take() is var changes && changes.Length <= ChangeLimit(limits)
+            ? (new Command.Import(changes), keys)
+            : throw new ProblemException(
+                Problem.TooLarge(
+                    "body",
+                    ChangeLimit(limits),
+                    $"the imported data is larger than {ChangeLimit(limits)} bytes"
+                )
+            );
     }
 
     private static ImportedItem ItemOf(ImportLine? line, HttpSettings limits)
@@ -60,15 +84,15 @@ internal static class ImportEndpoint
         if (line is not { Key: { } name, Ttl: null or > 0, ExpiresAt: null or > 0, Part: null or > 0 })
             throw RequestBody.Invalid("a line needs a key; ttl, expiresAt and part must be positive");
 
-        // Redis allows the empty key, and does not count the database's prefix.
+        // Redis allows the empty key.
         var key = new Bytes(name);
-        if (key.Length > limits.KeyBytes + KeyList.PrefixOf(KeyList.DatabaseOf(key.Span)).Length)
+        if (key.Length > 0)
             KeyPath.Check(name, limits.KeyBytes);
 
         var raw = new ReadOnlySequence<byte>(JsonMarshal.GetRawUtf8Value(line.Value).ToArray());
         var reader = new Utf8JsonReader(raw);
         reader.Read();
-        var json = RequestBody.CompactValue(ref reader, raw, limits.BodyBytes, name);
+        var json = RequestBody.CompactValue(ref reader, raw, raw.Length, name);
         var type = line.Type is null ? DataType.Json : DataType.Named(line.Type);
         if (type?.FromJson(key, json) is not { } content || (line.Part > 1 && content.Kind != EffectKind.Edit))
             throw RequestBody.Invalid($"the value of {name} cannot be imported as '{line.Type ?? "json"}'");

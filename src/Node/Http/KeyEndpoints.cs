@@ -134,6 +134,7 @@ internal static class KeyEndpoints
     private static async Task<KeySum> Add(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
         key = KeyOf(context, settings, node);
+        RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var body =

@@ -26,7 +26,7 @@ internal static class KeyListEndpoint
     )
     {
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
-        var start = new Bytes(prefix ?? "");
+        var start = KeyPath.InQuery(context.Request, nameof(prefix)).GetValueOrDefault();
         var wanted = (int)Math.Clamp(limit ?? UsualLimit, 1, KeyList.LargestPage);
         var partitions = (await node.CountPartitions(timeout, context.RequestAborted)).OrProblem();
         var (partition, from) = ((int)(after >> 32 ?? 0), (uint)(after ?? 0));

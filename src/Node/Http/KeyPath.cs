@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using System.Web;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Failover.Node.Http;
 
@@ -41,9 +43,30 @@ internal static class KeyPath
     {
         if (key.Length == 0)
             throw Bad("the key is empty");
-        // A character takes up to three bytes.
-        if (key.Length > limit / 3 && new Bytes(key).Length > limit)
+        // A character takes up to three bytes. As for Redis clients, a database's prefix does not count.
+        if (
+            key.Length > limit / 3
+            && new Bytes(key) is var bytes
+            && bytes.Length - KeyList.PrefixOf(KeyList.DatabaseOf(bytes.Span)).Length > limit
+        )
             throw new ProblemException(Problem.TooLarge("key", limit, $"the key is longer than {limit} bytes"));
+    }
+
+    /// <summary>A key or prefix in the query. ASP.NET Core leaves escapes undecoded if they are not UTF-8.</summary>
+    /// <returns>Null if the parameter is missing.</returns>
+    public static Bytes? InQuery(HttpRequest request, string name)
+    {
+        foreach (var parameter in new QueryStringEnumerable(request.QueryString.Value))
+        {
+            if (
+                parameter.DecodeName().Span.Equals(name, StringComparison.OrdinalIgnoreCase)
+                && HttpUtility.UrlDecodeToBytes(parameter.EncodedValue.ToString()) is var bytes
+                && !Utf8.IsValid(bytes)
+            )
+                return new Bytes(bytes);
+        }
+
+        return request.Query.TryGetValue(name, out var text) ? new Bytes(text.ToString()) : default(Bytes?);
     }
 
     /// <summary>Unlike <see cref="Uri.UnescapeDataString(string)"/> it refuses what is no escape.</summary>

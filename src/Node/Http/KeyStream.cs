@@ -18,9 +18,9 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings)
     private static readonly Bytes Null = "null";
 
     /// <returns>Null if the request is not a watch.</returns>
-    public static KeyFilter? FilterOf(IQueryCollection query) =>
-        query["key"].ToString() is { Length: > 0 } key ? new(key, IsPrefix: false)
-        : query.TryGetValue("prefix", out var prefix) ? new(prefix.ToString(), IsPrefix: true)
+    public static KeyFilter? FilterOf(HttpRequest request) =>
+        KeyPath.InQuery(request, "key") is { Length: > 0 } key ? new(key, IsPrefix: false)
+        : KeyPath.InQuery(request, "prefix") is { } prefix ? new(prefix, IsPrefix: true)
         : null;
 
     public async Task Write(HttpContext context, KeyFilter filter, TimeSpan heartbeat, CancellationToken ending)

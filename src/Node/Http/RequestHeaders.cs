@@ -68,6 +68,13 @@ internal static class RequestHeaders
             );
     }
 
+    /// <summary>A write that cannot check a condition must not ignore one.</summary>
+    public static void RefuseConditions(HttpRequest request)
+    {
+        if (request.Headers.IfMatch.Count > 0 || request.Headers.IfNoneMatch.Count > 0)
+            throw Precondition("only PUT and DELETE of a key support If-Match and If-None-Match");
+    }
+
     /// <summary>The version in a single strong entity tag, with or without its quotes; null when it is anything else.</summary>
     public static long? ParseVersion(StringValues tag)
     {

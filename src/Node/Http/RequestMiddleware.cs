@@ -109,7 +109,9 @@ internal sealed partial class RequestMiddleware(
             case ProblemException refused:
                 return refused.Problem;
             case BadHttpRequestException { StatusCode: 413 }:
-                var limit = settings.Http.BodyBytes;
+                var limit =
+                    context.GetEndpoint()?.Metadata.GetMetadata<NodeEndpoint>()?.MaxRequestBodySize
+                    ?? settings.Http.BodyBytes;
                 return Problem.TooLarge("body", limit, $"the body is larger than {limit} bytes");
             case BadHttpRequestException bad:
                 return new Problem(bad.StatusCode, "bad-request", bad.Message);

@@ -69,6 +69,7 @@ internal static class StateEndpoints
 
     private static async Task<UpdateDone> Patch(HttpContext context, NodeSettings settings, INodeService node)
     {
+        RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var update = await RequestBody.Read(context.Request, settings.Http, ParseUpdate);

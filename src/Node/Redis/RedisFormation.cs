@@ -8,6 +8,7 @@ namespace Failover.Node.Redis;
 /// <param name="slots">Null outside cluster mode.</param>
 internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMaps? slots) : IFormation
 {
+    public string Id => $"{node.Current.Formation}";
     public int Partitions => node.KnownPartitions;
     public bool Executes => node.Executes;
     public bool IsCluster => slots is not null;

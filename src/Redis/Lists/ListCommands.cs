@@ -44,9 +44,16 @@ internal static class ListCommands
 
     private static Reply Push(Context context, Stored list, bool isLeft, ReadOnlySpan<Bytes> elements)
     {
+        foreach (var element in elements)
+            context.Checked(element);
+        return Insert(list, isLeft, elements);
+    }
+
+    private static Reply Insert(Stored list, bool isLeft, ReadOnlySpan<Bytes> elements)
+    {
         var edit = list.Edit();
         for (var i = 0; i < elements.Length; i++)
-            edit.Insert(isLeft ? 0 : list.Count, context.Checked(elements[isLeft ? elements.Length - 1 - i : i]));
+            edit.Insert(isLeft ? 0 : list.Count, elements[isLeft ? elements.Length - 1 - i : i]);
         return Reply.Integer(list.Save(edit, isLeft ? "lpush" : "rpush").Count);
     }
 
@@ -115,7 +122,8 @@ internal static class ListCommands
         // It pushes first, so that a list of one element keeps its TTL when it is rotated.
         Reply Transfer(Bytes key, Stored source)
         {
-            Push(context, List(context, to), toLeft, [source.Records[fromLeft ? 0 : source.Count - 1]]);
+            // The size limit does not apply again: a larger element, which an import may store, would block its queue.
+            Insert(List(context, to), toLeft, [source.Records[fromLeft ? 0 : source.Count - 1]]);
             return Take(List(context, from), fromLeft);
         }
     }

@@ -3,6 +3,9 @@ namespace Failover.Redis.Routing;
 /// <summary>The partitions, as the Redis server reaches them. A task fails with <see cref="ErrorReplyException"/> if none answers.</summary>
 internal interface IFormation
 {
+    /// <summary>Empty until the node has joined.</summary>
+    string Id { get; }
+
     /// <summary>0 until the node has joined.</summary>
     int Partitions { get; }
 

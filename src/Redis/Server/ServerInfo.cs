@@ -68,6 +68,7 @@ internal sealed class ServerInfo(
                 $"uptime_in_seconds:{uptime}",
                 $"uptime_in_days:{uptime / 86_400}",
                 $"failover_version:{options.Version}",
+                $"failover_formation:{formation.Id}",
             ]
         );
         var (connected, connections, requests) = (clients.Connected, clients.Accepted, clients.Requests);

@@ -173,6 +173,9 @@ internal static class StringCommands
     public static Reply Overwrite(Context context, Bytes key, int offset, Bytes part, string notification)
     {
         var name = context.Key(key);
+        // Replicas of older releases cannot edit a JSON string that has an unpaired surrogate.
+        if (context.FindQualified(name) is { Exists: true } item && item.Value.Type == DataType.Json)
+            context.Keys.Set(name, new Value(DataType.String, StringType.Read(item.Value)!.Value), item.Deadline);
         var value = context.Keys.Edit(name, DataType.String, StringType.Overwrite, StringType.Offset(offset), part);
         context.Keys.Notify(KeyEvents.String, notification, name);
         return Reply.Integer(context.Checked(value.Bytes).Length);

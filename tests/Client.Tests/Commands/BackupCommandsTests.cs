@@ -217,6 +217,11 @@ public sealed class BackupCommandsTests : IDisposable
     [InlineData("""{"key":"a","value":1,"type":"x"}""", "\"type\" must be string, hash, list, set, zset or stream")]
     [InlineData("""{"key":"a","value":1,"type":"set"}""", "the \"value\" of a set must be an array")]
     [InlineData("""{"key":"a","value":1,"value":2}""", "duplicate field")]
+    [InlineData("""{"key":"a","value":{"b":1,"b":2},"ttl":"x"}""", "\"ttl\" must be a positive number of seconds")]
+    [InlineData("""{"key":"a","value":1,"ttl":1e10}""", "\"ttl\" must be from 0.001 to 3 billion seconds")]
+    [InlineData("""{"key":"a","value":[],"type":"list"}""", "the \"value\" is not a valid list")]
+    [InlineData("""{"key":"a","value":[{"member":"m"}],"type":"zset"}""", "the \"value\" is not a valid zset")]
+    [InlineData("""{"key":"a","value":"\ud800","type":"string"}""", "the \"value\" is not a valid string")]
     [InlineData(
         """{"key":"a","value":1,"tll":9}""",
         """unknown field "tll" (--ignore-unknown-fields imports the line without it)"""

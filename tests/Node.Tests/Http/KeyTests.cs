@@ -260,6 +260,24 @@ public sealed class KeyTests : HttpTests
         Assert.Null(Service.LastCommand);
     }
 
+    [Theory]
+    [InlineData("POST", Root + "k", """{"add":1}""", "If-Match", "\"1\"")]
+    [InlineData("POST", Root + "k", """{"add":1}""", "If-None-Match", "*")]
+    [InlineData("PATCH", "/state", """{"k":1}""", "If-Match", "\"1\"")]
+    [InlineData("POST", "/state/import", """{"key":"k","value":1}""", "If-None-Match", "*")]
+    public async Task A_write_that_cannot_check_a_condition_refuses_it(
+        string method,
+        string path,
+        string body,
+        string header,
+        string value
+    )
+    {
+        await IsProblem(await Send(new HttpMethod(method), path, Json(body), (header, value)), 400, "bad-precondition");
+
+        Assert.Null(Service.LastCommand);
+    }
+
     [Fact]
     public async Task Every_answer_says_how_far_the_logs_have_come()
     {

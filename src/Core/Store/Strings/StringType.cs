@@ -18,7 +18,12 @@ internal sealed class StringType(byte tag) : DataType(tag, "string", KeyEvents.S
     /// <returns>Null if the value cannot be read as a string.</returns>
     public static Bytes? Read(in Value value) =>
         value.Type == String ? value.Bytes
-        : value.Type == Json ? new Bytes(JsonBytes.FromJson(value.Bytes))
+        : value.Type == Json
+            ? new Bytes(
+                JsonBytes.FromJson(
+                    value.Bytes.Span is [(byte)'"', ..] ? JsonSurrogates.Repair(value.Bytes) : value.Bytes
+                )
+            )
         : default(Bytes?);
 
     public override Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments)
