@@ -10,16 +10,23 @@ internal static class MapExport
     /// <summary>How many keys are asked for at once where each is asked for.</summary>
     private const int AtOnce = 32;
 
+    /// <param name="replica">A node whose own copies are read instead of the primaries; no majority is needed then.</param>
     /// <returns>How many keys there are.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
-    public static async Task<long> WriteAsync(FormationApi api, TextWriter to, CancellationToken cancel)
+    public static async Task<long> WriteAsync(
+        FormationApi api,
+        string? replica,
+        TextWriter to,
+        CancellationToken cancel
+    )
     {
         // Afterwards the first endpoint is one that answers.
         await api.ClusterAsync(cancel);
         var node = api.Client.Endpoints[0];
+        var source = replica is null ? "" : $"&replica={Uri.EscapeDataString(replica)}";
         try
         {
-            await using var body = await api.Client.OpenAsync(node, "/state/export?linked=true", cancel);
+            await using var body = await api.Client.OpenAsync(node, $"/state/export?linked=true{source}", cancel);
             using var lines = new StreamReader(body);
             var count = 0L;
             while (await lines.ReadLineAsync(cancel) is { } line)
@@ -34,7 +41,9 @@ internal static class MapExport
         }
         catch (HttpRequestException older) when (older.StatusCode == HttpStatusCode.NotFound)
         {
-            return await WriteEachAsync(api, to, cancel);
+            return replica is null
+                ? await WriteEachAsync(api, to, cancel)
+                : throw new CommandException($"{node} knows no data node {replica}, or its release cannot export one");
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException || e.InnerException is SocketException)
         {

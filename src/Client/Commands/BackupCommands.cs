@@ -14,6 +14,11 @@ internal static class BackupCommands
     {
         var to = Symbols.Argument("FILE", "output file [default: standard output]");
         to.DefaultValueFactory = _ => Stream;
+        var replica = Symbols.Option<string?>(
+            "--replica",
+            "NODE",
+            "export this node's own copies, which works without a majority"
+        );
         var from = Symbols.Argument(
             "FILE",
             "a file written by export; - reads standard input; redis://HOST:PORT copies from a Redis server"
@@ -31,20 +36,25 @@ internal static class BackupCommands
                 "Back up all keys as JSON lines",
                 async (api, parsed, cancel) =>
                 {
-                    var file = parsed.GetRequiredValue(to);
+                    var (file, node) = (parsed.GetRequiredValue(to), parsed.GetValue(replica));
+                    if (node is not null)
+                        surroundings.Error.WriteLine(
+                            $"failover: warning: this has only the partitions that {node} holds, and may lack acknowledged writes"
+                        );
                     if (file == Stream)
                     {
-                        await MapExport.WriteAsync(api, surroundings.Out, cancel);
+                        await MapExport.WriteAsync(api, node, surroundings.Out, cancel);
                         return;
                     }
 
                     var count = await BackupFile.SaveAsync(
                         Path.Combine(surroundings.WorkingDirectory, file),
-                        writer => MapExport.WriteAsync(api, writer, cancel)
+                        writer => MapExport.WriteAsync(api, node, writer, cancel)
                     );
                     surroundings.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },
-                to
+                to,
+                replica
             ),
             remote.Command(
                 "import",

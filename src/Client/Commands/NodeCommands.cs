@@ -145,6 +145,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
     )
     {
         using var ports = new PortReservations();
+        var isNew = local.Read().Nodes.All(each => each.Name != name);
         var node = await local.AddAsync(
             name,
             parsed.GetValue(_monitor),
@@ -155,7 +156,17 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             cancel
         );
         using var api = remote.Connect(parsed, [node.Http]);
-        await local.WaitAsync(api.Client, [node], cluster => cluster.Formation is not null, cancel);
+        try
+        {
+            await local.WaitAsync(api.Client, [node], cluster => cluster.Formation is not null, cancel);
+        }
+        catch (CommandException) when (isNew && local.Read().Running.All(each => each.Name != name))
+        {
+            // It never became a member, and would fail every later `up`.
+            await local.ForgetAsync([name], cancel);
+            throw;
+        }
+
         surroundings.Out.WriteLine($"{node} is running at {node.Http}");
     }
 

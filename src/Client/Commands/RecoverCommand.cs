@@ -67,7 +67,7 @@ internal static class RecoverCommand
         if (plan.Missing > 0)
             yield return $"  {plan.Missing} have no copy on this node. They start EMPTY.";
         foreach (var (node, inSync) in plan.Reachable.Where(other => other.Value > 0))
-            yield return $"{node} is still running and was in sync in {inSync} partitions. Export its data first, or recover from it instead.";
+            yield return $"{node} is still running and was in sync in {inSync} partitions. Save its data first with `failover export --replica {node}`, or recover from it instead.";
         yield return $"Permanently excluded: {string.Join(", ", plan.Former)}. Their data directories are not changed.";
         yield return "Make sure they are down: if a majority of them is running anywhere, it will keep accepting writes.";
         yield return "Epochs and versions will jump above all earlier ones, so fencing tokens keep increasing.";

@@ -28,6 +28,9 @@ public sealed record SiteReport(string Name, SiteState? State, ImmutableArray<Si
     /// <summary>A restore waits for epochs beyond the current term.</summary>
     internal bool NeedsTerm { get; init; }
 
+    /// <summary>The partitions that have too few live in-sync replicas to accept writes there.</summary>
+    internal int BelowMinInSync { get; init; }
+
     /// <param name="reportOf">The report of a living node on its replica of the partition; null if it does not live or has none.</param>
     public static SiteReport Of(string name, FormationState? state, Func<NodeId, PartitionId, ReplicaReport?> reportOf)
     {

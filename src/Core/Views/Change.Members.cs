@@ -48,6 +48,9 @@ public abstract partial record Change
     /// <summary>An operator adds a node, removes one, or does both to replace one.</summary>
     internal sealed record ChangeMembers((NodeId Node, NodeProfile Profile)? Add, NodeId? Remove) : OfMembers
     {
+        /// <summary>The state in which the removal was judged safe. It is void if another member has begun to leave since.</summary>
+        public FormationState? Checked { get; init; }
+
         protected override (FormationState, string?) Applied(FormationState state, Signature signature)
         {
             var next = state;
@@ -55,6 +58,15 @@ public abstract partial record Change
                 next = With(next, added, profile.As(MemberStage.Joining));
             if (Remove is { } removed && state.Members.GetValueOrDefault(removed) is not { Stays: false })
             {
+                if (
+                    Checked?.Members.Any(m =>
+                        m.Value.Stays && state.Members.GetValueOrDefault(m.Key) is { Stays: false }
+                    ) == true
+                )
+                    return (
+                        state,
+                        "another node is being removed at the same time; see `failover node list`, and repeat this"
+                    );
                 // A node that has been down since before the upgrade has no record.
                 var member = state.Members.GetValueOrDefault(removed) ?? new(default, "", true, false);
                 next = With(next, removed, member with { Stage = MemberStage.Leaving });

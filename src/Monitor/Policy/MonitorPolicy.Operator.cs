@@ -28,7 +28,9 @@ public sealed partial class MonitorPolicy
             target = BestOf(forced.Partition, Everyone(forced.Partition));
         if (target is not { } chosen)
         {
-            var hint = forced.AcceptDataLoss ? "" : "; accepting data loss would allow an out-of-sync replica";
+            var hint = forced.AcceptDataLoss
+                ? $", nor any other; start {view.Primary.Node}, with an empty data directory if its data is lost, and repeat this"
+                : "; accepting data loss would allow an out-of-sync replica";
             effects.Add(new PolicyEffect.Refuse(forced.Token, $"no in-sync replica is alive{hint}"));
             return;
         }

@@ -92,11 +92,11 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
     public string? WhyNotRemove(NodeId node, bool allowFewVoters)
     {
         var member = state.Members[node];
-        var stranded = state.Views.Count(v =>
-            v.Value.On(node) is not null && !v.Value.InSync.Any(r => IsSound(v.Key, r))
-        );
-        if (stranded > 0)
-            return $"{node} may have the only copy of {stranded} of {state.Views.Count} partitions; start it, or accept the loss with `failover failover --accept-data-loss`";
+        var stranded = state
+            .Views.Where(v => v.Value.On(node) is not null && !v.Value.InSync.Any(r => IsSound(v.Key, r)))
+            .ToArray();
+        if (stranded is [var first, ..])
+            return $"{node} may have the only copy of {stranded.Length} of {state.Views.Count} partitions; start it, or accept the loss of each, beginning with `failover failover --partition {first.Key.Value} --accept-data-loss`";
 
         var live = DataNodes.Count(IsUp);
         if (member.HasData && IsUp(node) && live < FewestCopies)

@@ -61,7 +61,7 @@ internal sealed partial class NodeService
             added = (node, profile);
         }
 
-        var change = new Change.ChangeMembers(added, asked.Remove) { By = asked.By };
+        var change = new Change.ChangeMembers(added, asked.Remove) { By = asked.By, Checked = state };
         if (change.ApplyTo(state, new Signature(default, Self)) is ChangeResult.Next { State: var next })
         {
             var roster = new Roster(next, parts.LiveReport);

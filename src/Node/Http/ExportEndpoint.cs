@@ -19,19 +19,20 @@ internal static class ExportEndpoint
     private static Task Get(
         HttpContext context,
         bool? linked,
+        string? replica,
         NodeSettings settings,
         INodeService node,
         LargeResponses responses
     )
     {
-        var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
+        var (asked, timeout) = StateEndpoints.Source(context, replica, settings, node);
         var lastKeys = linked is true ? new Dictionary<string, Bytes>() : null;
         context.Response.ContentType = "application/x-ndjson; charset=utf-8";
         return responses.Send(context, node.SnapshotGroups, Read, lines => Write(context, lines, lastKeys));
 
         async Task<ExportLines> Read(PartitionId[]? partitions)
         {
-            var maps = await node.ReadPartitions("primary", timeout, context.RequestAborted, partitions);
+            var maps = await node.ReadPartitions(asked, timeout, context.RequestAborted, partitions);
             var lines = new ExportLines(maps.OrProblem(), lastKeys is null ? LineFormat.Item : LineFormat.Backup);
             if (lastKeys is not null)
                 lines.FindLastKeys(lastKeys);

@@ -22,6 +22,20 @@ internal static class StateEndpoints
             .ProducesProblem(507);
     }
 
+    /// <summary>The replica to read, and how long to wait for it. Marks the response as stale unless that is the primary.</summary>
+    public static (string Replica, TimeSpan Timeout) Source(
+        HttpContext context,
+        string? replica,
+        NodeSettings settings,
+        INodeService node
+    )
+    {
+        if (replica is null or "" or "primary")
+            return ("primary", RequestHeaders.PrimaryTimeout(context.Request, settings, node));
+        context.Response.Headers[StaleHeader] = "true";
+        return (replica, RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout));
+    }
+
     /// <summary>The map, keys in ordinal order: two replicas that hold the same answer with the same bytes.</summary>
     private static Task Get(
         HttpContext context,
@@ -31,13 +45,7 @@ internal static class StateEndpoints
         LargeResponses responses
     )
     {
-        var asked = string.IsNullOrEmpty(replica) ? "primary" : replica;
-        var timeout =
-            asked == "primary"
-                ? RequestHeaders.PrimaryTimeout(context.Request, settings, node)
-                : RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout);
-        if (asked != "primary")
-            context.Response.Headers[StaleHeader] = "true";
+        var (asked, timeout) = Source(context, replica, settings, node);
         context.Response.ContentType = "application/json; charset=utf-8";
         return responses.Send(context, node.SnapshotGroups, Read, lines => WriteMembers(context, lines));
 

@@ -17,11 +17,13 @@ namespace Failover.Node.Sites;
 /// <param name="Witness">The identity of the witness that this node sees; all zeros if it has none.</param>
 /// <param name="Level">The formation's protocol level.</param>
 /// <param name="AwaitsUpgrade">This site writes the previous log format until the other site is upgraded.</param>
+/// <param name="BelowMinInSync">The number of partitions with fewer live in-sync replicas than <c>min-in-sync</c>.</param>
 internal sealed record SiteDocument(
     string Site, string? Active, long Term, string? Following, long? Lag, double? LagSeconds, double? LastHeard,
     IReadOnlyList<SitePartitionDocument> Partitions, IReadOnlyList<string> Tails, IReadOnlyList<string> Nodes,
     Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null,
-    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0, bool AwaitsUpgrade = false);
+    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0, bool AwaitsUpgrade = false,
+    int BelowMinInSync = 0);
 
 /// <param name="Epoch">Epoch of the last entry; null if no primary responds.</param>
 internal sealed record SitePartitionDocument(int Partition, long? Epoch, long? Sequence, bool Settled);
@@ -64,6 +66,7 @@ internal sealed partial class SiteDocuments : JsonSerializerContext
         {
             IsFirst = document.First,
             Witness = document.Witness,
+            BelowMinInSync = document.BelowMinInSync,
             Level = document.Partitions.Count > 0 ? new(document.Level) : null,
         };
 }

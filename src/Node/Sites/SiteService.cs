@@ -58,9 +58,14 @@ internal sealed class SiteService(
             state?.Witness,
             state?.HasOddTerms,
             report?.Level?.Value ?? 0,
-            state?.AwaitsUpgrade ?? false
+            state?.AwaitsUpgrade ?? false,
+            parts.Knowledge.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
         );
     }
+
+    private bool IsBelowMinInSync(View view) =>
+        view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
+        < parts.LiveReport(view.Primary.Node)?.Profile?.MinInSync;
 
     public IEnumerable<string> Notices =>
         parts.Knowledge.State?.Site is { AwaitsUpgrade: true }
@@ -186,6 +191,11 @@ internal sealed class SiteService(
             return new Refusal(RefusalReason.Conflict, mismatch);
         if (other.Witness is { } theirs && site.Witness is { } agreed && theirs != agreed.Id)
             return new Refusal(RefusalReason.Conflict, $"failover.site.witness differs at site {other.Name}");
+        if (other.BelowMinInSync > 0)
+            return new Refusal(
+                RefusalReason.Conflict,
+                $"site {other.Name} could not accept writes: {other.BelowMinInSync} of its partitions have fewer in-sync replicas than min-in-sync"
+            );
         var ended = await Propose(new Change.CedeSite(other.Name) { By = by }, timeout);
         if (ended is not ProposalOutcome.Done)
             return new Refusal(RefusalReason.Conflict, $"the register did not agree: {ended}");

@@ -57,6 +57,9 @@ internal static class MembersPicture
             .. state.Members.Where(m => m.Value.Stays && !roster.IsUp(m.Key)).Select(m => $"{m.Key} is unreachable"),
             .. state.Members.Keys.Where(roster.IsJoiningWithoutVotes).Select(node => $"{node} cannot vote yet"),
             .. state.Maintenance.Where(roster.Stays).Select(node => $"{node} is in maintenance"),
+            .. state.Paused && primaries.Keys.Any(node => !roster.IsUp(node))
+                ? ["automatic failover is paused"]
+                : (string[])[],
             .. roster.DataNodes.Count() < roster.FewestCopies
                 ? [$"there are fewer than {roster.FewestCopies} data nodes"]
                 : (string[])[],

@@ -30,8 +30,10 @@ internal sealed record RecoveryPlan(
             state is null ? $"{parts.Self} has no stored formation state; use another node, or import a backup"
             : parts.Directory.Find(parts.Self) is not { HasData: true } ? $"{parts.Self} holds no data; use a data node"
             : !parts.IsDurable
-                ? $"{parts.Self} keeps its data only in memory, and a recovery restarts it; export its replica, and import that into a new formation"
+                ? $"{parts.Self} keeps its data only in memory, and a recovery restarts it; run `failover export --replica {parts.Self}`, and import that into a new formation"
+            // The register keeps its site after an operator has dissolved the pair.
             : state.Site is not null
+            && parts.Directory.Nodes.Values.Any(node => node is { HasData: true, HasSite: true })
                 ? "this formation is one of two sites; let the other site take over, and set this one up again"
             : parts.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
                 ? $"the clock of {parts.Self} is not set, and new fencing tokens are derived from it"

@@ -97,7 +97,15 @@ public sealed class OperatorTests : PolicyStories
         Learns(State(1, ViewOf(1, ReplicaA)));
         FindsDead(A);
 
-        Spelled.Equal([new PolicyEffect.Refuse(new(5), "no in-sync replica is alive")], Forced(acceptDataLoss: true));
+        Spelled.Equal(
+            [
+                new PolicyEffect.Refuse(
+                    new(5),
+                    "no in-sync replica is alive, nor any other; start a, with an empty data directory if its data is lost, and repeat this"
+                ),
+            ],
+            Forced(acceptDataLoss: true)
+        );
     }
 
     [Fact]

@@ -42,6 +42,20 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    public void Of_two_removals_that_were_checked_in_the_same_state_only_the_first_applies()
+    {
+        Given(4, partitions: 4, copies: 2);
+        var first = new Change.ChangeMembers(null, Node(3)) { Checked = _state };
+        var second = first with { Remove = Node(2) };
+
+        Apply(first);
+
+        Assert.IsType<ChangeResult.Refused>(second.ApplyTo(_state, SignedByM));
+        Assert.IsType<ChangeResult.Unchanged>(first.ApplyTo(_state, SignedByM));
+        Assert.IsType<ChangeResult.Next>((second with { Checked = _state }).ApplyTo(_state, SignedByM));
+    }
+
+    [Fact]
     public void A_rebuild_waits_for_a_node_with_room()
     {
         Given(4, partitions: 12, copies: 2);
