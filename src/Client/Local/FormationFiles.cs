@@ -18,7 +18,9 @@ internal static partial class FormationFiles
         DeleteEntries(Path.Combine(formation.Directory, "logs"), entry => PipelineEntry().IsMatch(entry.Name));
         DeleteEntries(
             Path.Combine(formation.Directory, "garnet"),
-            entry => entry.Name == "handlers" || nodes.Any(node => node.Name == entry.Name)
+            entry =>
+                entry.Name == "handlers"
+                || nodes.Any(node => entry.Name == node.Name || entry.Name == $"{node.Name}.log")
         );
         DeleteEntries(
             Path.Combine(formation.Directory, LocalFormation.Witness),

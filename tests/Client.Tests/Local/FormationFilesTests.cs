@@ -58,6 +58,7 @@ public sealed class FormationFilesTests : IDisposable
             "app1/tails/partition-0-after-1.jsonl",
             "app1.log",
             "garnet/app1/checkpoint",
+            "garnet/app1.log",
             "garnet/handlers/redis/handler.conf",
             "logs/logs.db-wal",
             "logs/set-aside/app1.ndjson",
