@@ -79,6 +79,12 @@ internal static class ImportEndpoint
             );
     }
 
+    /// <summary>The longer body is only for what a client could have stored. A hash field's name and value may each have twice the limit.</summary>
+    private static bool HasLongElement(DataType type, Effect content, HttpSettings limits) =>
+        type != DataType.Stream
+        && content.Kind == EffectKind.Edit
+        && content.Arguments!.Any(record => record.Length > (4 * limits.ValueBytes) + DataType.PieceBytes);
+
     private static ImportedItem ItemOf(ImportLine? line, HttpSettings limits)
     {
         if (line is not { Key: { } name, Ttl: null or > 0, ExpiresAt: null or > 0, Part: null or > 0 })
@@ -98,7 +104,9 @@ internal static class ImportEndpoint
             throw RequestBody.Invalid($"the value of {name} cannot be imported as '{line.Type ?? "json"}'");
 
         // Older releases stored Redis strings as JSON, which is longer than the bytes that the limit applied to.
-        if (content.Operand.Length > limits.ValueBytes && JsonBytes.FromJson(json).Length > limits.ValueBytes)
+        var isLongString =
+            content.Operand.Length > limits.ValueBytes && JsonBytes.FromJson(json).Length > limits.ValueBytes;
+        if (isLongString || (raw.Length > limits.BodyBytes && HasLongElement(type, content, limits)))
             throw new ProblemException(
                 Problem.TooLarge(
                     "value",
