@@ -27,9 +27,10 @@ public sealed class GarnetTests
         await Until(async () => await Copied(list) == 100, "it has all");
 
         formation.Kill(first);
+        // The server outlives its node for a moment, and could acknowledge the next write without replicating it.
+        await Until(async () => !await Listens(formation.Node(first).Garnet!), "the server ends with its node");
         await Until(async () => await Push(list, 101), "the next primary takes writes");
 
-        await Until(async () => !await Listens(formation.Node(first).Garnet!), "the server ends with its node");
         await formation.StartNode(first);
         await Until(async () => await Copied(list) == 101, "the former primary follows");
         // Until its client has read the servers' roles anew, it may ask the former primary.
