@@ -16,6 +16,9 @@ internal static class TextLines
 {
     private const int Windows1252 = 1252;
 
+    /// <summary>Replaces invalid UTF-16. Text can contain U+FFFD, but has no use for a run of noncharacters.</summary>
+    private const string InvalidUtf16 = "\uFFFF\uFFFE\uFFFF";
+
     private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
     /// <summary>Each line as soon as it is there, while the input is still being written.</summary>
@@ -34,20 +37,26 @@ internal static class TextLines
         // A character for each byte, which finds the ends of the lines. So a wrong byte spoils its own line only.
         using var lines = new StreamReader(bytes, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
         for (var number = 1; await lines.ReadLineAsync(cancel) is { } line; number++)
-            yield return Decode(number, Encoding.Latin1.GetBytes(line));
+        {
+            var decoded = Decode(number, Encoding.Latin1.GetBytes(line));
+            yield return utf16 is not null && decoded.Text.Contains(InvalidUtf16, StringComparison.Ordinal)
+                ? new(number, "", "invalid UTF-16: a character is incomplete")
+                : decoded;
+        }
     }
 
     public static IAsyncEnumerable<TextLine> ReadAsync(Stream input, CancellationToken cancel = default) =>
         ReadAsync(PipeReader.Create(input), cancel);
 
     /// <returns>Null if there is no byte-order mark of UTF-16.</returns>
-    private static UnicodeEncoding? Utf16Of(ReadOnlySpan<byte> begin) =>
-        begin switch
-        {
-            [0xFF, 0xFE, ..] => new(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true),
-            [0xFE, 0xFF, ..] => new(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true),
-            _ => null,
-        };
+    private static Encoding? Utf16Of(ReadOnlySpan<byte> begin) =>
+        begin is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
+            ? Encoding.GetEncoding(
+                begin[0] == 0xFF ? "utf-16LE" : "utf-16BE",
+                EncoderFallback.ExceptionFallback,
+                new DecoderReplacementFallback(InvalidUtf16)
+            )
+            : null;
 
     private static TextLine Decode(int number, ReadOnlySpan<byte> line)
     {

@@ -39,6 +39,23 @@ public sealed class TextLinesTests
     }
 
     [Fact]
+    public async Task Invalid_utf_16_spoils_only_its_own_line()
+    {
+        byte[] unpairedSurrogate = [0x00, 0xD8];
+        var utf16 = Encoding.Unicode;
+
+        var lines = await Read([
+            .. utf16.GetBytes("\uFEFFa\n"),
+            .. unpairedSurrogate,
+            .. utf16.GetBytes("\n\uFFFD\n"),
+            0x61,
+        ]);
+
+        const string Problem = "invalid UTF-16: a character is incomplete";
+        Assert.Equal([new(1, "a"), new(2, "", Problem), new(3, "\uFFFD"), new(4, "", Problem)], lines);
+    }
+
+    [Fact]
     public async Task Utf_16_without_its_mark_is_not_taken_for_text() =>
         Assert.StartsWith(
             "found a NUL character (U+0000)",
