@@ -158,10 +158,17 @@ internal sealed record Evidence(
     private (string Advice, bool IsAutomatic) HowToReplace(PartitionId partition, View view, NodeId[] holders)
     {
         if (holders is [])
+        {
+            // A forced failover needs a live replica to promote, even an empty one.
+            var first = Sights.Keys.Any(node => ReportOf(node, partition) is not null)
+                ? ""
+                : $"start {view.Primary.Node} with an empty data directory and ";
             return (
-                $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is permanently lost, run `{FailoverCommand(" --accept-data-loss")}`",
+                $"{Start([.. view.InSync.Select(r => r.Node)])}; if that data is permanently lost, {first}run `{FailoverCommand(" --accept-data-loss")}`",
                 false
             );
+        }
+
         var fit = Array.FindAll(
             holders,
             node =>

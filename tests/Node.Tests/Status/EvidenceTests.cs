@@ -31,6 +31,20 @@ public sealed class EvidenceTests : HealthStories
     }
 
     [Fact]
+    public void A_partition_without_any_live_replica_needs_an_empty_node_before_a_forced_failover()
+    {
+        ChangeViews(view => view with { InSync = [Replica("a")] });
+        Down("a");
+        NodeReports("b", r => r with { Replicas = [] });
+
+        Assert.Equal(
+            "start a, the only node with every acknowledged write; if that data is permanently lost, "
+                + "start a with an empty data directory and run `failover failover --accept-data-loss`",
+            Diagnosis.Advice
+        );
+    }
+
+    [Fact]
     public void Advice_names_what_keeps_the_standby_from_taking_over()
     {
         Down("a");
