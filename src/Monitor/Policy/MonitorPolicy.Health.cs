@@ -30,7 +30,7 @@ public sealed partial class MonitorPolicy
         }
 
         var (primary, isSlow) = (view.Primary.Node, ReportOf(partition, view.Primary) is { Trouble: null });
-        if (_options.Mandate != Mandate.Monitor || state.Paused || !MayMove(partition, view, isSlow, now))
+        if (!MayRelieve(primary, now) || state.Paused || !MayMove(partition, view, isSlow, now))
             return;
         var down = new Down(trouble, [], null, ProcessIsGone: true);
         ReplicaId[] candidates =
@@ -65,6 +65,10 @@ public sealed partial class MonitorPolicy
             )
         );
     }
+
+    /// <summary>Without a Monitor, only the primary's own stand-in decides, so that no two choose different targets.</summary>
+    private bool MayRelieve(NodeId primary, Instant now) =>
+        (_options.Mandate != Mandate.StandIn || primary == _options.Self) && _context.MayDecide(now);
 
     /// <summary>Why a primary that serves should hand over; null if it need not. One that does not serve is replaced by a failover.</summary>
     private string? TroubleOfPrimary(PartitionId partition, View view) =>

@@ -69,7 +69,7 @@ public enum Mandate
     /// <summary>The Monitor: founds the formation and decides every failover.</summary>
     Monitor,
 
-    /// <summary>A data node: may only make itself primary, and only while no Monitor is heard of.</summary>
+    /// <summary>A data node: while no Monitor is seen, it may promote itself, or hand over its own slow or unhealthy primaries.</summary>
     StandIn,
 
     /// <summary>Carries out what an operator asks for, and nothing by itself.</summary>

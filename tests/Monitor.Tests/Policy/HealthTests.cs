@@ -80,13 +80,41 @@ public sealed class HealthTests : PolicyStories
     [Theory]
     [InlineData(Mandate.StandIn)]
     [InlineData(Mandate.Operator)]
-    public void Only_the_monitor_moves_an_ill_primary(Mandate mandate)
+    public void A_standby_does_not_move_an_ill_primary(Mandate mandate)
     {
         Given(OptionsOf(B, mandate));
         GivenFormation();
 
         Spelled.Equal([], FallsIll(ReplicaA, ReplicaRole.Primary));
         Spelled.Equal([], After(60_000));
+    }
+
+    [Fact]
+    public void The_stand_in_of_an_ill_primary_moves_it_once_no_monitor_has_been_seen_for_long_enough()
+    {
+        Given(OptionsOf(A, Mandate.StandIn));
+        GivenFormation();
+        Hears(Report(ReplicaC, ReplicaRole.Standby) with { Monitoring = true });
+        Spelled.Equal([], FallsIll(ReplicaA, ReplicaRole.Primary));
+        Spelled.Equal([], After(60_000));
+
+        Spelled.Equal([], Hears(Report(ReplicaC, ReplicaRole.Standby)));
+        Assert.Equal(Now + Ms(2_000), NextDeadline);
+        Spelled.Equal([MovesTo(B)], After(2_000));
+    }
+
+    [Fact]
+    public void A_stand_in_observes_the_back_off_after_a_move_that_another_node_ordered()
+    {
+        Given(OptionsOf(B, Mandate.StandIn));
+        GivenFormation();
+        After(60_000);
+        HandsOverTo(ReplicaB);
+        Hears(Report(ReplicaA, ReplicaRole.Standby, epoch: 2));
+
+        Spelled.Equal([], FallsIll(ReplicaB, ReplicaRole.Primary, epoch: 2));
+        Spelled.Equal([], After(9_999));
+        Assert.IsType<PolicyEffect.MoveAway>(Assert.Single(After(1)));
     }
 
     [Fact]

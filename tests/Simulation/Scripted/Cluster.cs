@@ -129,6 +129,13 @@ internal sealed class Cluster
 
     public void Crash(params Machine[] nodes) => Array.ForEach(nodes, World.Crash);
 
+    /// <summary>Stops the Monitor and crashes its node. The Monitor does not move to another one.</summary>
+    public void LoseMonitor()
+    {
+        World.MoveMonitor(null);
+        Crash(Monitor);
+    }
+
     /// <summary>Crashes a standby, and waits until it has left the in-sync set.</summary>
     public void CrashStandby(Machine standby)
     {

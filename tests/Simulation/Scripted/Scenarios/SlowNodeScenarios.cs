@@ -17,6 +17,19 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario The_primary_has_a_slow_disk =>
         new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.DegradedDisks[c.A] = Ms(200)));
 
+    public static ScriptedScenario The_primary_has_a_slow_disk_and_the_monitor_is_down =>
+        new(
+            FiveNodes,
+            c =>
+            {
+                c.LoseMonitor();
+                c.World.DegradedDisks[c.A] = Ms(200);
+                WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.A));
+                SlowestWrite(c, Ms(500));
+                Expect(SlowestWrite(c, Ms(2_000)) < Ms(20), SetsNoPace);
+            }
+        );
+
     public static ScriptedScenario A_standby_is_throttled =>
         new(FiveNodes, c => LeavesAndReturns(c, c.B, () => c.World.Throttle(c.B, Ms(80), c.World.Now + Ms(8_000))));
 

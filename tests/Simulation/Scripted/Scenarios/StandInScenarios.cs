@@ -2,7 +2,7 @@ using static Failover.Simulation.Scripted.ScriptedScenario;
 
 namespace Failover.Simulation.Scripted.Scenarios;
 
-/// <summary>The standbys choose a successor among themselves when the Monitor dies with the primary.</summary>
+/// <summary>The data nodes choose a successor among themselves while no Monitor runs.</summary>
 internal static class StandInScenarios
 {
     /// <summary>Each compares log positions of different ages, and must not conclude that the other one is ahead.</summary>
@@ -26,6 +26,19 @@ internal static class StandInScenarios
                     c.World.StartProcess(primary);
                     c.Until(() => c.IsInSync(primary));
                 }
+            }
+        );
+
+    public static ScriptedScenario An_unhealthy_primary_hands_over_without_a_monitor =>
+        new(
+            ThreeNodes,
+            c =>
+            {
+                c.LoseMonitor();
+                c.A.Process!.Board.HealthAilment = "its check fails";
+
+                c.Within(Ms(2_200), "an unhealthy primary hands over after the absence timeout", () => c.Serves(c.B));
+                c.A.Process!.Board.HealthAilment = null;
             }
         );
 }
