@@ -26,6 +26,43 @@ public sealed class RedisSpecs : IDisposable
         await app.StopAsync();
     }
 
+    [Fact]
+    public async Task A_blocking_pop_that_ran_on_a_worker_thread_does_not_hold_up_the_next_one()
+    {
+        var port = FreePort.Take();
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions { DataNodes = 1, Settings = [$"failover.redis.port = {port}"] }
+        );
+        await formation.WaitForPrimaryAsync();
+        using TcpClient worker = new("127.0.0.1", port),
+            producer = new("127.0.0.1", port);
+        using StreamReader popped = new(worker.GetStream()),
+            told = new(producer.GetStream());
+        await worker
+            .GetStream()
+            .WriteAsync("BLMPOP 0 1 q LEFT COUNT 5000\r\nRPUSH q last\r\nBLPOP q 0.001\r\nQUIT\r\n"u8.ToArray());
+        await formation.WaitUntilAsync("the worker is blocked", IsBlocked);
+
+        await producer
+            .GetStream()
+            .WriteAsync(Encoding.ASCII.GetBytes($"RPUSH q {string.Join(' ', Enumerable.Range(0, 5000))}\r\n"));
+
+        Assert.EndsWith(
+            "\r\nlast\r\n+OK\r\n",
+            await popped.ReadToEndAsync().WaitAsync(Journal.Patience),
+            StringComparison.Ordinal
+        );
+
+        async Task<bool> IsBlocked()
+        {
+            await producer.GetStream().WriteAsync("INFO clients\r\n"u8.ToArray());
+            var line = "";
+            while (!line!.StartsWith("blocked_clients:", StringComparison.Ordinal))
+                line = await told.ReadLineAsync();
+            return line == "blocked_clients:1";
+        }
+    }
+
     [Theory]
     [InlineData("localhost")]
     [InlineData("127.0.0.1")]

@@ -73,6 +73,14 @@ internal sealed partial class DataActor : IChangeSink
         ServeWaiting();
     }
 
+    /// <summary>A blocking command that ran on a worker thread could not leave its queue there.</summary>
+    private void OnDetachedEnded(ReplicaInput.DetachedEnded ended)
+    {
+        if (Polls.TicketOf(ended.Request.Request.Command) is { } ticket)
+            _waiting.Executed(ticket, wait: null);
+        Drive(ended);
+    }
+
     private void OnSweep(Sweep sweep)
     {
         _isSweepDue = false;

@@ -67,6 +67,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplicaEnvelope>(m => Drive(new ReplicaInput.Received(m.From, m.Message)));
         Receive<Request.Write>(m => OnForwarded(m, Sender));
         Receive<ReplicaInput.Persisted>(AtEndOfTurn, _ => setup.Local.Loop is not null);
+        Receive<ReplicaInput.DetachedEnded>(OnDetachedEnded);
         Receive<ReplicaInput>(Drive);
         Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));

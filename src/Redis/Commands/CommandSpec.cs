@@ -60,7 +60,23 @@ internal sealed record CommandSpec(string Name, int Arity, Traits Traits = Trait
 
     /// <returns>The default if the request is malformed.</returns>
     public Bytes KeyIn(ReadOnlySpan<Bytes> request) =>
-        (KeyAt == AfterStreams ? Words.IndexOf(request, "STREAMS"u8) + 1 : KeyAt) is var index && index < request.Length
+        (KeyAt == AfterStreams ? StreamOptionIn(request, "STREAMS"u8) + 1 : KeyAt) is var index
+        && index < request.Length
             ? request[index]
             : default;
+
+    /// <summary>Finds an option of <c>XREAD</c> or <c>XREADGROUP</c>. A group, a consumer or a key may have the same name.</summary>
+    /// <returns>Its index, or -1.</returns>
+    public static int StreamOptionIn(ReadOnlySpan<Bytes> request, ReadOnlySpan<byte> option)
+    {
+        for (var i = 1; i < request.Length; i += request[i].Is("GROUP"u8) ? 3 : 1)
+        {
+            if (request[i].Is(option))
+                return i;
+            if (request[i].Is("STREAMS"u8))
+                break;
+        }
+
+        return -1;
+    }
 }

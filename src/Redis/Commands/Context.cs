@@ -134,7 +134,7 @@ internal abstract class Context(RedisLimits limits)
     public List<Bytes> Matching(Glob pattern)
     {
         if (Partitions > 1)
-            throw new OtherPartitionException(-1);
+            Own(pattern.TaggedPrefix ?? throw new OtherPartitionException(-1));
         Spend(
             ((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count)
                 * (1L + (pattern.Pattern.Length / 32))

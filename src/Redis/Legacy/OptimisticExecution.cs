@@ -37,6 +37,7 @@ internal sealed class OptimisticExecution(
     public string Unsupported =>
         formation.Executes
             ? "CROSSSLOT lists, sets, sorted sets and streams need all keys of the request in one partition"
+                + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "")
             : "ERR this command is available when all nodes are upgraded (protocol level 3)";
 
     /// <param name="findScript">Fetches the source of a digest.</param>

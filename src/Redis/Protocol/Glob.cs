@@ -8,6 +8,17 @@ internal readonly record struct Glob(Bytes Pattern)
 
     public static Glob Parse(byte[] pattern) => new(new Bytes(pattern));
 
+    /// <summary>The text before the first wildcard or escape, if it holds a <c>{tag}</c>. Every match is then in its partition.</summary>
+    public Bytes? TaggedPrefix
+    {
+        get
+        {
+            var prefix = Pattern.Memory[..(Pattern.Span.IndexOfAny(@"*?[\"u8) is >= 0 and var end ? end : ^0)];
+            var open = prefix.Span.IndexOf((byte)'{');
+            return open >= 0 && prefix.Span[open..].IndexOf((byte)'}') > 1 ? new Bytes(prefix) : default(Bytes?);
+        }
+    }
+
     public bool Matches(ReadOnlySpan<byte> name)
     {
         var pattern = Pattern.Span;

@@ -62,6 +62,10 @@ internal sealed class Reply
     /// <summary>Text that a client displays without quoting.</summary>
     public static Reply Verbatim(string text) => new('=', new Bytes(Encoding.UTF8.GetBytes(text)));
 
+    public static Reply Verbatim(Bytes text) => new('=', text);
+
+    public static Reply BigNumber(string digits) => new('(', OneLine(digits));
+
     public static Reply Array(params IReadOnlyCollection<Reply> items) => new('*', items: items);
 
     /// <param name="items">Alternating keys and values.</param>
@@ -122,7 +126,7 @@ internal sealed class Reply
             case '=' when isResp3:
                 length = Copy("txt:"u8, to, Header(to, Kind, "txt:".Length + Text.Length));
                 break;
-            case ',' when !isResp3:
+            case ',' or '(' when !isResp3:
             case '$' or '=':
                 length = Header(to, '$', Text.Length);
                 break;

@@ -18,7 +18,8 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
     public int Blocked => _blocked;
 
     public static bool MayBlock(CommandSpec spec, ReadOnlySpan<Bytes> request) =>
-        spec.Has(Traits.Blocks) && (spec.KeyAt != CommandSpec.AfterStreams || Words.IndexOf(request, "BLOCK"u8) > 0);
+        spec.Has(Traits.Blocks)
+        && (spec.KeyAt != CommandSpec.AfterStreams || CommandSpec.StreamOptionIn(request, "BLOCK"u8) > 0);
 
     public async Task<Reply> Run(CommandSpec spec, Bytes[] request, RedisClient client)
     {

@@ -100,7 +100,10 @@ internal static class CommandDescriptions
         var (first, last, step) = FixedKeysOf(spec);
         for (var i = first; step > 0 && i < request.Length && i <= (last < 0 ? request.Length + last : last); i += step)
             keys.Add(request[i]);
-        if (spec.KeyAt == CommandSpec.AfterStreams && Words.IndexOf(request, "STREAMS"u8) is > 0 and var streams)
+        if (
+            spec.KeyAt == CommandSpec.AfterStreams
+            && CommandSpec.StreamOptionIn(request, "STREAMS"u8) is > 0 and var streams
+        )
             keys.AddRange(request.Skip(streams + 1).Take((request.Length - streams - 1) / 2));
         if (CountAt(spec) is > 0 and var at)
         {

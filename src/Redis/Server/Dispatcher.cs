@@ -160,24 +160,30 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             _transaction.Partition ?? 0,
             _transaction.Writes
         );
-        var scripts = _transaction.Scripts.Values.ToArray();
+        var (scripts, firstScript) = (_transaction.Scripts.Values.ToArray(), _transaction.FirstScript);
         return Later(async () =>
         {
             var reply = await server.Router.Run(new Bytes(unit.Written), partition, writes);
-            server.PubSub.Publish(reply.Published);
             if (EncodedReplies.Elements(reply.Body) is not { } replies)
                 return Reply.Encoded(reply.Body);
             foreach (var source in scripts)
                 server.Scripts.Cache(source);
-            foreach (var (index, database, request) in deferred)
-            {
-                client.Database = database;
-                replies.Insert(index, await server.Run(request, client));
-            }
-
+            var beforeScripts = deferred.Count(command => command.Index < firstScript);
+            await RunDeferred(deferred[..beforeScripts], replies);
+            server.PubSub.Publish(reply.Published);
+            await RunDeferred(deferred[beforeScripts..], replies);
             client.Database = selected;
             return Reply.Array(replies);
         });
+    }
+
+    private async Task RunDeferred((int Index, int Database, byte[][] Request)[] commands, List<Reply> replies)
+    {
+        foreach (var (index, database, request) in commands)
+        {
+            client.Database = database;
+            replies.Insert(index, await server.Run(request, client));
+        }
     }
 
     private Reply? Block(CommandSpec spec, Bytes[] request)

@@ -29,6 +29,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     private bool _isScheduled;
     private bool _isBlocked;
     private bool _hasInputEnded;
+    private bool _isBroken;
     private bool _isClosed;
 
     /// <summary>The error that the client receives last.</summary>
@@ -81,6 +82,15 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     public void Writable()
     {
         _isBlocked = false;
+        Schedule();
+    }
+
+    /// <summary>The requests that have been read still execute, as in Redis: a client may write and close without reading.</summary>
+    public void Broken()
+    {
+        (_isBroken, _hasInputEnded, _isBlocked) = (true, true, false);
+        _client.Presence.Depart(isClosed: true);
+        _link.Close();
         Schedule();
     }
 
@@ -240,7 +250,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     {
         if (_isBlocked || _output.Length == 0 || _isClosed)
             return;
-        _sent += _link.Send(_output.Written.Span[_sent..]);
+        _sent = _isBroken ? _output.Length : _sent + _link.Send(_output.Written.Span[_sent..]);
         _isBlocked = _sent < _output.Length;
         if (_isBlocked)
             return;

@@ -37,7 +37,7 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         )
             return request;
         if (transaction.IsOpen)
-            transaction.Scripts[ScriptEngine.Sha(request[1])] = new Bytes(request[1].Span.ToArray());
+            transaction.AddScript(request[1]);
         else
             Cache(request[1]);
         return request;

@@ -1,5 +1,6 @@
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
+using Failover.Redis.Scripting;
 
 namespace Failover.Redis.Server;
 
@@ -30,6 +31,9 @@ internal sealed class Transaction
     /// <summary>Commands that the client's node executes after the commit, with their places in the reply.</summary>
     public List<(int Index, int Database, byte[][] Request)> Deferred { get; } = [];
 
+    /// <summary>The place of its first script. A <c>PUBLISH</c> after it runs at the primary, in order with the scripts' messages.</summary>
+    public int? FirstScript { get; private set; }
+
     /// <summary>New scripts by digest, which are cached if it executes.</summary>
     public Dictionary<Bytes, Bytes> Scripts { get; } = [];
 
@@ -46,7 +50,11 @@ internal sealed class Transaction
         foreach (var word in request[1..])
             Bytes += word.Length + 8;
         Bytes += EntryOverhead;
-        if (spec.Has(Traits.AfterCommit))
+        if (spec.Has(Traits.RunsScript))
+            FirstScript ??= Count;
+        if (spec.Name == "SCRIPT" && request[1].Is("LOAD"u8))
+            AddScript(request[2]);
+        if (spec.Has(Traits.AfterCommit) && (FirstScript is null || spec.Name != "PUBLISH"))
             Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
             Unit.WriteWords(_commands, request);
@@ -56,6 +64,8 @@ internal sealed class Transaction
         Partition ??= partition;
         Writes |= spec.Has(Traits.Writes | Traits.RunsScript);
     }
+
+    public void AddScript(Bytes source) => Scripts[ScriptEngine.Sha(source)] = new Bytes(source.Span.ToArray());
 
     public void WriteTo(PackedBuffer buffer, Unit header)
     {
@@ -69,7 +79,7 @@ internal sealed class Transaction
 
     public void Reset()
     {
-        (IsOpen, IsBroken, Writes, Bytes, Partition, Count) = (false, false, false, 0, null, 0);
+        (IsOpen, IsBroken, Writes, Bytes, Partition, Count, FirstScript) = (false, false, false, 0, null, 0, null);
         _watched.Clear();
         _commands.Clear();
         Deferred.Clear();

@@ -30,6 +30,6 @@ internal interface IClientProtocol
 
     void Writable();
 
-    /// <summary>The connection is broken.</summary>
-    void Close();
+    /// <summary>Nothing more can be sent or received. The protocol must close the link.</summary>
+    void Broken();
 }

@@ -115,7 +115,7 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
         _closed.SetResult();
     }
 
-    public override void Abort(ConnectionAbortedException abortReason) => loop.Post(() => _protocol?.Close());
+    public override void Abort(ConnectionAbortedException abortReason) => loop.Post(() => _protocol?.Broken());
 
     public override async ValueTask DisposeAsync()
     {
@@ -157,7 +157,7 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
             if (error == SocketError.Success)
                 _protocol?.Received(buffer.AsSpan(0, count));
             else if (error != SocketError.WouldBlock)
-                _protocol?.Close();
+                _protocol?.Broken();
         } while (link.HasBuffered && !_closed.Task.IsCompleted);
     }
 

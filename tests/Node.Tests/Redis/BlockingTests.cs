@@ -32,6 +32,18 @@ public sealed class BlockingTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData("streams")]
+    [InlineData("block")]
+    public void A_group_may_be_named_like_an_option(string group)
+    {
+        using var server = new TestServer(partitions: 4);
+        var read = $"XREADGROUP GROUP {group} c BLOCK 1 STREAMS s >";
+
+        Assert.Equal("*1|$1|s", server.Run($"COMMAND GETKEYS {read}"));
+        Assert.Equal("+OK|*-1", server.Run($"XGROUP CREATE s {group} $ MKSTREAM|{read}"));
+    }
+
     [Fact]
     public void A_later_client_does_not_overtake_a_blocked_one()
     {

@@ -29,6 +29,19 @@ public sealed class MessageOrderTests : IDisposable
     }
 
     [Fact]
+    public void A_transaction_publishes_its_own_and_its_scripts_messages_in_order()
+    {
+        var subscriber = _server.Connect();
+        subscriber.Ask("SUBSCRIBE", "a");
+        static string Script(int message) => $"EVAL \"redis.call('publish', 'a', {message})\" 0";
+
+        var replies = _server.Run($"MULTI|PUBLISH a 1|{Script(2)}|PUBLISH a 3|{Script(4)}|PUBLISH a 5|EXEC");
+
+        Assert.EndsWith("*5|:1|$-1|:1|$-1|:1", replies, StringComparison.Ordinal);
+        Assert.Equal("12345", string.Concat(Enumerable.Range(0, 5).Select(_ => subscriber.Read()[^1])));
+    }
+
+    [Fact]
     public void A_message_lies_between_the_confirmations_of_a_pipeline()
     {
         PublishAfterEachChange();

@@ -19,6 +19,51 @@ public sealed class ScriptsTests : IDisposable
         Assert.Equal("$-1", Run("GET", "lock"));
     }
 
+    [Theory]
+    [InlineData("{double = 3.5}", "$3|3.5", ",3.5")]
+    [InlineData("{big_number = '123'}", "$3|123", "(123")]
+    [InlineData("{set = {a = true}}", "*1|$1|a", "~1|$1|a")]
+    [InlineData("{verbatim_string = {format = 'txt', string = 'hi'}}", "$2|hi", "=6|txt:hi")]
+    public void A_table_can_stand_for_a_RESP3_type(string table, string resp2, string resp3)
+    {
+        Assert.Equal(resp2, Run("EVAL", $"return {table}", "0"));
+        Run("HELLO", "3");
+        Assert.Equal(resp3, Run("EVAL", $"return {table}", "0"));
+    }
+
+    [Fact]
+    public void A_transaction_can_run_the_script_that_it_loads()
+    {
+        const string hash = "2f31ba2bb6d6a0f42cc159d2e2dad55440778de3";
+
+        Assert.EndsWith(
+            $"*2|$40|{hash}|$2|hi",
+            _server.Run($"MULTI|SCRIPT LOAD \"return 'hi'\"|EVALSHA {hash} 0|EXEC"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("{t}*", true)]
+    [InlineData("{t}l", true)]
+    [InlineData("*{t}l", false)]
+    [InlineData("{?}l", false)]
+    [InlineData("[{]t}l", false)]
+    public void A_pattern_that_starts_with_a_tag_keeps_a_script_in_its_partition(string pattern, bool isTagged)
+    {
+        using var server = new TestServer(partitions: 4);
+        server.Run("RPUSH {t}l a b");
+
+        var reply = server.Client.Ask(
+            "EVAL",
+            "return redis.call('llen', redis.call('keys', ARGV[1])[1])",
+            "0",
+            pattern
+        );
+
+        Assert.Matches(isTagged ? "^:2$" : "^-CROSSSLOT .* before any wildcard", reply);
+    }
+
     [Fact]
     public void A_script_is_known_by_its_hash()
     {

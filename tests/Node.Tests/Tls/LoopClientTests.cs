@@ -217,6 +217,6 @@ public sealed class LoopClientTests : IDisposable
                 link.Close();
         }
 
-        public void Close() => link.Close();
+        public void Broken() => link.Close();
     }
 }

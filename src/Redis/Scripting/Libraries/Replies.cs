@@ -10,6 +10,10 @@ internal static class Replies
     public static readonly LuaValue Err = "err";
     public static readonly LuaValue Ok = "ok";
     private static readonly LuaValue Map = "map";
+    private static readonly LuaValue Set = "set";
+    private static readonly LuaValue Double = "double";
+    private static readonly LuaValue BigNumber = "big_number";
+    private static readonly LuaValue Verbatim = "verbatim_string";
 
     /// <summary>An error that reaches the client with its own code and no position in front.</summary>
     public static LuaException Failure(string text, Budget budget) => new(ToLua(Reply.Error(text), budget));
@@ -73,12 +77,33 @@ internal static class Replies
             return Reply.Error(Decode(error, budget));
         if (table[Ok].AsString is { } status)
             return Reply.Simple(Decode(status, budget));
+        if (table[Double] is { IsNumber: true } number)
+            return Reply.Double(number.Number);
+        if (table[BigNumber].AsString is { } digits)
+            return Reply.BigNumber(Decode(digits, budget));
+        if (
+            table[Verbatim].AsTable is { } verbatim
+            && verbatim["format"].AsString is not null
+            && verbatim["string"].AsString is { } text
+        )
+        {
+            budget.Reserve(text.Length);
+            return Reply.Verbatim(text.Bytes);
+        }
+
         var items = new List<Reply>();
         if (table[Map].AsTable is { } map)
         {
             foreach (var (key, value) in map.Pairs())
                 items.AddRange(ToReply(key, budget, depth), ToReply(value, budget, depth));
             return Reply.Map(items);
+        }
+
+        if (table[Set].AsTable is { } set)
+        {
+            foreach (var (member, _) in set.Pairs())
+                items.Add(ToReply(member, budget, depth));
+            return Reply.Set(items);
         }
 
         while (table[items.Count + 1] is { IsNil: false } item)
