@@ -34,8 +34,24 @@ internal static class HoconTree
         throw new SettingsException($"unknown setting {unknown}; did you mean {nearest}?");
     }
 
-    private static IEnumerable<string> Of(Config config) =>
-        config.Leaves().Select(leaf => leaf.Path).Where(p => p.StartsWith("failover.", StringComparison.Ordinal));
+    /// <summary>Akka.NET reads a list as no text, and text as an empty list, which would disable a token, TLS or a handler.</summary>
+    /// <exception cref="SettingsException">A setting has a list instead of a single value, or the reverse.</exception>
+    public static void CheckLists(this Config config)
+    {
+        foreach (var (path, reference) in ConfigurationLoader.Reference.Leaves().Where(leaf => IsOwn(leaf.Path)))
+        {
+            var (isList, hasText) = (config.GetStringList(path).Count > 0, config.GetString(path) is { Length: > 0 });
+            var needsList = reference.Values.Any(part => part is HoconArray);
+            if (needsList && hasText && !isList)
+                throw new SettingsException($"{path} must be a list, such as [\"first\", \"second\"]");
+            if (!needsList && isList && !hasText)
+                throw new SettingsException($"{path} must be a single value, not a list");
+        }
+    }
+
+    private static bool IsOwn(string path) => path.StartsWith("failover.", StringComparison.Ordinal);
+
+    private static IEnumerable<string> Of(Config config) => config.Leaves().Select(leaf => leaf.Path).Where(IsOwn);
 
     /// <summary>Levenshtein's distance.</summary>
     private static int Distance(string a, string b)

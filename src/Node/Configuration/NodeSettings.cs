@@ -85,6 +85,7 @@ internal sealed record NodeSettings
     public static NodeSettings From(Config config)
     {
         config.CheckKeys();
+        config.CheckLists();
         var failover = new SettingsReader(config, "failover");
         var lease = ReadLease(failover);
         var isOpen = failover.Bool("http.enabled");

@@ -78,6 +78,10 @@ internal sealed partial class SettingsReader(Config config, string root)
         {
             throw new SettingsException($"{root}.{key} cannot be read: {malformed.Message}");
         }
+        catch (ArgumentNullException)
+        {
+            throw new SettingsException($"{root}.{key} must have a value");
+        }
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]

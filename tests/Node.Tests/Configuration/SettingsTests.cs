@@ -57,6 +57,15 @@ public sealed class SettingsTests
         Assert.Contains(expected, Refused(setting), StringComparison.Ordinal);
 
     [Theory]
+    [InlineData(
+        "failover.http.auth-token=[abcdefghijklmnopqrstuvwxyz]",
+        "failover.http.auth-token must be a single value"
+    )]
+    [InlineData("failover.http.certificate.path=[tls]", "failover.http.certificate.path must be a single value")]
+    [InlineData("failover.partitions=[4]", "failover.partitions must be a single value")]
+    [InlineData("failover.health.command=check", "failover.health.command must be a list")]
+    [InlineData("failover.logs.kafka.client=ssl", "failover.logs.kafka.client must be a list")]
+    [InlineData("failover.http.port=null", "failover.http.port must have a value")]
     [InlineData("failover.node=", "failover.node must be set")]
     [InlineData("failover.node=\"a b\"", "failover.node: \"a b\" is not a valid node name")]
     [InlineData("failover.voters=[]", "failover.voters must be set")]
