@@ -13,6 +13,7 @@ internal sealed partial class FormationWatch(
     NodeHost host,
     NodeSettings settings,
     AccessTokens tokens,
+    HttpAddress http,
     FailoverMetrics metrics,
     LastHour hour,
     IHostApplicationLifetime lifetime,
@@ -145,10 +146,12 @@ internal sealed partial class FormationWatch(
             LogShortage(shortage);
         _isShort = shortage is not null;
         var split = host.Actors.Parts.Directory.SplitAlarm;
+        CertificateFile?[] certificates = [http.Certificate, PeerCertificate.Of(host.Actors.Parts.System).File];
         host.Actors.Parts.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
             .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage, split }.OfType<string>(),
+            .. certificates.Select(file => file?.Problem).OfType<string>(),
         ];
     }
 

@@ -40,6 +40,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         _log = loggers.HasValue ? loggers.Value.LoggerFactory.CreateLogger<LoopTransport>() : NullLogger.Instance;
         if (config.GetBoolean("enable-ssl"))
             _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, _log);
+        PeerCertificate.Of(system).File = _tls?.Certificate;
         (System, Config, SchemeIdentifier) = (system, config, _tls is null ? "tcp" : "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
         _connectTimeout = config.GetTimeSpan("connection-timeout");

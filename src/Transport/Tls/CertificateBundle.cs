@@ -15,6 +15,12 @@ internal sealed record CertificateBundle(
 {
     private const string AnyUsage = "2.5.29.37.0";
 
+    /// <summary>Whether <c>ca.crt</c> has content that is no whole certificate, as after an interrupted copy.</summary>
+    public bool HasDamagedCa { get; private init; }
+
+    public bool IsValidAt(DateTime localTime) =>
+        Shown.TargetCertificate.NotBefore <= localTime && localTime <= Shown.TargetCertificate.NotAfter;
+
     /// <summary>Every file that <see cref="Load(CertificateSettings)"/> reads.</summary>
     public static IEnumerable<string> Files(CertificateSettings settings) =>
         Candidates(settings).SelectMany(files => new[] { files.Certificate, files.Key, files.Ca }).OfType<string>();
@@ -83,12 +89,15 @@ internal sealed record CertificateBundle(
 
         // Some issuers leave ca.crt empty.
         X509Certificate2Collection named = [];
-        if (files.Ca is not null)
-            named.ImportFromPemFile(files.Ca);
+        var ca = files.Ca is null ? "" : File.ReadAllText(files.Ca).Trim();
+        named.ImportFromPem(ca);
         var shown = SslStreamCertificateContext.Create(own, [.. chain, .. named], offline: true);
-        return named.Count > 0
-            ? new(shown, named, IsExclusive: true)
-            : new(shown, [.. chain.Where(c => c.SubjectName.RawData.SequenceEqual(c.IssuerName.RawData))], false);
+        CertificateBundle bundle =
+            named.Count > 0
+                ? new(shown, named, IsExclusive: true)
+                : new(shown, [.. chain.Where(c => c.SubjectName.RawData.SequenceEqual(c.IssuerName.RawData))], false);
+        var begun = ca.AsSpan().Count("-----BEGIN CERTIFICATE-----");
+        return bundle with { HasDamagedCa = ca is not "" && named.Count < Math.Max(1, begun) };
     }
 
     private bool Allows(Oid usage) =>

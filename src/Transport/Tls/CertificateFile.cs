@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
 
@@ -12,6 +13,9 @@ internal sealed partial class CertificateFile
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>Or a tenth of the validity period if that is less, so that short-lived certificates raise no alarm.</summary>
+    private static readonly TimeSpan ExpiryNotice = TimeSpan.FromDays(14);
+
     private readonly CertificateSettings _settings;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -19,6 +23,11 @@ internal sealed partial class CertificateFile
     private long _checkedAt;
     private byte[] _content;
     private volatile CertificateBundle _current;
+
+    /// <summary>A renewal that is not valid yet.</summary>
+    private CertificateBundle? _early;
+    private volatile string? _refusal;
+    private volatile string? _expiry;
 
     /// <exception cref="SettingsException">There is no such certificate, or it cannot be used.</exception>
     public CertificateFile(CertificateSettings settings, TimeProvider time, ILogger log)
@@ -35,8 +44,17 @@ internal sealed partial class CertificateFile
             throw new SettingsException($"{settings.Key} ({settings.Path}) cannot be used: {unusable.Message}");
         }
 
-        if (_current.Shown.TargetCertificate.NotAfter is var until && until < time.GetLocalNow().DateTime)
-            LogExpired(settings.Key, until);
+        CheckExpiry();
+    }
+
+    /// <summary>For an alarm: the files were refused, or the certificate in use is about to expire or has expired.</summary>
+    public string? Problem
+    {
+        get
+        {
+            Current();
+            return _refusal ?? _expiry;
+        }
     }
 
     /// <summary>The chain presented to peers.</summary>
@@ -50,6 +68,7 @@ internal sealed partial class CertificateFile
             try
             {
                 Reload();
+                CheckExpiry();
             }
             finally
             {
@@ -65,18 +84,20 @@ internal sealed partial class CertificateFile
         try
         {
             var content = Read();
-            if (content.AsSpan().SequenceEqual(_content))
-                return;
-            _content = content;
-            _current = CertificateBundle.Load(_settings);
-            LogRenewed(_settings.Key, _current.Shown.TargetCertificate.NotAfter);
+            if (!content.AsSpan().SequenceEqual(_content))
+            {
+                (_content, _early) = (content, null);
+                Adopt(CertificateBundle.Load(_settings));
+            }
+            else if (_early is { } early)
+            {
+                Adopt(early);
+            }
         }
         catch (Exception unusable) when (IsUnusable(unusable))
         {
-            // A missing file is logged only once.
-            if (unusable is not IOException || _content.Length > 0)
-                LogKept(_settings.Key, _settings.Path, unusable.Message);
-            if (unusable is IOException)
+            Refuse(unusable.Message);
+            if (unusable is IOException or UnauthorizedAccessException)
                 _content = [];
         }
         finally
@@ -84,6 +105,50 @@ internal sealed partial class CertificateFile
             Volatile.Write(ref _checkedAt, _time.GetTimestamp());
         }
     }
+
+    private void Adopt(CertificateBundle next)
+    {
+        var (now, certificate) = (_time.GetLocalNow().DateTime, next.Shown.TargetCertificate);
+        if (next.HasDamagedCa && !_current.HasDamagedCa)
+        {
+            Refuse("ca.crt is incomplete, or is not in PEM format.");
+        }
+        else if (!next.IsValidAt(now) && _current.IsValidAt(now))
+        {
+            _early = now < certificate.NotBefore ? next : null;
+            Refuse($"it is valid from {Utc(certificate.NotBefore)} to {Utc(certificate.NotAfter)}.");
+        }
+        else
+        {
+            (_current, _early, _refusal) = (next, null, null);
+            LogRenewed(_settings.Key, certificate.NotAfter);
+        }
+    }
+
+    private void Refuse(string reason)
+    {
+        var refusal =
+            $"{_settings.Key}: {_settings.Path} has changed and cannot be used: {reason} The previous certificate remains in use";
+        if (refusal != _refusal)
+            LogProblem(LogLevel.Error, refusal);
+        _refusal = refusal;
+    }
+
+    private void CheckExpiry()
+    {
+        var certificate = _current.Shown.TargetCertificate;
+        var left = certificate.NotAfter - _time.GetLocalNow().DateTime;
+        var expiry =
+            left < ExpiryNotice && left < (certificate.NotAfter - certificate.NotBefore) / 10
+                ? $"{_settings.Key}: the certificate {(left < TimeSpan.Zero ? "expired" : "expires")} on {Utc(certificate.NotAfter)}; renew it"
+                : null;
+        if (expiry is not null && expiry != _expiry)
+            LogProblem(left < TimeSpan.Zero ? LogLevel.Error : LogLevel.Warning, expiry);
+        _expiry = expiry;
+    }
+
+    private static string Utc(DateTime localTime) =>
+        localTime.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>Contents are compared, because a renewal may keep the timestamp or swap a symlink.</summary>
     private byte[] Read() => [.. CertificateBundle.Files(_settings).SelectMany(File.ReadAllBytes)];
@@ -94,15 +159,8 @@ internal sealed partial class CertificateFile
     [LoggerMessage(1, LogLevel.Information, "{Key}: loaded the renewed certificate, valid until {Until:yyyy-MM-dd}")]
     private partial void LogRenewed(string key, DateTime until);
 
-    [LoggerMessage(
-        2,
-        LogLevel.Error,
-        "{Key}: {Path} has changed and cannot be used: {Reason} The previous certificate remains in use"
-    )]
-    private partial void LogKept(string key, string path, string reason);
-
-    [LoggerMessage(3, LogLevel.Error, "{Key}: the certificate expired on {Until:yyyy-MM-dd HH:mm}")]
-    private partial void LogExpired(string key, DateTime until);
+    [LoggerMessage(EventId = 2, Message = "{Problem}")]
+    private partial void LogProblem(LogLevel level, string problem);
 }
 
 /// <param name="Key">The setting that names the file, for messages.</param>

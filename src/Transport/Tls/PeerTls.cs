@@ -42,6 +42,8 @@ internal sealed class PeerTls
         _certificate = new CertificateFile(settings, time, log);
     }
 
+    public CertificateFile Certificate => _certificate;
+
     /// <summary>Performs the client handshake.</summary>
     public Task Dial(LoopSocket socket, string host, CancellationToken timeout) =>
         Secure(

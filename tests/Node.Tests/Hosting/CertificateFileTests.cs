@@ -29,6 +29,68 @@ public sealed class CertificateFileTests : IDisposable
         Assert.Contains("loaded the renewed certificate", Assert.Single(Said()), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_renewal_that_is_not_valid_yet_is_adopted_when_it_is()
+    {
+        _authority.Pem(_path, "first.example");
+        var file = Open();
+        _authority.Pem(_path, "second.example", age: -1);
+
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal("CN=first.example", Shown(file));
+        Assert.Contains("it is valid from", file.Problem, StringComparison.Ordinal);
+
+        _time.Advance(TimeSpan.FromDays(2));
+        Assert.Equal(("CN=second.example", null), (Shown(file), file.Problem));
+    }
+
+    [Fact]
+    public void An_expired_renewal_is_refused()
+    {
+        var file = Open(_authority.Secret("first.example"));
+        _authority.Secret("second.example", days: -1);
+
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Equal("CN=first.example", Shown(file));
+        Assert.Equal(file.Problem, Assert.Single(Said()));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void An_incomplete_ca_file_is_refused(int wholeCertificates)
+    {
+        var mount = _authority.Secret();
+        var file = Open(mount);
+        var (ca, authorities) = (File.ReadAllText(_authority.AuthorityFile), file.Current().Authorities);
+        File.WriteAllText(Path.Combine(mount, "ca.crt"), (wholeCertificates > 0 ? ca + "\n" : "") + ca[..100]);
+
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Contains("ca.crt is incomplete", file.Problem, StringComparison.Ordinal);
+        Assert.Same(authorities, file.Current().Authorities);
+    }
+
+    [Theory]
+    [InlineData(365, 15, 17)]
+    [InlineData(0, 26, 28)]
+    public void Expiry_is_announced_once_and_reported_once(int age, int quietDay, int alarmDay)
+    {
+        var file = Open(_authority.Pem(_path, age: age));
+        var start = _time.GetUtcNow();
+        string? ProblemOn(int day)
+        {
+            _time.SetUtcNow(start.AddDays(day));
+            return file.Problem;
+        }
+
+        Assert.Null(ProblemOn(quietDay));
+        Assert.All([alarmDay, 29], day => Assert.Contains("expires on", ProblemOn(day), StringComparison.Ordinal));
+        Assert.All([31, 32], day => Assert.Contains("expired on", ProblemOn(day), StringComparison.Ordinal));
+        Assert.Equal(2, Said().Count());
+    }
+
     [Theory]
     [InlineData("half a certificate")]
     [InlineData(null)]

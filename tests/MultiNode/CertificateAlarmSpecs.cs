@@ -1,0 +1,30 @@
+using Failover.Node.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Failover.MultiNode;
+
+public sealed class CertificateAlarmSpecs
+{
+    [Fact]
+    public async Task Both_certificates_raise_an_alarm_before_they_expire()
+    {
+        using var certificates = new TestCertificates();
+        var path = certificates.Secret(days: 3);
+        string[] keys = ["failover.http.certificate.path", "akka.remote.dot-netty.tcp.ssl.certificate.path"];
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions
+            {
+                DataNodes = 1,
+                Settings = ["akka.remote.dot-netty.tcp.enable-ssl = on", .. keys.Select(key => $"{key} = \"{path}\"")],
+            }
+        );
+        var node = formation["app1"].Services.GetRequiredService<INodeService>();
+
+        await formation.WaitUntilAsync("two alarms are raised", () => node.Current.Alarms.Length == 2);
+
+        Assert.Equal(
+            keys.Select(key => $"app1: {key}: the certificate"),
+            node.Current.Alarms.Select(alarm => alarm.Split(" expires on ")[0])
+        );
+    }
+}
