@@ -113,7 +113,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         Check(await WriteAsync(request, cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Ends connections. Requests that are under way fail.</summary>
+    /// <summary>Closes the connections. Requests in flight fail, and open watches are cancelled.</summary>
     public void Dispose() => _http.Dispose();
 
     private Task<ApiAnswer> PutAsync<T>(

@@ -25,6 +25,9 @@ internal sealed class LockHolders(IReplicatedMap map, TimeProvider time)
     private readonly ConcurrentDictionary<string, string> _cleanups = new();
     private long _count;
 
+    public static bool IsUnreachable(Exception failure) =>
+        failure is MapException or OperationCanceledException or ObjectDisposedException;
+
     public string Add()
     {
         var holder = $"{_prefix}{Interlocked.Increment(ref _count)}";
@@ -49,6 +52,7 @@ internal sealed class LockHolders(IReplicatedMap map, TimeProvider time)
 
     private async Task CleanUpAsync(string key, string holder, TimeSpan ttl)
     {
+        WriteFence.Current.Value = null;
         var start = time.GetTimestamp();
         // The first pause lets a write that is still in flight arrive.
         do await Task.Delay(ttl / CleanupAttempts, time).ConfigureAwait(false);
@@ -69,8 +73,7 @@ internal sealed class LockHolders(IReplicatedMap map, TimeProvider time)
                 || !IsRetired(entry.Value)
                 || await map.TryPutAsync(key, Free, entry.Version, FreeTtl).ConfigureAwait(false) is not null;
         }
-        catch (Exception failure)
-            when (failure is MapException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (IsUnreachable(failure))
         {
             // If the map has been disposed, the lock expires.
             return failure is ObjectDisposedException;

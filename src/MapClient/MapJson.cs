@@ -8,6 +8,9 @@ namespace Failover.Client;
 /// <param name="custom">The application's options; null for the defaults.</param>
 internal sealed class MapJson(JsonSerializerOptions? custom)
 {
+    /// <summary>For documents that contain a stored value. An embedded node stores whatever its serializer allows, by default 64 levels.</summary>
+    public const int MaxDocumentDepth = 1000;
+
     private static readonly JsonSerializerOptions Defaults = new(JsonSerializerDefaults.Web)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,

@@ -5,6 +5,9 @@ namespace Failover.Client;
 /// <summary>A lock that this program has. It renews itself until it is disposed.</summary>
 public sealed class MapLock : IAsyncDisposable
 {
+    /// <summary>A service that has not stopped 2 s after its term ends its process, and a release can wait longer for a primary.</summary>
+    private static readonly TimeSpan ReleaseWaitInService = TimeSpan.FromMilliseconds(500);
+
     private readonly IReplicatedMap _map;
     private readonly LockHolders _holders;
     private readonly string _key;
@@ -42,10 +45,22 @@ public sealed class MapLock : IAsyncDisposable
     public CancellationToken Lost { get; }
 
     /// <summary>Releases the lock. If no node can be reached, the release is retried in the background until the lock expires.</summary>
+    /// <remarks>In a primary service it returns after at most 500 ms, and the release continues in the background.</remarks>
     public async ValueTask DisposeAsync()
     {
         if (_ending.IsCancellationRequested)
             return;
+        var release = ReleaseAsync();
+        if (WriteFence.Current.Value is null)
+            await release.ConfigureAwait(false);
+        else
+            await release.WaitAsync(ReleaseWaitInService, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task ReleaseAsync()
+    {
+        // A service releases its locks after its term has ended. The version check protects the next holder.
+        WriteFence.Current.Value = null;
         _holders.Retire(_holder);
         await _ending.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(false);
@@ -54,7 +69,7 @@ public sealed class MapLock : IAsyncDisposable
             if (!Lost.IsCancellationRequested)
                 await WriteAsync(LockHolders.Free, LockHolders.FreeTtl, Lost).ConfigureAwait(false);
         }
-        catch (Exception unreachable) when (unreachable is MapException or OperationCanceledException)
+        catch (Exception unreachable) when (LockHolders.IsUnreachable(unreachable))
         {
             _holders.CleanUp(_key, _holder, _ttl);
         }
@@ -114,7 +129,7 @@ public sealed class MapLock : IAsyncDisposable
                 if (!await WriteAsync(_holder, _ttl, Lost).ConfigureAwait(false))
                     await _lost.CancelAsync().ConfigureAwait(false);
             }
-            catch (Exception unreachable) when (unreachable is MapException or OperationCanceledException)
+            catch (Exception unreachable) when (LockHolders.IsUnreachable(unreachable))
             {
                 // If there is no time for another attempt, the lock is lost by itself.
             }

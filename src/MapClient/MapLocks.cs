@@ -10,6 +10,9 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
     private static readonly TimeSpan UsualTtl = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortestTtl = TimeSpan.FromSeconds(1);
 
+    /// <summary><see cref="MapLock.Lost"/> fires after four fifths of it, and a timer waits at most 49.7 days.</summary>
+    private static readonly TimeSpan LongestTtl = TimeSpan.FromDays(62);
+
     private readonly LockHolders _holders = new(map, time ?? TimeProvider.System);
 
     /// <summary>Lets <c>Failover.Testing</c> find the holder of a lock.</summary>
@@ -17,7 +20,7 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
 
     /// <summary>Waits until the lock is free, and takes it. Nobody queues: of several that wait any one may be next.</summary>
     /// <param name="name">All programs that use this name share the lock.</param>
-    /// <param name="ttl">How long the lock outlives a holder that has died. At least 1 s, usually 10 s; a holder that lives renews it.</param>
+    /// <param name="ttl">How long the lock outlives a holder that has died. From 1 s to 62 days, by default 10 s; a holder that lives renews it.</param>
     /// <param name="cancellation">Gives up waiting. A lock that was just being taken is released in the background.</param>
     /// <returns>The lock. Dispose it to free it.</returns>
     public async Task<MapLock> AcquireAsync(
@@ -43,6 +46,7 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl ?? UsualTtl, ShortestTtl, nameof(ttl));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl ?? UsualTtl, LongestTtl, nameof(ttl));
         var wanted = new MapLock(map, _holders, KeyOf(name), ttl ?? UsualTtl, time ?? TimeProvider.System);
         try
         {

@@ -5,9 +5,6 @@ namespace Failover.Node;
 /// <param name="lost">See <see cref="Lost"/>.</param>
 public sealed class PrimaryTerm(long epoch, CancellationToken lost)
 {
-    /// <summary>That of the service whose code runs, so that its writes to the map carry the epoch by themselves.</summary>
-    internal static AsyncLocal<PrimaryTerm?> Current { get; } = new();
-
     /// <summary>The fencing token: every later primary has a larger one.</summary>
     /// <remarks>
     /// Send it with everything that the service writes, and let the store refuse a smaller one than it has seen. A process that was

@@ -16,6 +16,7 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
 {
     private const int MaxKeyBytes = 1 << 10;
     private const int MaxValueBytes = 1 << 20;
+    private const int MaxUpdateEntries = 1000;
 
     private readonly MapJson _json = new(jsonOptions);
     private readonly Dictionary<string, Stored> _entries = [];
@@ -45,7 +46,7 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
         PutAsync(key, value, TimeSpan.Zero, cancellation);
 
     public Task<long> PutAsync<T>(string key, T value, TimeSpan ttl, CancellationToken cancellation = default) =>
-        Run(() => Put(key, Json(key, value), ttl), cancellation);
+        Run(() => Put(key, Json(key, value), MapTtl.Checked(ttl)), cancellation);
 
     public Task<long?> TryPutAsync<T>(string key, T value, long version, CancellationToken cancellation = default) =>
         TryPutAsync(key, value, version, TimeSpan.Zero, cancellation);
@@ -56,7 +57,15 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
         long version,
         TimeSpan ttl,
         CancellationToken cancellation = default
-    ) => Run<long?>(() => (Find(key)?.Version ?? 0) == version ? Put(key, Json(key, value), ttl) : null, cancellation);
+    ) =>
+        Run<long?>(
+            () =>
+            {
+                var (json, checkedTtl) = (Json(key, value), MapTtl.Checked(ttl));
+                return (Find(key)?.Version ?? 0) == version ? Put(key, json, checkedTtl) : null;
+            },
+            cancellation
+        );
 
     public Task<long> AddAsync(string key, long amount = 1, CancellationToken cancellation = default) =>
         Run(
@@ -64,7 +73,7 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
             {
                 var (found, number) = (Find(key), 0L);
                 if (
-                    (found is not null && !long.TryParse(found.Json, out number))
+                    (found is not null && !long.TryParse(found.Json.AsSpan().Trim((byte)'"'), out number))
                     || (Int128)number + amount != number + amount
                 )
                     throw new MapException("no-number", $"{key} is not an integer, or the sum overflows 64 bits");
@@ -81,6 +90,8 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
         Run(
             () =>
             {
+                if (entries.Count > MaxUpdateEntries)
+                    throw new MapException("limit", $"the update has more than {MaxUpdateEntries} entries");
                 // An invalid entry must fail the update before it changes any key.
                 foreach (
                     var (key, json) in entries.Select(entry => (entry.Key, Json(entry.Key, entry.Value))).ToArray()

@@ -12,14 +12,15 @@ namespace Failover.Testing;
 public sealed class TestFormation : IAsyncDisposable
 {
     private readonly string _directory;
+    private readonly string? _token;
     private int _isDisposed;
 
     internal TestFormation(TestFormationOptions options)
     {
         Options = options;
-        var hasTls = ConfigurationLoader
-            .Load(null, options.Settings)
-            .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl");
+        var config = ConfigurationLoader.Load(null, options.Settings);
+        var hasTls = config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl");
+        _token = config.GetString("failover.http.auth-token") is { Length: > 0 } token ? token : null;
         Scheme = hasTls ? "akka.ssl.tcp" : "akka.tcp";
         _directory = Directory.CreateTempSubdirectory("failover-").FullName;
         Nodes =
@@ -111,9 +112,16 @@ public sealed class TestFormation : IAsyncDisposable
     public Task WaitUntilAsync(string description, Func<bool> condition) =>
         WaitUntilAsync(description, () => Task.FromResult(condition()));
 
-    /// <summary>Creates an HTTP client of all nodes, which follows failovers. The caller disposes it.</summary>
+    /// <summary>Creates an HTTP client of all nodes, which follows failovers and sends <c>failover.http.auth-token</c>. The caller disposes it.</summary>
     public FailoverClient CreateClient() =>
-        new(new FailoverClientOptions { Nodes = [.. Nodes.Select(node => $"{node.Url}")], Timeout = Options.Timeout });
+        new(
+            new FailoverClientOptions
+            {
+                Nodes = [.. Nodes.Select(node => $"{node.Url}")],
+                Timeout = Options.Timeout,
+                Token = _token,
+            }
+        );
 
     /// <summary>Kills all nodes and deletes their data.</summary>
     /// <exception cref="InvalidOperationException">A service has outlived its term, and no wait has reported it.</exception>

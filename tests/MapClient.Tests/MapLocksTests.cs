@@ -37,6 +37,15 @@ public sealed class MapLocksTests
     }
 
     [Fact]
+    public async Task A_ttl_that_no_timer_can_wait_for_is_refused_before_the_lock_is_taken()
+    {
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _locks.AcquireAsync("bill", TimeSpan.FromDays(63)));
+        Assert.Empty(_map.Keys);
+
+        await using var longest = await _locks.AcquireAsync("bill", TimeSpan.FromDays(62));
+    }
+
+    [Fact]
     public async Task A_holder_that_lives_keeps_it()
     {
         await using var held = await _locks.AcquireAsync("bill");

@@ -31,6 +31,35 @@ public sealed class WatchTests : IDisposable
         Assert.Equal(["a ", "b p1"], _nodes.Requests.Take(2));
     }
 
+    [Fact]
+    public async Task Addresses_that_are_no_nodes_fail_a_new_watch_but_not_one_that_has_run()
+    {
+        NotFound();
+        var wrong = await Assert.ThrowsAsync<MapException>(async () =>
+            await _client.WatchPrefixAsync<int>("", _patience.Token).FirstAsync()
+        );
+        Assert.Equal("no-node", wrong.Reason);
+
+        _nodes.Streams(Key("k", 1, "p1"));
+        NotFound();
+        _nodes.Streams(Key("k", 2, "p2"));
+        Assert.Equal(2, await _client.WatchPrefixAsync<int>("", _patience.Token).Take(2).CountAsync());
+
+        void NotFound()
+        {
+            for (var node = 0; node < 3; node++)
+                _nodes.Responds(HttpStatusCode.NotFound, "<html>");
+        }
+    }
+
+    [Fact]
+    public async Task A_key_that_the_node_spells_differently_is_reported_missing()
+    {
+        _nodes.Streams(Key("canonical", 0, "p1") + Key("canonical", 2, "p2"));
+
+        Assert.Equal([null, 2], await Values(2));
+    }
+
     [Theory]
     [InlineData(Gap)]
     [InlineData("event: unavailable\ndata:{}\n\n")]

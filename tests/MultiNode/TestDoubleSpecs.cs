@@ -17,7 +17,10 @@ public sealed class TestDoubleSpecs
     {
         await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
 
-        Assert.Equal(await Exercise(formation["app1"].Map), await Exercise(new InMemoryReplicatedMap()));
+        var results = await Exercise(formation["app1"].Map);
+
+        Assert.Equal(results, await Exercise(new InMemoryReplicatedMap()));
+        Assert.Contains("invalid-json", results);
     }
 
     [Theory]
@@ -106,6 +109,11 @@ public sealed class TestDoubleSpecs
             () => Update(new() { ["a"] = 1.5, ["b"] = null }),
             async () => await map.AddAsync("a"),
             async () => await map.GetAsync<string>("b") is { Value: null },
+            () => Update(new() { ["text"] = "5" }),
+            async () => await map.AddAsync("text"),
+            () => Update(Enumerable.Range(0, 1001).ToDictionary(i => $"{i}", i => (object?)i)),
+            async () => await map.PutAsync("late", 1, TimeSpan.FromSeconds(-1)),
+            async () => await map.PutAsync("forever", 1, Timeout.InfiniteTimeSpan) > 0,
         ];
         foreach (var step in steps)
         {

@@ -13,7 +13,8 @@ internal sealed record RoutesDocument(string? Formation, int Partitions, RouteDo
 
 internal sealed record RouteDocument(string? Node, string? Http, int[]? Partitions);
 
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+// A reply nests its value one level deeper than the application did.
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, MaxDepth = MapJson.MaxDocumentDepth)]
 [JsonSerializable(typeof(ProblemDocument))]
 [JsonSerializable(typeof(KeyDocument))]
 [JsonSerializable(typeof(RoutesDocument))]

@@ -22,6 +22,7 @@ internal sealed partial class FormationClient : IDisposable
     private readonly HttpClient _http;
     private readonly AuthenticationHeaderValue? _authorization;
     private readonly KnownPositions _positions = new();
+    private readonly CancellationTokenSource _disposed = new();
     private volatile Uri[] _endpoints;
 
     public FormationClient(IEnumerable<Uri> endpoints, FailoverClientOptions? options = null, TimeProvider? time = null)
@@ -39,6 +40,9 @@ internal sealed partial class FormationClient : IDisposable
     }
 
     public IReadOnlyList<Uri> Endpoints => _endpoints;
+
+    /// <summary>Ends the open event streams, which outlive their <see cref="HttpClient"/>.</summary>
+    public CancellationToken Disposed => _disposed.Token;
 
     /// <summary>The usual way to send requests.</summary>
     public static SocketsHttpHandler Handler() =>
@@ -195,7 +199,11 @@ internal sealed partial class FormationClient : IDisposable
         return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _disposed.Cancel();
+        _http.Dispose();
+    }
 
     /// <param name="route">If set, only an answer from its node counts.</param>
     private async Task<Attempt> TryAsync(

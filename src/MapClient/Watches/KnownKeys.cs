@@ -7,11 +7,15 @@ internal sealed class KnownKeys
 {
     // A forced failover can issue a lost version again, so the value is compared too.
     private readonly Dictionary<string, (long Version, int Hash)> _keys = [];
+
+    /// <summary>The watched key as the caller spells it. Events use the canonical name, which may differ.</summary>
+    private readonly string? _only;
     private HashSet<string> _unlisted = [];
 
     /// <param name="key">A key whose first state is reported even if it does not exist.</param>
     public KnownKeys(string? key = null)
     {
+        _only = key;
         if (key is not null)
             _keys[key] = default;
     }
@@ -19,7 +23,8 @@ internal sealed class KnownKeys
     /// <summary>Known keys that the current listing has not included yet.</summary>
     public IReadOnlyCollection<string> Unlisted => _unlisted;
 
-    public bool Has(WatchEvent change) => change.Version > 0 && _keys.GetValueOrDefault(change.Key!) == StateOf(change);
+    public bool Has(WatchEvent change) =>
+        change.Version > 0 && _keys.GetValueOrDefault(_only ?? change.Key!) == StateOf(change);
 
     /// <returns>The changes to pass on; never a notice.</returns>
     public WatchEvent[] Apply(WatchEvent change)
@@ -28,9 +33,10 @@ internal sealed class KnownKeys
             _unlisted = [.. _keys.Keys];
         if (change.Kind == MapChangeKind.Complete)
             return [.. _unlisted.ToArray().SelectMany(gone => Apply(new(MapChangeKind.Deleted, gone)))];
-        if (change.Key is not { } key)
+        if (change.Key is null)
             return [];
 
+        var key = _only ?? change.Key;
         _unlisted.Remove(key);
         if (change.Kind != MapChangeKind.Written)
             return _keys.Remove(key) ? [change] : [];

@@ -21,6 +21,9 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
 
     /// <summary>Nodes that could not resume from the current position.</summary>
     private readonly HashSet<Uri> _withoutHistory = [];
+
+    /// <summary>Addresses that have answered 404. Null after the first stream, when a 404 is a proxy's way to report an outage.</summary>
+    private HashSet<Uri>? _notFound = [];
     private string? _position = after;
     private bool _hasDelivered = after is not null;
     private bool _isUnavailable;
@@ -36,10 +39,10 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
 
     private TimeSpan SilenceLimit => TimeSpan.FromSeconds(HeartbeatSeconds + 2);
 
-    /// <exception cref="MapException">The request is invalid or unauthorized.</exception>
+    /// <exception cref="MapException">The request is invalid or unauthorized, or no address belongs to a node.</exception>
     public async IAsyncEnumerable<WatchEvent> ReadAsync([EnumeratorCancellation] CancellationToken cancel)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, client.Disposed);
         var running = RunAsync(stop.Token);
         try
         {
@@ -103,7 +106,8 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
         try
         {
             using var response = await client.OpenEventsAsync(node, path, _position, stop.Token).ConfigureAwait(false);
-            if ((int)response.StatusCode is (400 or 401 or 403 or 413 or 414) and var status)
+            var status = (int)response.StatusCode;
+            if (status is 400 or 401 or 403 or 413 or 414 || (status == 404 && target.IsPrefix && IsLastNotFound(node)))
                 throw new ApiAnswer(
                     status,
                     node,
@@ -112,6 +116,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")
                 return false;
 
+            _notFound = null;
             var body = await response.Content.ReadAsStreamAsync(stop.Token).ConfigureAwait(false);
             var events = SseParser.Create(body, WatchEvent.Parse);
             if (response.Headers.Contains("Failover-Resumable"))
@@ -162,6 +167,9 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             silence.CancelAfter(SilenceLimit);
         }
     }
+
+    private bool IsLastNotFound(Uri node) =>
+        _notFound is { } addresses && addresses.Add(node) && addresses.IsSupersetOf(client.Endpoints);
 
     /// <summary>A restarted node has little history, so all other nodes are tried before the position is given up.</summary>
     private bool AcceptsGap(Uri node) => _position is null || !_withoutHistory.Add(node);

@@ -42,7 +42,9 @@ internal sealed partial class NodeService
             );
         // A service's term is one of its partition: the epochs of others say nothing about it.
         var term =
-            PrimaryTerm.Current.Value is { } own && own.Partition == partition ? new Epoch(own.Epoch) : (Epoch?)null;
+            Client.WriteFence.Current.Value is { } own && own.Partition == partition.Value
+                ? new Epoch(own.Epoch)
+                : (Epoch?)null;
         var answer = await Submit(
                 new Submission(
                     ErrandKind.Write,

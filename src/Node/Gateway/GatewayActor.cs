@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
+using Akka.Event;
 using Failover.Core.Replication;
 using Failover.Core.Views;
+using Failover.Node.Http;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Gateway;
@@ -13,13 +15,15 @@ internal sealed class GatewayActor : ReceiveActor
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly INodeService _service;
+    private readonly HttpSettings _limits;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Func<string, Credential?> _authenticate;
     private readonly Dictionary<IActorRef, Credential> _watching = [];
     private FormationState? _state;
 
-    public GatewayActor(INodeService service, AccessTokens? tokens)
+    public GatewayActor(INodeService service, HttpSettings limits, AccessTokens? tokens)
     {
-        _service = service;
+        (_service, _limits) = (service, limits);
         _authenticate = tokens is { AreRequired: true } ? tokens.Find : _ => Credential.Anonymous;
         Receive<Request>(m => Admit(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
         Receive<Answer>(OnAnswer);
@@ -31,8 +35,8 @@ internal sealed class GatewayActor : ReceiveActor
         Receive<Terminated>(m => _watching.Remove(m.ActorRef));
     }
 
-    public static Props Props(INodeService service, AccessTokens? tokens = null) =>
-        Akka.Actor.Props.Create(() => new GatewayActor(service, tokens));
+    public static Props Props(INodeService service, HttpSettings limits, AccessTokens? tokens = null) =>
+        Akka.Actor.Props.Create(() => new GatewayActor(service, limits, tokens));
 
     protected override void PreStart()
     {
@@ -89,7 +93,13 @@ internal sealed class GatewayActor : ReceiveActor
         };
         var credential = _authenticate(request.Token);
         if (credential?.Role >= needed)
-            return Outcome(request, $"{(credential.Name is "" ? "a client" : credential.Name)} at the console");
+        {
+            var caller = $"{(credential.Name is "" ? "a client" : credential.Name)} at the console";
+            if (request is Request.Switchover)
+                _log.Info("{0} requested a switchover", caller);
+            return Outcome(request, caller);
+        }
+
         var reason = credential?.Lacks(needed) ?? "the formation requires a valid token; set FAILOVER_TOKEN";
         return Task.FromResult<RequestOutcome>(new RequestOutcome.Refused(RefusalKind.Conflict, reason));
     }
@@ -101,7 +111,9 @@ internal sealed class GatewayActor : ReceiveActor
             Request.Write { Command: Command.Execute or Command.Effects or Command.ListKeys or Command.Import } =>
                 new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
             Request.Write m => Outcome(
-                await _service.Write(m.Command, Stamp(m.Session), Patience, default).ConfigureAwait(false),
+                await _service
+                    .Write(_limits.Checked(m.Command), Stamp(m.Session), Patience, default)
+                    .ConfigureAwait(false),
                 done => new RequestOutcome.Written(done!.Result, done.Epoch)
             ),
             Request.Read m => Outcome(

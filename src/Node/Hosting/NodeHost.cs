@@ -136,7 +136,7 @@ internal sealed partial class NodeHost(
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
         _system.ActorOf(
-            Gateway.GatewayActor.Props(_service, services.GetRequiredService<AccessTokens>()),
+            Gateway.GatewayActor.Props(_service, settings.Http, services.GetRequiredService<AccessTokens>()),
             ActorNames.Desk
         );
         // However the node comes to its end, its primary roles go first, then its clients, then its membership.

@@ -55,7 +55,10 @@ internal static class ImportEndpoint
 
     private static (Command.Import Import, int Keys) Parse(ReadOnlySequence<byte> json, HttpSettings limits)
     {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowMultipleValues = true });
+        var reader = new Utf8JsonReader(
+            json,
+            new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = Client.MapJson.MaxDocumentDepth }
+        );
         var (items, keys) = (new PackedBuffer(), 0);
         for (var lines = 0; reader.Read(); lines++)
         {
@@ -96,7 +99,7 @@ internal static class ImportEndpoint
             KeyPath.Check(name, limits.KeyBytes);
 
         var raw = new ReadOnlySequence<byte>(JsonMarshal.GetRawUtf8Value(line.Value).ToArray());
-        var reader = new Utf8JsonReader(raw);
+        var reader = new Utf8JsonReader(raw, new JsonReaderOptions { MaxDepth = Client.MapJson.MaxDocumentDepth });
         reader.Read();
         var json = RequestBody.CompactValue(ref reader, raw, raw.Length, name);
         var type = line.Type is null ? DataType.Json : DataType.Named(line.Type);

@@ -8,8 +8,9 @@ using Microsoft.Extensions.Options;
 namespace Failover.Node.Http;
 
 /// <summary>Turns typed values into JSON and back, and asks the node as HTTP does.</summary>
-internal sealed class InProcessMap(IServiceProvider services, NodeSettings settings) : IReplicatedMap
+internal sealed class InProcessMap(IServiceProvider services, NodeSettings settings) : IReplicatedMap, IDisposable
 {
+    private readonly CancellationTokenSource _disposed = new();
     private readonly MapJson _json = new(services.GetService<IOptions<ReplicatedMapOptions>>()?.Value.JsonOptions);
 
     /// <summary>There is none until the node has started, and a service may be created before that.</summary>
@@ -45,21 +46,14 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
 
     public Task UpdateAsync(IReadOnlyDictionary<string, object?> entries, CancellationToken cancellation) =>
         Ask(async () =>
-        {
-            var limit = settings.Http.UpdateEntries;
-            if (entries.Count > limit)
-                throw new ProblemException(
-                    Problem.TooLarge("update-entries", limit, $"the update has more than {limit} entries")
-                );
-            // Nothing to set is nothing to wait for.
-            return entries.Count == 0
-                || await Write(
-                    new Command.Update([
-                        .. entries.Select(e => KeyValuePair.Create<Bytes, Bytes>(Checked(e.Key), Text(e.Key, e.Value))),
-                    ]),
-                    cancellation
-                ) is CommandResult.Updated;
-        });
+            entries.Count == 0
+            || await Write(
+                new Command.Update([
+                    .. entries.Select(e => KeyValuePair.Create<Bytes, Bytes>(e.Key, new Bytes(_json.Write(e.Value)))),
+                ]),
+                cancellation
+            ) is CommandResult.Updated
+        );
 
     public async IAsyncEnumerable<MapEntry<T>?> WatchAsync<T>(
         string key,
@@ -69,12 +63,13 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         var watcher = await Ask(async () =>
             (await Node.Watch(new KeyFilter(Checked(key), IsPrefix: false), Patience, cancellation)).OrProblem()
         );
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _disposed.Token);
         (long, Bytes?)? last = null;
 
         // Each gap ends the watch, and the next one starts with the current state.
         while (true)
         {
-            await foreach (var next in watcher.Read(after: null, TimeSpan.FromMinutes(1), cancellation))
+            await foreach (var next in watcher.Read(after: null, TimeSpan.FromMinutes(1), ended.Token))
             {
                 if (next is not FeedEvent.Change change)
                     continue;
@@ -85,6 +80,9 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
             }
         }
     }
+
+    /// <summary>Cancels the open watches, which would otherwise retry a node that has stopped.</summary>
+    public void Dispose() => _disposed.Cancel();
 
     private static async Task<T> Ask<T>(Func<Task<T>> what)
     {
@@ -102,24 +100,13 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         (await Node.Read(Checked(key), stale: false, Patience, cancellation)).OrProblem();
 
     private async Task<CommandResult> Write(Command command, CancellationToken cancellation) =>
-        (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;
+        (await Node.Write(settings.Http.Checked(command), session: null, Patience, cancellation)).OrProblem().Result;
 
     private MapEntry<T>? Entry<T>(string key, StoredValue? stored) =>
         stored is { } found ? new(_json.Read<T>(key, found.Json.Span), found.Version) : null;
 
     private Command.Put Put<T>(string key, T value, long? version, TimeSpan ttl) =>
-        new(Checked(key), Text(key, value), version, TimeToLive.Anew(ttl));
-
-    private Bytes Text<T>(string key, T value)
-    {
-        var json = _json.Write(value);
-        var limit = settings.Http.ValueBytes;
-        return json.Length <= limit
-            ? new Bytes(json)
-            : throw new ProblemException(
-                Problem.TooLarge("value", limit, $"the value of {key} is larger than {limit} bytes")
-            );
-    }
+        new(key, new Bytes(_json.Write(value)), version, TimeToLive.Anew(MapTtl.Checked(ttl)));
 
     private string Checked(string key)
     {

@@ -33,7 +33,7 @@ internal sealed partial class PrimaryServices(
 
     /// <summary>Those that follow this partition's primary.</summary>
     public ImmutableArray<PrimaryServiceType> In(PartitionId partition, int partitions) =>
-        [.. types.Where(service => service.PartitionOf(partitions) == partition)];
+        [.. types.Distinct().Where(service => service.PartitionOf(partitions) == partition)];
 
     public bool HasLease(PartitionId partition, int partitions) =>
         In(partition, partitions).Any(service => service.Lease is not null);
@@ -74,7 +74,8 @@ internal sealed partial class PrimaryServices(
 
     private async Task Run(PrimaryServiceType service, PrimaryTerm term)
     {
-        _running[service.Name] = PrimaryTerm.Current.Value = term;
+        _running[service.Name] = term;
+        Client.WriteFence.Current.Value = new(term.Partition.Value, term.Epoch);
         await RunUntilItEnds(service, term);
         _running.Remove(service.Name, out _);
     }

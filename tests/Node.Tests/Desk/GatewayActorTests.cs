@@ -47,6 +47,30 @@ public sealed class GatewayActorTests()
         Assert.Equal(Position.Zero, _service.LastSession!.SinceIn(default));
     }
 
+    [Theory]
+    [InlineData(0, 1, 1, "the key is empty")]
+    [InlineData(1025, 1, 1, "the key is longer than 1024 bytes (failover.limits.key)")]
+    [InlineData(1, (1 << 20) + 1, 1, "the value of k is larger than 1048576 bytes (failover.limits.value)")]
+    [InlineData(1, 1, 1001, "the update has more than 1000 entries (failover.limits.update-entries)")]
+    public void A_write_that_no_backup_could_restore_is_refused(
+        int keyBytes,
+        int valueBytes,
+        int entries,
+        string reason
+    )
+    {
+        var entry = KeyValuePair.Create<Bytes, Bytes>(new string('k', keyBytes), new string('1', valueBytes));
+        Command write =
+            entries == 1
+                ? new Command.Put(entry.Key, entry.Value)
+                : new Command.Update([.. Enumerable.Repeat(entry, entries)]);
+
+        Start().Tell(new Request.Write(1, default, write, null));
+
+        Assert.Equal(new Answer(1, new RequestOutcome.Refused(RefusalKind.Conflict, reason)), ExpectMsg<Answer>());
+        Assert.Null(_service.LastCommand);
+    }
+
     [Fact]
     public void A_refusal_and_a_failure_are_answers_too()
     {
@@ -107,7 +131,7 @@ public sealed class GatewayActorTests()
         using var saved = new SavedTokens();
         var settings = SettingsTests.Read($"failover.http.token-file = \"{saved.Path}\"");
         using var tokens = new AccessTokens(settings, saved.Time, NullLogger<AccessTokens>.Instance);
-        var desk = Sys.ActorOf(GatewayActor.Props(_service, tokens));
+        var desk = Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http, tokens));
 
         Assert.Equal(reads, IsAdmitted(new Request.Read(1, default, "k")));
         Assert.Equal(writes, IsAdmitted(new Request.Write(2, default, new Command.Put("k", "1"), null)));
@@ -123,5 +147,5 @@ public sealed class GatewayActorTests()
         }
     }
 
-    private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service));
+    private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http));
 }

@@ -1,0 +1,105 @@
+using System.Text.Json;
+using System.Threading.Channels;
+using Failover.Client;
+using Failover.Node;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Failover.MultiNode;
+
+/// <summary>The map and the locks of a node inside an application.</summary>
+public sealed class EmbeddedMapSpecs
+{
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task A_service_releases_its_lock_at_a_switchover_and_stops_in_time_when_it_cannot()
+    {
+        var events = Channel.CreateUnbounded<string>();
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions
+            {
+                Settings = LongLease.Settings,
+                // A second registration must not start a second instance.
+                Configure = builder =>
+                    builder
+                        .AddPrimaryService<Holder>()
+                        .AddPrimaryService<Holder>()
+                        .Services.AddSingleton(events.Writer),
+            }
+        );
+        using var patience = new CancellationTokenSource(Journal.Patience);
+        Assert.Equal(["starts", "holds"], await Next(2));
+        await formation.WaitUntilInSyncAsync();
+
+        var second = await formation.SwitchOverAsync();
+        Assert.Equal(["stops", "starts", "holds"], await Next(3));
+
+        // Disposing the formation fails if the service outlives its term.
+        second.Isolate();
+        Assert.Equal(["stops", "starts"], await Next(2));
+
+        ValueTask<string[]> Next(int count) => events.Reader.ReadAllAsync(patience.Token).Take(count).ToArrayAsync();
+    }
+
+    [Fact]
+    public async Task The_deepest_value_can_be_read_watched_and_restored()
+    {
+        await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
+        var (node, json) = (formation["app1"], new string('[', 64) + new string(']', 64));
+        using var client = formation.CreateClient();
+        using var http = new HttpClient { BaseAddress = node.Url };
+        using var patience = new CancellationTokenSource(Journal.Patience);
+        await node.Map.PutAsync("deep", JsonElement.Parse(json));
+
+        using var backup = new StringContent(
+            await http.GetStringAsync(new Uri(node.Url, "state/export")),
+            null,
+            "application/json"
+        );
+        await node.Map.DeleteAsync("deep");
+        using var imported = await http.PostAsync(new Uri(node.Url, "state/import"), backup);
+
+        Assert.True(imported.IsSuccessStatusCode, await imported.Content.ReadAsStringAsync());
+        Assert.Equal(json, (await client.GetAsync<JsonElement>("deep"))?.Value.GetRawText());
+        Assert.Equal("deep", (await client.WatchPrefixAsync<JsonElement>("", patience.Token).FirstAsync()).Key);
+    }
+
+    [Fact]
+    public async Task Watches_end_and_locks_can_be_disposed_after_their_client_or_node()
+    {
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions { DataNodes = 1, Settings = ["failover.http.auth-token = 0123456789abcdef0123"] }
+        );
+        var client = formation.CreateClient();
+
+        await Outlive(client, () => Task.Run(client.Dispose));
+        await Outlive(formation["app1"].Map, formation["app1"].StopAsync);
+
+        static async Task Outlive(IReplicatedMap map, Func<Task> end)
+        {
+            var held = await new MapLocks(map).AcquireAsync(map.GetType().Name);
+            var watch = map.WatchAsync<int>("key").GetAsyncEnumerator();
+            await watch.MoveNextAsync();
+            var next = watch.MoveNextAsync().AsTask();
+
+            await end();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next.WaitAsync(Journal.Patience));
+            await held.DisposeAsync();
+        }
+    }
+
+    private sealed class Holder(ChannelWriter<string> events, MapLocks locks) : IPrimaryService
+    {
+        public async Task RunAsync(PrimaryTerm term)
+        {
+            events.TryWrite("starts");
+            await using (await locks.AcquireAsync("job", TimeSpan.FromHours(1), term.Lost))
+            {
+                events.TryWrite("holds");
+                await Task.Delay(Timeout.Infinite, term.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            events.TryWrite("stops");
+        }
+    }
+}
