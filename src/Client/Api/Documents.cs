@@ -158,7 +158,7 @@ internal sealed record LogStatusDocument(
 
 internal sealed record LogPartitionDocument(string Partition, long Offset, long Lag);
 
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, MaxDepth = MapJson.MaxDocumentDepth)]
 [JsonSerializable(typeof(NewLogEvent))]
 [JsonSerializable(typeof(LogEventsDocument))]
 [JsonSerializable(typeof(LogStatusDocument))]

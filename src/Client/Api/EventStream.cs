@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Net;
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -13,6 +15,7 @@ internal static class EventStream
     /// <param name="tell">Called with a line for each event, from one thread at a time.</param>
     /// <param name="only">The kind of events that are wanted; null: all.</param>
     /// <exception cref="IOException"><paramref name="tell"/> could not write a line.</exception>
+    /// <exception cref="CommandException">Every node that is reachable refuses the token.</exception>
     public static async Task FollowAsync(
         FormationClient client,
         Action<string> tell,
@@ -21,11 +24,12 @@ internal static class EventStream
     )
     {
         var one = new Lock();
-        IOException? unwritten = null;
+        Exception? failure = null;
+        ConcurrentDictionary<Uri, bool> isRefusedBy = [];
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         await Task.WhenAll(client.Endpoints.Select(FollowAsync));
-        if (unwritten is not null)
-            throw unwritten;
+        if (failure is not null)
+            throw failure;
 
         async Task FollowAsync(Uri endpoint)
         {
@@ -34,6 +38,7 @@ internal static class EventStream
                 try
                 {
                     await using var body = await client.OpenAsync(endpoint, "/events", stop.Token);
+                    isRefusedBy.TryRemove(endpoint, out _);
                     await foreach (var item in SseParser.Create(body).EnumerateAsync(stop.Token))
                         if ((only is null || only == item.EventType) && !TryTell(Line(item)))
                             await stop.CancelAsync();
@@ -41,7 +46,22 @@ internal static class EventStream
                 catch (Exception e)
                     when (e is HttpRequestException or SocketException or IOException or OperationCanceledException)
                 {
-                    // The node is gone, or not there yet; the others tell why.
+                    // While tokens are being rotated, one node may refuse what another accepts.
+                    isRefusedBy[endpoint] =
+                        e
+                            is HttpRequestException
+                            {
+                                StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                            };
+                    if (
+                        !stop.IsCancellationRequested
+                        && isRefusedBy.Count == client.Endpoints.Count
+                        && isRefusedBy.Values.Contains(true)
+                    )
+                    {
+                        failure = new CommandException("the nodes refuse the token; set FAILOVER_TOKEN to a valid one");
+                        await stop.CancelAsync();
+                    }
                 }
 
                 await Task.Delay(ReconnectAfter, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -58,7 +78,7 @@ internal static class EventStream
             }
             catch (IOException e)
             {
-                unwritten = e;
+                failure = e;
                 return false;
             }
         }

@@ -134,7 +134,7 @@ internal sealed record MapLine(
     {
         try
         {
-            using var document = JsonDocument.Parse(line);
+            using var document = JsonDocument.Parse(line, new() { MaxDepth = MapJson.MaxDocumentDepth });
             return
                 document.RootElement is { ValueKind: JsonValueKind.Object } fields
                 && fields
@@ -175,7 +175,8 @@ internal sealed record MapLine(
     JsonSerializerDefaults.Web,
     PropertyNameCaseInsensitive = false,
     NumberHandling = JsonNumberHandling.Strict,
-    AllowDuplicateProperties = false
+    AllowDuplicateProperties = false,
+    MaxDepth = MapJson.MaxDocumentDepth
 )]
 [JsonSerializable(typeof(MapLine))]
 internal sealed partial class MapLineContext : JsonSerializerContext;

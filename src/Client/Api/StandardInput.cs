@@ -20,6 +20,23 @@ internal sealed class StandardInput
     private bool IsWithinLine =>
         _length > 0 && (_isUtf16 ? _length % 2 == 1 || _end is not ((10, 0) or (0, 10)) : _end.Last != '\n');
 
+    /// <summary>Reads standard input until <paramref name="read"/> ends, and leaves later lines to the console.</summary>
+    public static async Task<T> ReadAsync<T>(Func<Stream, Task<T>> read, CancellationToken cancel)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        try
+        {
+            var result = await read(new StandardInput(ended.Token).Reader.AsStream());
+            // A cancellation ends the input early, and a part of it must not be applied.
+            cancel.ThrowIfCancellationRequested();
+            return result;
+        }
+        finally
+        {
+            await ended.CancelAsync();
+        }
+    }
+
     private async Task PumpAsync(CancellationToken ended)
     {
         Exception? failure = null;

@@ -26,7 +26,8 @@ internal static partial class StandardStreams
         while (!cancel.IsCancellationRequested)
         {
             var watched = new Watched { File = file, Events = events };
-            if (Poll(ref watched, 1, PollTimeoutMs) > 0)
+            // Input that arrives after the cancellation belongs to the next reader, such as the console's prompt.
+            if (Poll(ref watched, 1, PollTimeoutMs) > 0 && !cancel.IsCancellationRequested)
                 return watched.Seen;
         }
 

@@ -5,17 +5,17 @@ namespace Failover.Client.Api;
 /// <summary>The entries of an update, a <c>key=value</c> each.</summary>
 internal static partial class UpdateFile
 {
-    /// <param name="path">Where the file is.</param>
+    /// <param name="input">It is closed afterwards.</param>
     /// <param name="file">The user's name for it.</param>
     /// <param name="warn">See <see cref="Parse"/>.</param>
     public static async Task<IReadOnlyDictionary<string, string>> ReadAsync(
-        string path,
+        Stream input,
         string file,
         Action<string> warn,
         CancellationToken cancel
     )
     {
-        await using var input = File.OpenRead(path);
+        await using var closing = input;
         var lines = new List<string>();
         await foreach (var line in TextLines.ReadAsync(input, cancel))
             lines.Add(line.Problem is null ? line.Text : throw Refused(file, line.Number, line.Problem));

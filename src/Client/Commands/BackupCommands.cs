@@ -70,7 +70,7 @@ internal static class BackupCommands
 
                     using var file = await (
                         name == Stream
-                            ? ImportFile.CopyAsync(Console.OpenStandardInput(), name, cancel)
+                            ? StandardInput.ReadAsync(input => ImportFile.CopyAsync(input, name, cancel), cancel)
                             : ImportFile.OpenAsync(Path.Combine(surroundings.WorkingDirectory, name), name, cancel)
                     );
                     var check = new BackupCheck();

@@ -145,18 +145,24 @@ internal static class MapCommands
             async (map, parsed, cancel) =>
             {
                 var name = parsed.GetValue(file);
-                var entries = name is null
-                    ? UpdateFile.Parse((parsed.GetValue(pairs) ?? []).Select(ValueText.Typed), null)
-                    : await UpdateFile.ReadAsync(
-                        name == "-" ? "/dev/stdin" : Path.Combine(surroundings.WorkingDirectory, name),
-                        name,
-                        doubt => surroundings.Error.WriteLine($"failover: warning: {doubt}"),
-                        cancel
-                    );
+                var entries = name switch
+                {
+                    null => UpdateFile.Parse((parsed.GetValue(pairs) ?? []).Select(ValueText.Typed), null),
+                    "-" => await StandardInput.ReadAsync(Read, cancel),
+                    _ => await Read(File.OpenRead(Path.Combine(surroundings.WorkingDirectory, name))),
+                };
                 var written = await map.UpdateAsync(entries, cancel);
                 surroundings.Out.WriteLine(
                     $"updated {written.Updated} {(written.Updated == 1 ? "entry" : "entries")} (version {written.Version}, epoch {written.Epoch})"
                 );
+
+                Task<IReadOnlyDictionary<string, string>> Read(Stream input) =>
+                    UpdateFile.ReadAsync(
+                        input,
+                        name,
+                        doubt => surroundings.Error.WriteLine($"failover: warning: {doubt}"),
+                        cancel
+                    );
             },
             pairs,
             file

@@ -36,6 +36,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
         Receive<Answer>(m => Finish(m.Id, m.Outcome));
         Receive<MapPart>(OnMapPart);
         Receive<RegisterEnvelope>(m => learned(((RegisterMessage.Committed)m.Message).State));
+        Receive<Abandon>(m => _request = _request?.Id == m.Id ? null : _request);
         Receive<Again>(_ => OnAgain());
     }
 
@@ -80,6 +81,9 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     private void Send(IWireMessage message) =>
         _cluster.Tell(new ClusterClient.Send(Desk, message, localAffinity: true));
+
+    /// <summary>The caller has given up. A write that was sent again afterwards could overwrite newer data.</summary>
+    public sealed record Abandon(long Id);
 
     private sealed record Again;
 }

@@ -72,7 +72,14 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
     private async Task<bool> ExecuteLineAsync(string line)
     {
-        string[] words = [.. Word().Matches(line).Select(word => word.Groups.Values.Last(part => part.Success).Value)];
+        // Elsewhere such quotes belong to the text, as in JSON or in the HOCON of --set.
+        var pattern = Update().IsMatch(line) ? PairOrWord() : Word();
+        string[] words =
+        [
+            .. pattern
+                .Matches(line)
+                .Select(word => string.Concat(word.Groups.Values.Skip(1).Select(part => part.Value))),
+        ];
         switch (words)
         {
             case []:
@@ -161,4 +168,10 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
     [GeneratedRegex("""'([^']*)'|"([^"]*)"|(\S+)""")]
     private static partial Regex Word();
+
+    [GeneratedRegex("""([^\s'"=]+=)(?:'([^']*)'|"([^"]*)")(?!\S)|'([^']*)'|"([^"]*)"|(\S+)""")]
+    private static partial Regex PairOrWord();
+
+    [GeneratedRegex(@"^\s*(?:failover\s+)?update\s")]
+    private static partial Regex Update();
 }

@@ -33,6 +33,8 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, maximum-frame-size = 16 MiB }
               # How soon another node is taken when the one that we talk to is gone.
               cluster.client { heartbeat-interval = 300 ms, acceptable-heartbeat-pause = 1 s, establishing-get-contacts-interval = 300 ms }
+              # A buffered write would be delivered when a node returns, long after its command has failed.
+              cluster.client.buffer-size = 0
             }
             """
         )
@@ -87,9 +89,12 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
     {
         var id = ++_requests;
         Request request = stale ? new Request.Peek(id, default, key) : new Request.Read(id, default, key);
-        return await AskAsync<RequestOutcome.ReadOne>(request, cancel) is { Value: { } found }
-            ? Parse($$"""{"key":{{ValueText.Quote(key)}},"value":{{found.Json}},"version":{{found.Version}}}""")
-            : null;
+        if (await AskAsync<RequestOutcome.ReadOne>(request, cancel) is not { Value: { } found })
+            return null;
+        var ttl = found.Ttl == TimeSpan.Zero ? "" : FormattableString.Invariant($",\"ttl\":{found.Ttl.TotalSeconds}");
+        return Parse(
+            $$"""{"key":{{ValueText.Quote(key)}},"value":{{found.Json}},"version":{{found.Version}}{{ttl}}}"""
+        );
     }
 
     public async Task<bool> DeleteAsync(string key, CancellationToken cancel) =>
@@ -141,6 +146,10 @@ internal sealed class DeskClient : IMapClient, IAsyncDisposable
         catch (AskTimeoutException)
         {
             throw new CommandException($"no response within {Patience.TotalSeconds} s");
+        }
+        finally
+        {
+            _actor.Tell(new ConsoleActor.Abandon(request.Id));
         }
     }
 

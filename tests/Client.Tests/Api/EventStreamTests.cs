@@ -37,6 +37,16 @@ public sealed class EventStreamTests
     }
 
     [Fact]
+    public async Task A_token_that_every_reachable_node_refuses_ends_the_streams()
+    {
+        await using var node = await FakeNode.StartAsync(_ => FakeAnswer.Problem(401, "unknown token", "unauthorized"));
+        using var client = new FormationClient([node.Endpoint, await FakeNode.GoneAsync()]);
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+
+        await Assert.ThrowsAsync<CommandException>(() => EventStream.FollowAsync(client, _ => { }, patience.Token));
+    }
+
+    [Fact]
     public async Task A_line_that_cannot_be_written_ends_the_streams_of_all_nodes()
     {
         await using var node = await FakeNode.StartAsync("event: role\ndata: {}\n\n");

@@ -81,6 +81,18 @@ public sealed class BackupCommandsTests : IDisposable
     }
 
     [Fact]
+    public async Task Import_accepts_the_deepest_value_that_an_application_can_store()
+    {
+        var file = _directory.Write(
+            "deep.jsonl",
+            $$"""{"key":"k","value":{{new string('[', 64)}}{{new string(']', 64)}}}"""
+        );
+        await using var node = await FakeNode.StartAsync(r => r.Target == "/cluster" ? Cluster : "{}");
+
+        (await CommandRun.AgainstAsync(node, "import", file)).Succeeds("imported 1 key");
+    }
+
+    [Fact]
     public async Task Import_reads_a_pipe()
     {
         using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);

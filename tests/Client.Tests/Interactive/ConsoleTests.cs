@@ -47,6 +47,20 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task The_values_of_an_update_may_be_quoted()
+    {
+        await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1,"updated":4}""");
+        using var console = new TestConsole();
+        await using var session = new ConsoleSession(
+            CommandRun.Surroundings(console, endpoints: node.Endpoint.ToString())
+        );
+
+        await session.ExecuteAsync("""update a='Jo' b="x y" "c=1 2" d=3""");
+
+        Assert.Equal("""{"a":"Jo","b":"x y","c":"1 2","d":"3"}""", node.TheRequest.Body);
+    }
+
+    [Fact]
     public async Task Lines_that_are_pasted_are_commands_one_after_the_other()
     {
         await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1}""");

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Failover.Client.Interactive;
@@ -23,7 +24,7 @@ public sealed class DeskClientTests : IAsyncLifetime
         """
     );
     private readonly List<IWireMessage> _asked = [];
-    private readonly TaskCompletionSource<FormationState> _learned = new();
+    private readonly Channel<FormationState> _states = Channel.CreateUnbounded<FormationState>();
 
     public async Task InitializeAsync()
     {
@@ -41,6 +42,8 @@ public sealed class DeskClientTests : IAsyncLifetime
                 ? new RequestOutcome.Written(new CommandResult.Stored(7, true), new(2))
                 : null
         );
+        // As in the console, which uses HTTP until it is connected.
+        await _states.Reader.ReadAsync();
 
         var written = await client.PutAsync("k", "1", null, null, default);
 
@@ -51,19 +54,51 @@ public sealed class DeskClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_is_not_sent_again_after_its_caller_has_given_up()
+    {
+        using var interrupt = new CancellationTokenSource();
+        await using var client = Connect(_ =>
+        {
+            interrupt.Cancel();
+            return null;
+        });
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            client.PutAsync("k", "1", null, null, interrupt.Token)
+        );
+
+        // Each round asks for the state, and then repeats the pending request.
+        await Rounds(2);
+        var sent = _asked.Count;
+        await Rounds(2);
+        Assert.Equal(sent, _asked.Count);
+
+        async Task Rounds(int count)
+        {
+            while (_states.Reader.TryRead(out _)) { }
+            await _states.Reader.ReadAllAsync().Take(count).CountAsync();
+        }
+    }
+
+    [Fact]
     public async Task Answers_are_documents_as_over_http_and_refusals_are_told()
     {
         await using var client = Connect(request =>
             request switch
             {
-                Request.Read read when read.Key == "k" => new RequestOutcome.ReadOne(new StoredValue("[1]", 4)),
+                Request.Read read when read.Key == "k" => new RequestOutcome.ReadOne(
+                    new StoredValue("[1]", 4, TimeSpan.FromSeconds(1.5))
+                ),
                 Request.Peek => new RequestOutcome.ReadOne(null),
                 Request.Switchover => new RequestOutcome.Refused(RefusalKind.Conflict, "there is no node x"),
                 _ => null,
             }
         );
 
-        Assert.Equal("""{"key":"k","value":[1],"version":4}""", $"{await client.GetAsync("k", stale: false, default)}");
+        Assert.Equal(
+            """{"key":"k","value":[1],"version":4,"ttl":1.5}""",
+            $"{await client.GetAsync("k", stale: false, default)}"
+        );
         Assert.Null(await client.GetAsync("k", stale: true, default));
         var refusal = await Assert.ThrowsAsync<CommandException>(() => client.SwitchoverAsync("x", default));
         Assert.Equal("there is no node x", refusal.Message);
@@ -75,7 +110,7 @@ public sealed class DeskClientTests : IAsyncLifetime
         await using var client = Connect(_ => null);
 
         Assert.Equal("""{"a":1,"b":"x"}""", $"{await client.StateAsync("standby", default)}");
-        Assert.Equal(3, (await _learned.Task).Version);
+        Assert.Equal(3, (await _states.Reader.ReadAsync()).Version);
     }
 
     private DeskClient Connect(Func<Request, RequestOutcome?> answer)
@@ -84,7 +119,7 @@ public sealed class DeskClientTests : IAsyncLifetime
         ClusterClientReceptionist.Get(_cluster).RegisterService(desk);
         return new DeskClient(
             [$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"],
-            state => _learned.TrySetResult(state)
+            state => _states.Writer.TryWrite(state)
         );
     }
 
