@@ -3,7 +3,6 @@ using Akka.Cluster.Tools.Client;
 using Akka.Event;
 using Failover.Core.Replication;
 using Failover.Core.Views;
-using Failover.Node.Http;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Gateway;
@@ -15,15 +14,15 @@ internal sealed class GatewayActor : ReceiveActor
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly INodeService _service;
-    private readonly HttpSettings _limits;
+    private readonly Func<Command, Command> _withinLimits;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Func<string, Credential?> _authenticate;
     private readonly Dictionary<IActorRef, Credential> _watching = [];
     private FormationState? _state;
 
-    public GatewayActor(INodeService service, HttpSettings limits, AccessTokens? tokens)
+    public GatewayActor(INodeService service, Func<Command, Command> withinLimits, AccessTokens? tokens)
     {
-        (_service, _limits) = (service, limits);
+        (_service, _withinLimits) = (service, withinLimits);
         _authenticate = tokens is { AreRequired: true } ? tokens.Find : _ => Credential.Anonymous;
         Receive<Request>(m => Admit(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
         Receive<Answer>(OnAnswer);
@@ -35,8 +34,9 @@ internal sealed class GatewayActor : ReceiveActor
         Receive<Terminated>(m => _watching.Remove(m.ActorRef));
     }
 
-    public static Props Props(INodeService service, HttpSettings limits, AccessTokens? tokens = null) =>
-        Akka.Actor.Props.Create(() => new GatewayActor(service, limits, tokens));
+    /// <param name="withinLimits">Returns the command, or throws if it exceeds a size limit.</param>
+    public static Props Props(INodeService service, Func<Command, Command> withinLimits, AccessTokens? tokens = null) =>
+        Akka.Actor.Props.Create(() => new GatewayActor(service, withinLimits, tokens));
 
     protected override void PreStart()
     {
@@ -112,7 +112,7 @@ internal sealed class GatewayActor : ReceiveActor
                 new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
             Request.Write m => Outcome(
                 await _service
-                    .Write(_limits.Checked(m.Command), Stamp(m.Session), Patience, default)
+                    .Write(_withinLimits(m.Command), Stamp(m.Session), Patience, default)
                     .ConfigureAwait(false),
                 done => new RequestOutcome.Written(done!.Result, done.Epoch)
             ),

@@ -4,6 +4,7 @@ using Akka;
 using Akka.Actor;
 using Failover.Core.Memory;
 using Failover.Node.Feed;
+using Failover.Node.Http;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
@@ -136,7 +137,7 @@ internal sealed partial class NodeHost(
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
         _system.ActorOf(
-            Gateway.GatewayActor.Props(_service, settings.Http, services.GetRequiredService<AccessTokens>()),
+            Gateway.GatewayActor.Props(_service, settings.Http.Checked, services.GetRequiredService<AccessTokens>()),
             ActorNames.Desk
         );
         // However the node comes to its end, its primary roles go first, then its clients, then its membership.

@@ -4,6 +4,7 @@ using Failover.Core.Views;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Gateway;
+using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
 using Failover.Node.Tests.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -131,7 +132,7 @@ public sealed class GatewayActorTests()
         using var saved = new SavedTokens();
         var settings = SettingsTests.Read($"failover.http.token-file = \"{saved.Path}\"");
         using var tokens = new AccessTokens(settings, saved.Time, NullLogger<AccessTokens>.Instance);
-        var desk = Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http, tokens));
+        var desk = Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http.Checked, tokens));
 
         Assert.Equal(reads, IsAdmitted(new Request.Read(1, default, "k")));
         Assert.Equal(writes, IsAdmitted(new Request.Write(2, default, new Command.Put("k", "1"), null)));
@@ -147,5 +148,5 @@ public sealed class GatewayActorTests()
         }
     }
 
-    private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http));
+    private IActorRef Start() => Sys.ActorOf(GatewayActor.Props(_service, SettingsTests.Read().Http.Checked));
 }
