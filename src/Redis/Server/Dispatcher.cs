@@ -67,6 +67,9 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             request = server.Scripts.Prepare(spec, request, _transaction);
         if (_transaction.IsOpen)
             return InTransaction(spec, request);
+        // A backlog of reads can have gigabytes of replies, and flow control no longer slows them.
+        if (client.IsBroken && spec.Has(Traits.Key) && !spec.Has(Traits.Writes | Traits.RunsScript))
+            return Reply.Ok;
         if (BlockingCommands.MayBlock(spec, request))
             return Block(spec, Words.Wrap(Copy(request)));
         if (spec.Has(Traits.Key | Traits.RunsScript))

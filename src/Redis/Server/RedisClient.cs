@@ -29,6 +29,9 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     /// <summary>No further request is executed.</summary>
     public bool IsLeaving { get; set; }
 
+    /// <summary>It can no longer receive replies.</summary>
+    public bool IsBroken { get; set; }
+
     /// <summary>Its last request is a blocking command, which has no reply yet.</summary>
     public bool IsAwaitingKeys { get; set; }
 

@@ -29,7 +29,6 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     private bool _isScheduled;
     private bool _isBlocked;
     private bool _hasInputEnded;
-    private bool _isBroken;
     private bool _isClosed;
 
     /// <summary>The error that the client receives last.</summary>
@@ -85,10 +84,10 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         Schedule();
     }
 
-    /// <summary>The requests that have been read still execute, as in Redis: a client may write and close without reading.</summary>
+    /// <summary>The writes that have been read still execute, as in Redis: a client may write and close without reading.</summary>
     public void Broken()
     {
-        (_isBroken, _hasInputEnded, _isBlocked) = (true, true, false);
+        (_client.IsBroken, _hasInputEnded, _isBlocked) = (true, true, false);
         _client.Presence.Depart(isClosed: true);
         _link.Close();
         Schedule();
@@ -250,7 +249,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     {
         if (_isBlocked || _output.Length == 0 || _isClosed)
             return;
-        _sent = _isBroken ? _output.Length : _sent + _link.Send(_output.Written.Span[_sent..]);
+        _sent = _client.IsBroken ? _output.Length : _sent + _link.Send(_output.Written.Span[_sent..]);
         _isBlocked = _sent < _output.Length;
         if (_isBlocked)
             return;

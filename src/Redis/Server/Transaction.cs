@@ -31,8 +31,12 @@ internal sealed class Transaction
     /// <summary>Commands that the client's node executes after the commit, with their places in the reply.</summary>
     public List<(int Index, int Database, byte[][] Request)> Deferred { get; } = [];
 
-    /// <summary>The place of its first script. A <c>PUBLISH</c> after it runs at the primary, in order with the scripts' messages.</summary>
+    /// <summary>The place of its first script.</summary>
     public int? FirstScript { get; private set; }
+
+    /// <summary>That keeps a <c>PUBLISH</c> in order with the scripts' messages, but it must not overtake a deferred command.</summary>
+    private bool PublishesAtPrimary =>
+        FirstScript is not null && !(Deferred is [.., var last] && last.Index > FirstScript);
 
     /// <summary>New scripts by digest, which are cached if it executes.</summary>
     public Dictionary<Bytes, Bytes> Scripts { get; } = [];
@@ -54,7 +58,7 @@ internal sealed class Transaction
             FirstScript ??= Count;
         if (spec.Name == "SCRIPT" && request[1].Is("LOAD"u8))
             AddScript(request[2]);
-        if (spec.Has(Traits.AfterCommit) && (FirstScript is null || spec.Name != "PUBLISH"))
+        if (spec.Has(Traits.AfterCommit) && (spec.Name != "PUBLISH" || !PublishesAtPrimary))
             Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
             Unit.WriteWords(_commands, request);

@@ -133,8 +133,13 @@ internal sealed class FakeService : INodeService
     }
 
     /// <summary>This node is the primary of partition 0.</summary>
-    public Bytes? TryRead(PartitionId partition, Command.Execute read) =>
-        Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
+    public Bytes? TryRead(PartitionId partition, Command.Execute read)
+    {
+        LocalReads++;
+        return Refusal is null && partition.Value == 0 ? Run(partition, read) : default(Bytes?);
+    }
+
+    public int LocalReads { get; private set; }
 
     public Failover.Redis.Routing.Requester? LastRequester { get; private set; }
 

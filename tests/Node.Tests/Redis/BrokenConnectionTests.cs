@@ -29,6 +29,24 @@ public sealed class BrokenConnectionTests : IDisposable
         Assert.Equal(":2", _server.Run("INCR n"));
     }
 
+    [Fact]
+    public async Task Reads_are_skipped_when_nobody_can_receive_their_replies()
+    {
+        var unsent = _server.Node.Unsent = System.Threading.Channels.Channel.CreateUnbounded<Action>();
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+
+        _server.Loop.Run(() =>
+        {
+            var connection = new RedisConnection(_server.Connections.Server, new ResetLink(_server.Loop));
+            connection.Received("GET n\r\nCLIENT SETNAME a\r\nINCR n\r\n"u8);
+            connection.Broken();
+        });
+        (await unsent.Reader.ReadAsync(patience.Token))();
+
+        Assert.Equal("$1|1", _server.Run("GET n"));
+        Assert.Equal(1, _server.Node.LocalReads);
+    }
+
     /// <summary>The socket of a client that has closed without reading.</summary>
     private sealed class ResetLink(ActorLoop loop) : IClientLink
     {

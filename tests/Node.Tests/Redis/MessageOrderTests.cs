@@ -42,6 +42,14 @@ public sealed class MessageOrderTests : IDisposable
     }
 
     [Fact]
+    public void A_message_after_a_script_does_not_overtake_the_transactions_subscription()
+    {
+        var replies = RepliesTo("MULTI|EVAL \"return 7\" 0|SUBSCRIBE a|PUBLISH a x|EXEC|UNSUBSCRIBE");
+
+        Assert.Contains("*3|:7|*3|$9|subscribe|$1|a|:1|:1", replies, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_message_lies_between_the_confirmations_of_a_pipeline()
     {
         PublishAfterEachChange();
