@@ -23,6 +23,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     private readonly string _token;
     private StoredMap _map = StoredMap.Empty;
     private Request? _request;
+    private bool _awaitsConnection;
     private IActorRef _asker = ActorRefs.Nobody;
 
     public ConsoleActor(IEnumerable<string> nodes, Action<FormationState> learned, string token)
@@ -35,12 +36,18 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
         Receive<Request>(OnRequest);
         Receive<Answer>(m => Finish(m.Id, m.Outcome));
         Receive<MapPart>(OnMapPart);
-        Receive<RegisterEnvelope>(m => learned(((RegisterMessage.Committed)m.Message).State));
+        Receive<RegisterEnvelope>(m =>
+        {
+            learned(((RegisterMessage.Committed)m.Message).State);
+            OnConnected();
+        });
         Receive<Abandon>(m => _request = _request?.Id == m.Id ? null : _request);
         Receive<Again>(_ => OnAgain());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private RegisterEnvelope StateWanted => new(new("console"), RegisterMessage.Wanted.Instance) { Token = _token };
 
     protected override void PreStart() =>
         Timers.StartPeriodicTimer(nameof(Again), new Again(), TimeSpan.Zero, AgainAfter);
@@ -49,12 +56,21 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     {
         (_request, _asker) = (request with { Token = _token }, Sender);
         _map = StoredMap.Empty;
-        Send(_request);
+        // A switchover is never repeated, so it must not be dropped while the client looks for another node.
+        _awaitsConnection = request is Request.Switchover;
+        Send(_awaitsConnection ? StateWanted : _request);
+    }
+
+    private void OnConnected()
+    {
+        if (_awaitsConnection && _request is not null)
+            Send(_request);
+        _awaitsConnection = false;
     }
 
     private void OnAgain()
     {
-        Send(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance) { Token = _token });
+        Send(StateWanted);
         // A second switchover would switch back. A write that is sent again says that it may be of any age.
         if (_request is Request.Write { Session: { } session } write)
             _request = write with { Session = session with { Since = Position.Zero } };

@@ -81,6 +81,16 @@ public sealed class DeskClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_switchover_waits_for_the_connection_and_is_sent_once()
+    {
+        await using var client = Connect(_ => new RequestOutcome.SwitchedOver(new(2), new("app2")));
+
+        Assert.Equal("app2 is primary in epoch 2", await client.SwitchoverAsync(null, default));
+
+        Assert.Single(_asked);
+    }
+
+    [Fact]
     public async Task Answers_are_documents_as_over_http_and_refusals_are_told()
     {
         await using var client = Connect(request =>
