@@ -6,6 +6,8 @@ namespace Failover.Node.Configuration;
 /// <summary>A configuration as a tree of settings.</summary>
 internal static class HoconTree
 {
+    private static readonly string[] Protective = ["token", "secret", "certificate", "tls"];
+
     /// <summary>Every setting with its whole path. One that is set in several layers comes several times, the one that counts first.</summary>
     public static IEnumerable<(string Path, HoconValue Value)> Leaves(this Config config)
     {
@@ -34,19 +36,25 @@ internal static class HoconTree
         throw new SettingsException($"unknown setting {unknown}; did you mean {nearest}?");
     }
 
-    /// <summary>Akka.NET reads a list as no text, and text as an empty list, which would disable a token, TLS or a handler.</summary>
-    /// <exception cref="SettingsException">A setting has a list instead of a single value, or the reverse.</exception>
-    public static void CheckLists(this Config config)
+    /// <summary>Akka.NET reads a list as no text, and text as an empty list. Earlier releases started with such settings.</summary>
+    /// <returns>An alarm for each setting that is ignored for this reason.</returns>
+    /// <exception cref="SettingsException">Ignoring the setting would disable authentication or TLS.</exception>
+    public static ImmutableArray<string> CheckLists(this Config config)
     {
+        var ignored = ImmutableArray.CreateBuilder<string>();
         foreach (var (path, reference) in ConfigurationLoader.Reference.Leaves().Where(leaf => IsOwn(leaf.Path)))
         {
             var (isList, hasText) = (config.GetStringList(path).Count > 0, config.GetString(path) is { Length: > 0 });
             var needsList = reference.Values.Any(part => part is HoconArray);
-            if (needsList && hasText && !isList)
-                throw new SettingsException($"{path} must be a list, such as [\"first\", \"second\"]");
-            if (!needsList && isList && !hasText)
-                throw new SettingsException($"{path} must be a single value, not a list");
+            if (isList == hasText || isList == needsList)
+                continue;
+            var shape = needsList ? "a list, such as [\"first\", \"second\"]" : "a single value, not a list";
+            if (Protective.Any(word => path.Contains(word, StringComparison.Ordinal)))
+                throw new SettingsException($"{path} must be {shape}");
+            ignored.Add($"{path} is ignored: it must be {shape}");
         }
+
+        return ignored.ToImmutable();
     }
 
     private static bool IsOwn(string path) => path.StartsWith("failover.", StringComparison.Ordinal);

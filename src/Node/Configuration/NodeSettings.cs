@@ -77,6 +77,9 @@ internal sealed record NodeSettings
     /// <summary>Everything, Akka.NET's own settings among it.</summary>
     public required Config Config { get; init; }
 
+    /// <summary>Alarms for the settings that have no effect.</summary>
+    public ImmutableArray<string> Ignored { get; init; } = [];
+
     public bool HasData => Roles.Contains(Messages.NodeInfo.DataRole);
 
     public bool MayMonitor => Roles.Contains(Messages.NodeInfo.MonitorRole);
@@ -85,7 +88,7 @@ internal sealed record NodeSettings
     public static NodeSettings From(Config config)
     {
         config.CheckKeys();
-        config.CheckLists();
+        var ignored = config.CheckLists();
         var failover = new SettingsReader(config, "failover");
         var lease = ReadLease(failover);
         var isOpen = failover.Bool("http.enabled");
@@ -95,6 +98,7 @@ internal sealed record NodeSettings
         var settings = new NodeSettings
         {
             Node = new NodeId(failover.Name("node")),
+            Ignored = ignored,
             Voters = join is null ? [.. failover.Names("voters").Select(v => new NodeId(v))] : [],
             // The first seed may start a cluster of its own, so the member comes first.
             Seeds = join is null ? [.. seeds] : [.. seeds.Prepend(join).Distinct()],

@@ -34,6 +34,8 @@ internal sealed partial class FormationWatch(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        foreach (var problem in settings.Ignored)
+            LogIgnored(problem);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime.ApplicationStopping);
         await Task.WhenAll(
             Repeat("Detecting outages", () => _detector?.NextStepIn ?? OutageDetector.StepEvery, Detect, stop.Token),
@@ -150,6 +152,7 @@ internal sealed partial class FormationWatch(
         host.Actors.Parts.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
+            .. settings.Ignored,
             .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage, split }.OfType<string>(),
             .. certificates.Select(file => file?.Problem).OfType<string>(),
         ];
@@ -179,4 +182,7 @@ internal sealed partial class FormationWatch(
 
     [LoggerMessage(5, LogLevel.Warning, "Replicas wait for memory: {Shortage}")]
     private partial void LogShortage(string shortage);
+
+    [LoggerMessage(6, LogLevel.Error, "{Problem}")]
+    private partial void LogIgnored(string problem);
 }

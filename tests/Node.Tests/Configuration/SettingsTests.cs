@@ -62,9 +62,8 @@ public sealed class SettingsTests
         "failover.http.auth-token must be a single value"
     )]
     [InlineData("failover.http.certificate.path=[tls]", "failover.http.certificate.path must be a single value")]
-    [InlineData("failover.partitions=[4]", "failover.partitions must be a single value")]
-    [InlineData("failover.health.command=check", "failover.health.command must be a list")]
-    [InlineData("failover.logs.kafka.client=ssl", "failover.logs.kafka.client must be a list")]
+    [InlineData("failover.secret-file=[a]", "failover.secret-file must be a single value")]
+    [InlineData("failover.partitions=[4]", "failover.partitions ")]
     [InlineData("failover.http.port=null", "failover.http.port must have a value")]
     [InlineData("failover.node=", "failover.node must be set")]
     [InlineData("failover.node=\"a b\"", "failover.node: \"a b\" is not a valid node name")]
@@ -229,6 +228,13 @@ public sealed class SettingsTests
             StringComparison.Ordinal
         );
     }
+
+    [Theory]
+    [InlineData("failover.health.command=check", "failover.health.command is ignored: it must be a list")]
+    [InlineData("failover.logs.kafka.client=ssl", "failover.logs.kafka.client is ignored: it must be a list")]
+    [InlineData("failover.zone=[a]", "failover.zone is ignored: it must be a single value")]
+    public void A_list_in_place_of_a_value_or_the_reverse_still_starts_but_is_reported(string setting, string alarm) =>
+        Assert.StartsWith(alarm, Assert.Single(Read(setting).Ignored), StringComparison.Ordinal);
 
     internal static NodeSettings Read(params string[] settings) =>
         NodeSettings.From(ConfigurationLoader.Load(null, [.. Enough, .. settings]));

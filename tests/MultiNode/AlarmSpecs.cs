@@ -3,8 +3,21 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.MultiNode;
 
-public sealed class CertificateAlarmSpecs
+public sealed class AlarmSpecs
 {
+    [Fact]
+    public async Task An_ignored_setting_raises_an_alarm()
+    {
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions { DataNodes = 1, Settings = ["failover.health.command = check"] }
+        );
+        var node = formation["app1"].Services.GetRequiredService<INodeService>();
+
+        await formation.WaitUntilAsync("an alarm is raised", () => node.Current.Alarms.Length == 1);
+
+        Assert.StartsWith("app1: failover.health.command is ignored", node.Current.Alarms[0], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Both_certificates_raise_an_alarm_before_they_expire()
     {
