@@ -8,8 +8,8 @@ x-node: &node
   pull_policy: never
   # Unlike on-failure, this also starts the nodes after a reboot.
   restart: unless-stopped
-  # Long enough to hand over all primary roles.
-  stop_grace_period: 20s
+  # Long enough to hand over all primary roles, and to run become-standby.
+  stop_grace_period: 90s
 
 services:
   node-0:

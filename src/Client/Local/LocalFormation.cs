@@ -19,6 +19,9 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     /// <summary>On a busy machine with two cores, 1,024 partitions take more than half a minute to start.</summary>
     private static readonly TimeSpan StartPatiencePerPartition = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+
+    /// <summary>A node that is killed during <c>become-standby</c> leaves its application primary beside its successor.</summary>
+    private static readonly TimeSpan HandlerStopPatience = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Each poll lists every replica, and would otherwise take the CPU time that the nodes need to start.</summary>
@@ -167,7 +170,9 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         using var held = await LockAsync(cancel);
         var formation = Read();
         await Task.WhenAll(
-            formation.Running.Where(node => names.Contains(node.Name)).Select(node => EndAsync(node, cancel))
+            formation
+                .Running.Where(node => names.Contains(node.Name))
+                .Select(node => EndAsync(node, StopPatience, cancel))
         );
         Write(formation with { Nodes = [.. formation.Nodes.Where(node => !names.Contains(node.Name))] });
     }
@@ -188,7 +193,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         var node = Find(formation, name);
         if (node.Pid is null)
             throw new CommandException($"{name} is not running");
-        await EndAsync(node, atOnce ? new CancellationToken(canceled: true) : cancel);
+        var hasHandlers = formation.Settings.Any(s => s.Contains("become-standby", StringComparison.Ordinal));
+        await EndAsync(node, hasHandlers ? HandlerStopPatience : StopPatience, atOnce ? new(canceled: true) : cancel);
         Write(formation.With(node with { Pid = null }));
         return node;
     }
@@ -201,7 +207,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         using var held = await LockAsync(CancellationToken.None);
         var formation = Read();
         LocalNode[] running = [.. formation.Running];
-        await Task.WhenAll(running.Select(node => EndAsync(node, cancel)));
+        await Task.WhenAll(running.Select(node => EndAsync(node, StopPatience, cancel)));
         Write(formation with { Nodes = [.. formation.Nodes.Select(node => node with { Pid = null })] });
         return running;
     }
@@ -267,10 +273,10 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         return node with { Pid = NodeProcess.Start(LogOf(node), command) };
     }
 
-    private async Task EndAsync(LocalNode node, CancellationToken cancel)
+    private async Task EndAsync(LocalNode node, TimeSpan limit, CancellationToken cancel)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(StopPatience);
+        patience.CancelAfter(limit);
         await new NodeProcess(node.Pid!.Value, DataOf(node), LogOf(node)).EndAsync(patience.Token);
     }
 

@@ -36,6 +36,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private Instant? _lookAt;
     private Instant _otherSiteHasEnded;
     private IActorRef? _stopsFor;
+    private bool _mayBePrimary;
 
     public ApplicationActor(ApplicationSetup setup)
     {
@@ -60,7 +61,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         public static readonly Look Instance = new();
     }
 
-    /// <summary>The node stops, so make its application a standby. Answered with <see cref="IsDown"/>, also when that failed.</summary>
+    /// <summary>The node stops, so make its application a standby. Answered with <see cref="IsDown"/>, also when that failed on a standby.</summary>
     internal sealed record TakeDown
     {
         public static readonly TakeDown Instance = new();
@@ -100,7 +101,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
     private void TellIfDown(bool failed)
     {
-        if (failed || _keeper.Is is { Role: ApplicationRole.Standby })
+        if ((failed && !_mayBePrimary) || _keeper.Is is { Role: ApplicationRole.Standby })
             _stopsFor?.Tell(IsDown.Instance);
     }
 
@@ -207,6 +208,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     {
         if (_keeper.Is is null)
             Say($"switching the application to {Describe(wish)}");
+        _mayBePrimary |= wish.Role == ApplicationRole.Primary;
         var abort = new CancellationTokenSource();
         (_running, _runningSince, _abort) = (wish, _setup.Clock.Now, abort.Cancel);
         _setup.Run(wish, abort.Token).PipeTo(Self, success: f => new Ended(f), failure: e => new Ended(e.Message));
@@ -217,6 +219,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         var (wish, before) = (_running!, _keeper.Is);
         var took = _setup.Clock.Now - _runningSince;
         _running = null;
+        _mayBePrimary &= wish.Role == ApplicationRole.Primary || failure is not null;
         Drive(new RoleKeeperInput.RunEnded(failure));
         if (IsOperators)
         {

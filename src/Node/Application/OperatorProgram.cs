@@ -93,7 +93,11 @@ internal sealed class OperatorProgram
     /// <returns>With a colon before it; empty if nothing was printed.</returns>
     private static string LastLine(string output)
     {
-        var line = output.Split('\n', '\r').Select(l => l.Trim()).LastOrDefault(l => l.Length > 0);
+        // Escape sequences would act on the terminal that shows the status.
+        var line = output
+            .Split('\n', '\r')
+            .Select(l => string.Concat(l.Select(c => char.IsControl(c) ? ' ' : c)).Trim())
+            .LastOrDefault(l => l.Length > 0);
         Utf8.FromUtf16(line, new byte[ReasonBytes], out var fits, out _);
         return line is null ? "" : $": '{line[..fits]}'";
     }

@@ -187,6 +187,29 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit2.TestKit
         Assert.Null(_board.Ailment);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stopping_node_retries_a_failed_demotion_only_if_its_application_may_be_primary(bool isPrimary)
+    {
+        BecomesPrimary();
+        if (!isPrimary)
+        {
+            Follows(epoch: 3);
+            Take().Ended.SetResult(null);
+            TakeRepeated().Ended.SetResult("exit 1");
+            AwaitAssert(() => Assert.Equal("changing", _board.Application));
+        }
+
+        _actor.Tell(ApplicationActor.TakeDown.Instance);
+        TakeRepeated().Ended.SetResult("exit 1");
+        var retry = TakeRepeated();
+
+        Assert.Equal(isPrimary, !ReceiveWhile<object>(TimeSpan.FromMilliseconds(50), m => m).Any());
+        retry.Ended.SetResult(null);
+        ExpectMsg<ApplicationActor.IsDown>();
+    }
+
     private sealed record Run(RoleWish Wish, TaskCompletionSource<string?> Ended, CancellationToken Abort);
 
     private sealed class Forwarder : ReceiveActor

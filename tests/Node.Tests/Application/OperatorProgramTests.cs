@@ -13,6 +13,7 @@ public sealed class OperatorProgramTests
     [InlineData("exit 3", "exit 3")]
     [InlineData("echo one; echo two >&2; echo; exit 1", "exit 1: 'two'")]
     [InlineData("printf 'no end of line'; exit 1", "exit 1: 'no end of line'")]
+    [InlineData("printf 'a\\033[2Jb\\007'; exit 1", "exit 1: 'a [2Jb'")]
     [InlineData("kill -9 $$", "exit 137")]
     [InlineData("wc -c; exit 5", "exit 5: '0'")]
     [InlineData("echo $FAILOVER_NODE $FAILOVER_ROLE; exit 1", "exit 1: 'app1 primary'")]

@@ -19,8 +19,8 @@ spec:
     metadata:
       labels: { app: failover }
     spec:
-      # Long enough to hand over every primary role.
-      terminationGracePeriodSeconds: 30
+      # Long enough to hand over every primary role, and to run become-standby.
+      terminationGracePeriodSeconds: 90
       # Otherwise the Service `failover` would add FAILOVER_PORT and similar variables to the node's environment.
       enableServiceLinks: false
       securityContext:
