@@ -227,12 +227,19 @@ internal sealed record Evidence(
             ),
             Obstacle.Full => new(
                 OutageCause.Full,
-                $"the store is full on {node}, so writes that add data are rejected",
+                $"the store is full on {WithLeastMemory(view)}, so writes that add data are rejected",
                 "delete keys, or give every data node more memory"
             ),
             _ => null,
         };
     }
+
+    /// <summary>A primary stores no more than its smallest replica can hold.</summary>
+    private NodeId WithLeastMemory(View view) =>
+        view
+            .InSync.Select(r => r.Node)
+            .Prepend(view.Primary.Node)
+            .MinBy(node => Live(node)?.DataLimit is > 0 and var limit ? limit : long.MaxValue);
 
     private static string CheckReplication(View view) =>
         view.InSync is [var only]

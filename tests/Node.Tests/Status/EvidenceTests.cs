@@ -4,6 +4,19 @@ namespace Failover.Node.Tests.Status;
 
 public sealed class EvidenceTests : HealthStories
 {
+    [Theory]
+    [InlineData(0, "a")]
+    [InlineData(100, "b")]
+    [InlineData(200, "a")]
+    public void A_full_store_names_the_replica_with_the_least_memory(long standbyLimit, string named)
+    {
+        Reports("a", r => r with { Obstacle = Obstacle.Full });
+        NodeReports("a", r => r with { DataLimit = 200 });
+        NodeReports("b", r => r with { DataLimit = standbyLimit });
+
+        Assert.Contains($"full on {named},", Evidence.Diagnose(new(0))!.Reason, StringComparison.Ordinal);
+    }
+
     private Diagnosis Diagnosis => Assert.IsType<Diagnosis>(Evidence.Diagnose(new(0)));
 
     [Fact]
