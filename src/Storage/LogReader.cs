@@ -92,7 +92,10 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
     public string[] Paths()
     {
         var first = LogSegment.PathIn(directory, NextFrame);
-        return [.. disk.List(directory, LogSegment.Extension).Where(p => string.CompareOrdinal(p, first) >= 0)];
+        return
+        [
+            .. StoreLayout.Own(disk, directory, LogSegment.Extension).Where(p => string.CompareOrdinal(p, first) >= 0),
+        ];
     }
 
     private void Read(string path, bool isLast, long end, Action<LogSection> found)

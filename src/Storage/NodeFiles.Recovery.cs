@@ -66,7 +66,9 @@ internal sealed partial class NodeFiles
         CatalogEntry[] shared = [.. catalog.Entries.Where(e => e.Kind == ReplicaKind.Shared)];
         var log = new LogReader(disk, layout.Store, FileFormat.Shared, catalog.Log, catalog.FirstSegment);
         var progress = options.Loading;
-        progress?.Expect(disk.List(layout.Store, SnapshotFile.Extension).Concat(log.Paths()).Sum(disk.LengthOf));
+        progress?.Expect(
+            StoreLayout.Own(disk, layout.Store, SnapshotFile.Extension).Concat(log.Paths()).Sum(disk.LengthOf)
+        );
         var replay = new SharedReplay(
             shared,
             (entry, memory) => ReadBase(disk, layout, entry, memory, progress),

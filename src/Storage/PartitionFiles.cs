@@ -59,7 +59,7 @@ internal sealed class PartitionFiles : IDisposable
     /// <exception cref="CorruptFileException">Anything is missing or damaged, even the last frame.</exception>
     public static ReplicaReplay Read(IDisk disk, string directory, long end)
     {
-        if (disk.List(directory, SnapshotFile.Extension) is not [.., var newest])
+        if (StoreLayout.Own(disk, directory, SnapshotFile.Extension) is not [.., var newest])
             throw new CorruptFileException(directory, 0, "the snapshot is missing");
         var (log, replay) = ReadSnapshot(disk, directory, newest);
         log.ReadBefore(end, replay.Read);
@@ -75,8 +75,8 @@ internal sealed class PartitionFiles : IDisposable
         foreach (var path in disk.List(directory, DiskExtensions.Unfinished))
             disk.Delete(path);
         Convert(disk, directory, options);
-        var segments = disk.List(directory, LogSegment.Extension);
-        var snapshots = disk.List(directory, SnapshotFile.Extension);
+        var segments = StoreLayout.Own(disk, directory, LogSegment.Extension);
+        var snapshots = StoreLayout.Own(disk, directory, SnapshotFile.Extension);
         if (snapshots is not [.., var newest])
             return Create(disk, directory, options, id ?? new DataId(Guid.NewGuid()), segments);
 
@@ -108,9 +108,9 @@ internal sealed class PartitionFiles : IDisposable
         var former = disk.List(directory).Where(Format1Reader.Has).ToArray();
         if (former is [])
             return;
-        if (disk.List(directory, SnapshotFile.Extension) is [])
+        if (StoreLayout.Own(disk, directory, SnapshotFile.Extension) is [])
         {
-            foreach (var path in disk.List(directory, LogSegment.Extension))
+            foreach (var path in StoreLayout.Own(disk, directory, LogSegment.Extension))
                 disk.Delete(path);
             var (data, snapshot, entries) = new Format1Reader(disk, directory).Read();
             using var converted = Empty(disk, directory, data, options);

@@ -1,9 +1,10 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Failover.Storage;
 
 /// <summary>The names of the replicas' files in a data directory. <c>docs/formats.md</c> lists them.</summary>
-internal sealed record StoreLayout(string Root)
+internal sealed partial record StoreLayout(string Root)
 {
     private const string Prefix = "partition-";
     private const string RetiredExtension = ".format3";
@@ -12,12 +13,11 @@ internal sealed record StoreLayout(string Root)
     public string Store { get; } = Path.Combine(Root, "store");
 
     /// <summary>Whether a file in <see cref="Store"/> may be deleted if the catalog does not name it.</summary>
-    public static bool IsDisposable(string path) =>
-        Path.GetExtension(path)
-            is LogSegment.Extension
-                or SnapshotFile.Extension
-                or RetiredExtension
-                or DiskExtensions.Unfinished;
+    public static bool IsDisposable(string path) => Path.GetExtension(path) == DiskExtensions.Unfinished || IsOwn(path);
+
+    /// <summary>Lists the segments or snapshots in a directory, without other files such as an operator's copies.</summary>
+    public static string[] Own(IDisk disk, string directory, string extension) =>
+        Array.FindAll(disk.List(directory, extension), IsOwn);
 
     /// <summary>A replica's own directory, which older releases read.</summary>
     public string Private(PartitionId partition) => Path.Combine(Root, $"{Prefix}{partition}");
@@ -44,4 +44,11 @@ internal sealed record StoreLayout(string Root)
                 yield return new PartitionId(n);
         }
     }
+
+    private static bool IsOwn(string path) => OwnName().IsMatch(Path.GetFileName(path));
+
+    [GeneratedRegex(
+        @"^([0-9]{20}\.(segment|snapshot)|partition-[0-9]+\.([0-9]{10,}\.snapshot|[0-9a-f]{32}\.format3))$"
+    )]
+    private static partial Regex OwnName();
 }

@@ -12,8 +12,12 @@ internal sealed class VoterMemory
     private readonly NodeDirectory _directory;
     private readonly DurableFile _votes;
     private readonly DurableFile _formation;
+    private readonly StoreOwner _store;
+    private FormationId? _savedFormation;
+    private FormationState? _savedState;
 
     /// <exception cref="StorageException">A file cannot be read, or is damaged: a voter must not forget, so the node must not start.</exception>
+    /// <exception cref="DataDirectoryException">The store belongs to another formation.</exception>
     public VoterMemory(NodeDirectory directory)
     {
         _directory = directory;
@@ -31,6 +35,14 @@ internal sealed class VoterMemory
                 $"invalid identity length ({length} bytes)"
             ),
         };
+        _store = new StoreOwner(directory);
+        // A node that has only a store belongs to that store's formation, and any other one rejects it.
+        if (Formation is null && _store.Formation is { } owner)
+            Save(_formation, (Formation = owner).Value.Value.ToByteArray());
+        if (Formation is { } formation)
+            _store.Require(formation);
+        (_savedFormation, _savedState) = (Formation, Votes.State);
+        ClaimStore();
     }
 
     /// <summary>The promises and the accepted state from before this process.</summary>
@@ -57,6 +69,8 @@ internal sealed class VoterMemory
                     : 4
                 );
             Save(_votes, content);
+            _savedState = votes.State;
+            ClaimStore();
         }
         finally
         {
@@ -65,7 +79,20 @@ internal sealed class VoterMemory
     }
 
     /// <exception cref="StorageException">It is not on disk.</exception>
-    public void Save(FormationId formation) => Save(_formation, formation.Value.ToByteArray());
+    public void Save(FormationId formation)
+    {
+        _store.Release();
+        Save(_formation, formation.Value.ToByteArray());
+        _savedFormation = formation;
+        ClaimStore();
+    }
+
+    /// <summary>Not while a rollback is possible: an older release's recovery would change the formation, but not the store's file.</summary>
+    private void ClaimStore()
+    {
+        if (_savedFormation is { } formation && _savedState?.Level >= Level.Overlapped)
+            _store.Claim(formation);
+    }
 
     /// <summary>Seldom is anything saved: a file in an older format than the others is written anew at once.</summary>
     private byte[]? Load(DurableFile file)

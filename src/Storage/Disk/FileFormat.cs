@@ -50,6 +50,13 @@ internal static class FileFormat
         // The range covers digits and capital letters, and excludes most corrupted digits.
         if (known.Contains(number) || number is < 1 or > 42)
             throw new CorruptFileException(path, 0, "invalid magic number");
+        // A later format names a later release.
+        foreach (var format in known)
+        {
+            if (format > Legacy && file[MagicBytes..].StartsWith(Preamble(kind, format).AsSpan(MagicBytes)))
+                throw new CorruptFileException(path, 0, "invalid format number");
+        }
+
         var release = file[MagicBytes..Math.Min(file.Length, MagicBytes + ReleaseBytes)].TrimEnd((byte)0);
         var isNamed = number > Legacy && !release.IsEmpty && !release.ContainsAnyExceptInRange((byte)'+', (byte)'z');
         throw new UnknownFormatException(

@@ -64,6 +64,33 @@ public sealed class SharedDamageTests
     }
 
     [Fact]
+    public void A_flipped_bit_in_the_format_number_is_not_taken_for_another_release()
+    {
+        var bytes = _disk[_segments[0]];
+        bytes[FileFormat.MagicBytes - 1] ^= 0x04;
+        _disk[_segments[0]] = bytes;
+
+        Assert.Equal(_segments[0], Open().Files.Damage?.Path);
+    }
+
+    [Theory]
+    [InlineData("copy.segment")]
+    [InlineData("00000000000000000001 (1).segment")]
+    [InlineData("backup.snapshot")]
+    public void A_stray_file_is_neither_read_nor_deleted(string name)
+    {
+        string[] strays =
+        [
+            .. _disk.Files.Select(Path.GetDirectoryName).Distinct().Select(directory => $"{directory}/{name}"),
+        ];
+        foreach (var path in strays)
+            _disk.WriteAtomically(path, [1, 2, 3]);
+
+        Assert.Equal(_ids.Select(id => (id, At(1, 4))), Open().Replicas.Select(r => (r.Data, r.Tail)));
+        Assert.Empty(strays.Except(_disk.Files));
+    }
+
+    [Fact]
     public void A_missing_segment_or_catalog_sets_all_other_files_aside()
     {
         foreach (var missing in _segments.Append("/data/store/catalog"))
