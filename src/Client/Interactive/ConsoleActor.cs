@@ -34,7 +34,11 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
             ClusterClient.Props(ClusterClientSettings.Create(Context.System).WithInitialContacts([.. contacts]))
         );
         Receive<Request>(OnRequest);
-        Receive<Answer>(m => Finish(m.Id, m.Outcome));
+        Receive<Answer>(m =>
+        {
+            Finish(m.Id, m.Outcome);
+            OnConnected();
+        });
         Receive<MapPart>(OnMapPart);
         Receive<RegisterEnvelope>(m =>
         {

@@ -118,7 +118,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
                 return;
             await DisposeAsync();
             (_nodes, _seen) = (nodes, cluster.Version);
-            // Remoting is not encrypted here. Without a token the gateway stays silent, and the commands keep to HTTPS.
+            // Remoting is not encrypted here. Without a token the gateway sends no state, and the commands keep to HTTPS.
             var isSecret = cluster.Nodes.Any(node => node.Http?.StartsWith("https", StringComparison.Ordinal) == true);
             _desk = new DeskClient(nodes, OnLearned, isSecret ? "" : client.Token);
         }

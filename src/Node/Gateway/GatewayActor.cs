@@ -11,6 +11,8 @@ namespace Failover.Node.Gateway;
 /// <remarks>The partition in a request is ignored: the service finds it.</remarks>
 internal sealed class GatewayActor : ReceiveActor
 {
+    private const string TokenRequired = "the formation requires a valid token; set FAILOVER_TOKEN";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly INodeService _service;
@@ -49,7 +51,11 @@ internal sealed class GatewayActor : ReceiveActor
     private void OnStateWanted(string token)
     {
         if (_authenticate(token) is not { } credential)
+        {
+            // Shows the console that it is connected. Its request IDs start at 1, so this ends none of its requests.
+            Sender.Tell(new Answer(0, new RequestOutcome.Refused(RefusalKind.Conflict, TokenRequired)));
             return;
+        }
 
         // Its sender is the receptionist's stand-in for the client, which ends when the client has been silent for a while.
         if (_watching.TryAdd(Sender, credential))
@@ -100,7 +106,7 @@ internal sealed class GatewayActor : ReceiveActor
             return Outcome(request, caller);
         }
 
-        var reason = credential?.Lacks(needed) ?? "the formation requires a valid token; set FAILOVER_TOKEN";
+        var reason = credential?.Lacks(needed) ?? TokenRequired;
         return Task.FromResult<RequestOutcome>(new RequestOutcome.Refused(RefusalKind.Conflict, reason));
     }
 

@@ -91,6 +91,17 @@ public sealed class DeskClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_switchover_with_a_revoked_token_is_refused_instead_of_timing_out()
+    {
+        var revoked = new RequestOutcome.Refused(RefusalKind.Conflict, "the token is not valid");
+        await using var client = Connect(_ => revoked, stateRefusal: revoked);
+
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => client.SwitchoverAsync(null, default));
+
+        Assert.Equal(revoked.Reason, refusal.Message);
+    }
+
+    [Fact]
     public async Task Answers_are_documents_as_over_http_and_refusals_are_told()
     {
         await using var client = Connect(request =>
@@ -123,9 +134,9 @@ public sealed class DeskClientTests : IAsyncLifetime
         Assert.Equal(3, (await _states.Reader.ReadAsync()).Version);
     }
 
-    private DeskClient Connect(Func<Request, RequestOutcome?> answer)
+    private DeskClient Connect(Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal = null)
     {
-        var desk = _cluster.ActorOf(Props.Create(() => new FakeDesk(_asked, answer)), ActorNames.Desk);
+        var desk = _cluster.ActorOf(Props.Create(() => new FakeDesk(_asked, answer, stateRefusal)), ActorNames.Desk);
         ClusterClientReceptionist.Get(_cluster).RegisterService(desk);
         return new DeskClient(
             [$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"],
@@ -135,7 +146,7 @@ public sealed class DeskClientTests : IAsyncLifetime
 
     private sealed class FakeDesk : ReceiveActor
     {
-        public FakeDesk(List<IWireMessage> asked, Func<Request, RequestOutcome?> answer)
+        public FakeDesk(List<IWireMessage> asked, Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal)
         {
             Receive<Request.CopyMap>(m =>
             {
@@ -148,6 +159,7 @@ public sealed class DeskClientTests : IAsyncLifetime
                 if (answer(m) is { } outcome)
                     Sender.Tell(new Answer(m.Id, outcome));
             });
+            Receive<RegisterEnvelope>(_ => Sender.Tell(new Answer(0, stateRefusal!)), _ => stateRefusal is not null);
             Receive<RegisterEnvelope>(_ =>
                 Sender.Tell(
                     new RegisterEnvelope(

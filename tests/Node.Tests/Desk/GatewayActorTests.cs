@@ -122,6 +122,23 @@ public sealed class GatewayActorTests()
         Assert.Equal(new RegisterMessage.Committed(state), ExpectMsg<RegisterEnvelope>().Message);
     }
 
+    [Fact]
+    public void The_state_is_refused_without_a_valid_token()
+    {
+        using var saved = new SavedTokens();
+        var settings = SettingsTests.Read($"failover.http.token-file = \"{saved.Path}\"");
+        using var tokens = new AccessTokens(settings, saved.Time, NullLogger<AccessTokens>.Instance);
+        var desk = Sys.ActorOf(GatewayActor.Props(_service, settings.Http.Checked, tokens));
+
+        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance) { Token = "revoked" });
+
+        var refusal = new RequestOutcome.Refused(
+            RefusalKind.Conflict,
+            "the formation requires a valid token; set FAILOVER_TOKEN"
+        );
+        Assert.Equal(new Answer(0, refusal), ExpectMsg<Answer>());
+    }
+
     [Theory]
     [InlineData("", false, false, false)]
     [InlineData(SavedTokens.Read, true, false, false)]
