@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Failover.Client.Api;
 using Failover.Client.Output;
 using Spectre.Console;
@@ -70,23 +72,50 @@ internal static class ViewCommands
                 prefix,
                 after
             ),
-            remote.View(
+            remote.Command(
                 "history",
                 "Show past decisions with their time, reason, evidence and duration",
-                "/history",
-                documents => documents.HistoryDocument,
-                (history, parsed) =>
+                async (api, parsed, cancel) =>
                 {
-                    foreach (var one in history.Events.TakeLast((int)(parsed.GetValue(last) ?? int.MaxValue)))
-                    {
-                        surroundings.Out.WriteLine(DecisionView.Line(one, "yyyy-MM-dd HH:mm:ss.fff"));
-                        foreach (var evidence in DecisionView.Evidence(one))
-                            surroundings.Out.WriteLine($"    · {evidence}");
-                    }
+                    var answer = await api.GetAsync("/history", cancel);
+                    var count = (int)(parsed.GetValue(last) ?? int.MaxValue);
+                    if (parsed.GetValue(remote.Json))
+                        remote.Print(
+                            LastEvents(FormationApi.Parse(answer, DocumentsContext.Default.JsonElement), count)
+                        );
+                    else
+                        Show(
+                            FormationApi.Parse(answer, DocumentsContext.Default.HistoryDocument).Events.TakeLast(count),
+                            surroundings.Out
+                        );
                 },
-                last
+                last,
+                remote.Json
             ),
         ];
+    }
+
+    private static void Show(IEnumerable<DecisionDocument> decisions, TextWriter output)
+    {
+        foreach (var decision in decisions)
+        {
+            output.WriteLine(DecisionView.Line(decision, "yyyy-MM-dd HH:mm:ss.fff"));
+            foreach (var evidence in DecisionView.Evidence(decision))
+                output.WriteLine($"    · {evidence}");
+        }
+    }
+
+    /// <summary>Keeps the members that this release does not know.</summary>
+    private static JsonElement LastEvents(JsonElement history, int count)
+    {
+        if (
+            JsonNode.Parse(history.GetRawText()) is not JsonObject document
+            || document["events"] is not JsonArray events
+            || events.Count <= count
+        )
+            return history;
+        events.RemoveRange(0, events.Count - count);
+        return JsonElement.Parse(document.ToJsonString());
     }
 
     private static Task DrawAsync(Func<FormationApi> connect, IAnsiConsole console, CancellationToken cancel) =>

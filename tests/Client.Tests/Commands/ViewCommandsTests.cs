@@ -116,6 +116,24 @@ public sealed class ViewCommandsTests
         Assert.Equal($"/members/app2/{command}", node.Requests[^1].Target);
     }
 
+    [Theory]
+    [InlineData("""{"events":[{"version":9,"new":1}],"other":2}""", "-n", "1")]
+    [InlineData("""{"events":[{"version":7},{"version":9,"new":1}],"other":2}""", "-n", "3")]
+    [InlineData("""{"events":[{"version":7},{"version":9,"new":1}],"other":2}""")]
+    public async Task History_as_json_has_the_last_decisions_with_all_their_members(
+        string expected,
+        params string[] options
+    )
+    {
+        await using var node = await FakeNode.StartAsync(
+            """{"events":[{"version":7},{"version":9,"new":1}],"other":2}"""
+        );
+
+        var run = await CommandRun.AgainstAsync(node, ["history", "--json", .. options]);
+
+        Assert.Equal(expected, System.Text.Json.Nodes.JsonNode.Parse(run.Out)!.ToJsonString());
+    }
+
     [Fact]
     public async Task History_fits_120_columns_and_shows_the_evidence_below_the_decision()
     {
