@@ -19,6 +19,40 @@ public sealed class AlarmSpecs
     }
 
     [Fact]
+    public async Task Both_sides_report_a_node_that_restarts_with_a_certificate_of_another_authority()
+    {
+        using TestCertificates ours = new(),
+            theirs = new("a stranger");
+        var (path, foreign) = (ours.Secret(), theirs.Secret());
+        await using var formation = await TestFormation.StartAsync(
+            new TestFormationOptions
+            {
+                Settings =
+                [
+                    "akka.remote.dot-netty.tcp.enable-ssl = on",
+                    $"akka.remote.dot-netty.tcp.ssl.certificate.path = \"{path}\"",
+                ],
+            }
+        );
+        await formation["app3"].KillAsync();
+        foreach (var file in new[] { "tls.crt", "tls.key" })
+            File.WriteAllText(Path.Combine(path, file), File.ReadAllText(Path.Combine(foreign, file)));
+
+        await formation["app3"].StartAsync();
+
+        await formation.WaitUntilAsync("app1 names the issuer", () => Reports("app1", "issued by 'a stranger'"));
+        await formation.WaitUntilAsync("app3 raises an alarm", () => Reports("app3", "certificate"));
+
+        bool Reports(string node, string reason) =>
+            formation[node]
+                .Services.GetRequiredService<INodeService>()
+                .Current.Alarms.Any(alarm =>
+                    alarm.StartsWith($"{node}: TLS connections to ", StringComparison.Ordinal)
+                    && alarm.Contains(reason, StringComparison.Ordinal)
+                );
+    }
+
+    [Fact]
     public async Task Both_certificates_raise_an_alarm_before_they_expire()
     {
         using var certificates = new TestCertificates();

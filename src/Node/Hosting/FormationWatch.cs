@@ -148,13 +148,19 @@ internal sealed partial class FormationWatch(
             LogShortage(shortage);
         _isShort = shortage is not null;
         var split = host.Actors.Parts.Directory.SplitAlarm;
-        CertificateFile?[] certificates = [http.Certificate, PeerCertificate.Of(host.Actors.Parts.System).File];
         host.Actors.Parts.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
             .. settings.Ignored,
-            .. new[] { tokens.Problem, host.Actors.Secrets.Problem, shortage, split }.OfType<string>(),
-            .. certificates.Select(file => file?.Problem).OfType<string>(),
+            .. new[]
+            {
+                tokens.Problem,
+                host.Actors.Secrets.Problem,
+                shortage,
+                split,
+                http.Certificate?.Problem,
+            }.OfType<string>(),
+            .. TransportAlarms.Of(host.Actors.Parts.System).Current,
         ];
     }
 

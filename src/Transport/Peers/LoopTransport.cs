@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -20,13 +19,12 @@ namespace Failover.Transport.Peers;
     "CA1001",
     Justification = "Akka.NET calls Shutdown instead."
 )]
-internal partial class LoopTransport : Akka.Remote.Transport.Transport
+internal class LoopTransport : Akka.Remote.Transport.Transport
 {
     private readonly ActorLoop _loop;
     private readonly ReplicaChannel _lines;
-    private readonly ILogger _log;
     private readonly PeerTls? _tls;
-    private readonly ConcurrentDictionary<string, string> _loggedProblems = new();
+    private readonly PeerProblems _problems;
     private readonly HashSet<LoopConnection> _connections = [];
     private readonly TimeSpan _connectTimeout;
     private Socket? _listener;
@@ -37,10 +35,14 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
     public LoopTransport(ActorSystem system, Config config)
     {
         var loggers = system.Settings.Setup.Get<LoggerFactorySetup>();
-        _log = loggers.HasValue ? loggers.Value.LoggerFactory.CreateLogger<LoopTransport>() : NullLogger.Instance;
+        ILogger log = loggers.HasValue
+            ? loggers.Value.LoggerFactory.CreateLogger<LoopTransport>()
+            : NullLogger.Instance;
+        _problems = new(TimeProvider.System, log);
         if (config.GetBoolean("enable-ssl"))
-            _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, _log);
-        PeerCertificate.Of(system).File = _tls?.Certificate;
+            _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, log);
+        var alarms = TransportAlarms.Of(system);
+        (alarms.Certificate, alarms.Peers) = (_tls?.Certificate, _problems);
         (System, Config, SchemeIdentifier) = (system, config, _tls is null ? "tcp" : "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
         _connectTimeout = config.GetTimeSpan("connection-timeout");
@@ -122,11 +124,11 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
             }
 
             var remote = new Address(SchemeIdentifier, System.Name, from.Address.ToString(), from.Port);
-            listener.Notify(new InboundAssociation(Connect(link, remote, $"{from.Address}")));
+            listener.Notify(new InboundAssociation(Connect(link, remote, $"{from.Address}", isOutgoing: false)));
         }
         catch (IOException refused)
         {
-            LogOnce($"{from.Address}", $"an incoming connection was rejected: {refused.Message}");
+            _problems.Log($"{from.Address}", $"an incoming connection was rejected: {refused.Message}");
         }
         catch (SocketException)
         {
@@ -168,7 +170,7 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                 await _tls.Dial(link, remote.Host, timeout.Token);
             }
 
-            var connection = Connect(link, remote, peer);
+            var connection = Connect(link, remote, peer, isOutgoing: true);
             // If Akka.Remote has timed out, the connection has no reader to detect its closing, and must not be used.
             _ = connection.ReadHandlerSource.Task.ContinueWith(
                 _ => _lines.Add(remote, connection),
@@ -181,13 +183,16 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
         catch (Exception failed)
         {
             socket?.Dispose();
-            LogOnce(peer, $"it cannot be reached: {failed.Message}");
+            _problems.Log(peer, $"it cannot be reached: {failed.Message}");
+            // A handshake that times out is usually one with a frozen peer.
+            if (failed is IOException { InnerException: not OperationCanceledException })
+                _problems.CountTlsFailure(peer, failed.Message);
             // The only exception that Akka.Remote attributes to the peer.
             throw new InvalidAssociationException($"{remote} cannot be reached: {failed.Message}", failed);
         }
     }
 
-    private LoopConnection Connect(LoopSocket link, Address remote, string peer)
+    private LoopConnection Connect(LoopSocket link, Address remote, string peer, bool isOutgoing)
     {
         var connection = new LoopConnection(
             _local!,
@@ -201,31 +206,19 @@ internal partial class LoopTransport : Akka.Remote.Transport.Transport
                 _connections.Remove(closed);
                 _lines.Remove(remote, closed);
                 if (closed.HasReceived)
-                    _loggedProblems.TryRemove(peer, out _);
+                    _problems.Forget(peer);
                 if (reason is not null)
-                    LogOnce(peer, $"it closed the connection: {reason}");
+                    _problems.Log(peer, $"it closed the connection: {reason}");
+                if (reason is not null && isOutgoing)
+                    _problems.CountTlsFailure(peer, $"it closed the connection: {reason}");
             }
         )
         {
-            Dropped = () => LogOnce(peer, "the send queue is full, so messages to it are dropped"),
+            Dropped = () => _problems.Log(peer, "the send queue is full, so messages to it are dropped"),
         };
         _loop.Post(() => _connections.Add(connection));
         return connection;
     }
-
-    /// <summary>Logs a problem with a peer once, until a connection to it has worked.</summary>
-    private void LogOnce(string peer, string problem)
-    {
-        if (_loggedProblems.Count > 1000)
-            _loggedProblems.Clear();
-        var known = _loggedProblems.GetValueOrDefault(peer);
-        _loggedProblems[peer] = problem;
-        if (known != problem)
-            LogProblem(peer, problem);
-    }
-
-    [LoggerMessage(1, LogLevel.Warning, "{Peer}: {Problem}")]
-    private partial void LogProblem(string peer, string problem);
 
     private static async Task<IPAddress> AddressOf(string host)
     {

@@ -11,6 +11,8 @@ namespace Failover.Transport.Tls;
 /// <remarks>Thread-safe.</remarks>
 internal sealed partial class CertificateFile
 {
+    private const string DamagedCa = "ca.crt is incomplete, or is not in PEM format";
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Or a tenth of the validity period if that is less, so that short-lived certificates raise no alarm.</summary>
@@ -27,7 +29,7 @@ internal sealed partial class CertificateFile
     /// <summary>A renewal that is not valid yet.</summary>
     private CertificateBundle? _early;
     private volatile string? _refusal;
-    private volatile string? _expiry;
+    private volatile string? _defect;
 
     /// <exception cref="SettingsException">There is no such certificate, or it cannot be used.</exception>
     public CertificateFile(CertificateSettings settings, TimeProvider time, ILogger log)
@@ -44,16 +46,16 @@ internal sealed partial class CertificateFile
             throw new SettingsException($"{settings.Key} ({settings.Path}) cannot be used: {unusable.Message}");
         }
 
-        CheckExpiry();
+        CheckCurrent();
     }
 
-    /// <summary>For an alarm: the files were refused, or the certificate in use is about to expire or has expired.</summary>
+    /// <summary>For an alarm: the files were refused, the certificate in use expires or has expired, or its CAs are incomplete.</summary>
     public string? Problem
     {
         get
         {
             Current();
-            return _refusal ?? _expiry;
+            return _refusal ?? _defect;
         }
     }
 
@@ -68,7 +70,7 @@ internal sealed partial class CertificateFile
             try
             {
                 Reload();
-                CheckExpiry();
+                CheckCurrent();
             }
             finally
             {
@@ -111,7 +113,7 @@ internal sealed partial class CertificateFile
         var (now, certificate) = (_time.GetLocalNow().DateTime, next.Shown.TargetCertificate);
         if (next.HasDamagedCa && !_current.HasDamagedCa)
         {
-            Refuse("ca.crt is incomplete, or is not in PEM format.");
+            Refuse($"{DamagedCa}.");
         }
         else if (!next.IsValidAt(now) && _current.IsValidAt(now))
         {
@@ -134,7 +136,7 @@ internal sealed partial class CertificateFile
         _refusal = refusal;
     }
 
-    private void CheckExpiry()
+    private void CheckCurrent()
     {
         var certificate = _current.Shown.TargetCertificate;
         var left = certificate.NotAfter - _time.GetLocalNow().DateTime;
@@ -142,9 +144,12 @@ internal sealed partial class CertificateFile
             left < ExpiryNotice && left < (certificate.NotAfter - certificate.NotBefore) / 10
                 ? $"{_settings.Key}: the certificate {(left < TimeSpan.Zero ? "expired" : "expires")} on {Utc(certificate.NotAfter)}; renew it"
                 : null;
-        if (expiry is not null && expiry != _expiry)
-            LogProblem(left < TimeSpan.Zero ? LogLevel.Error : LogLevel.Warning, expiry);
-        _expiry = expiry;
+        // At start-up there is no previous file to keep, and the CAs that could be read may be enough.
+        var damage = _current.HasDamagedCa ? $"{_settings.Key}: {DamagedCa}; replace it" : null;
+        var defect = expiry ?? damage;
+        if (defect is not null && defect != _defect)
+            LogProblem(left < TimeSpan.Zero ? LogLevel.Error : LogLevel.Warning, defect);
+        _defect = defect;
     }
 
     private static string Utc(DateTime localTime) =>

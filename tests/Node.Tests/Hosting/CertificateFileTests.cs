@@ -73,6 +73,25 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void An_incomplete_ca_file_at_start_raises_an_alarm_until_it_is_repaired(int wholeCertificates)
+    {
+        var (mount, ca) = (_authority.Secret(), File.ReadAllText(_authority.AuthorityFile));
+        File.WriteAllText(Path.Combine(mount, "ca.crt"), (wholeCertificates > 0 ? ca + "\n" : "") + ca[..100]);
+
+        var file = Open(mount);
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Contains("ca.crt is incomplete", file.Problem, StringComparison.Ordinal);
+        Assert.Equal(file.Problem, Assert.Single(Said()));
+
+        File.WriteAllText(Path.Combine(mount, "ca.crt"), ca);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Null(file.Problem);
+    }
+
+    [Theory]
     [InlineData(365, 15, 17)]
     [InlineData(0, 26, 28)]
     public void Expiry_is_announced_once_and_reported_once(int age, int quietDay, int alarmDay)
