@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Failover.Client.Local;
 using Failover.Messages;
 
@@ -74,9 +72,9 @@ internal static class Endpoints
 
     /// <summary>The auth token in the settings of a local formation, or else the first admin token in its token file.</summary>
     private static string? TokenOf(FormationDocument formation) =>
-        ValueOf(formation, TokenSetting)
+        formation.ValueOf(TokenSetting)
         ?? (
-            ValueOf(formation, TokenFileSetting) is { } file && File.Exists(file)
+            formation.ValueOf(TokenFileSetting) is { } file && File.Exists(file)
                 ? File.ReadLines(file)
                     .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
                     .FirstOrDefault(words =>
@@ -86,23 +84,6 @@ internal static class Endpoints
                     ?[2]
                 : null
         );
-
-    /// <summary>As the nodes read it: in quotes it may have escapes, and any other is taken as it is.</summary>
-    private static string? ValueOf(FormationDocument formation, string setting)
-    {
-        var value = formation
-            .Settings.Select(each => each.Split('=', 2, StringSplitOptions.TrimEntries))
-            .LastOrDefault(pair => pair is [var key, _] && key == setting)
-            ?[1];
-        try
-        {
-            return value is ['"', ..] ? (string?)JsonNode.Parse(value) : value;
-        }
-        catch (JsonException)
-        {
-            return value;
-        }
-    }
 
     private static CertificateCheck Authorities(string? file)
     {

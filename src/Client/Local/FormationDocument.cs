@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 
 namespace Failover.Client.Local;
@@ -22,6 +23,23 @@ internal sealed record FormationDocument(
     [JsonIgnore]
     public IEnumerable<IReadOnlyList<LocalNode>> Sites =>
         Nodes.GroupBy(node => node.Site).Select(site => site.ToList());
+
+    /// <summary>A <c>--set</c> value as the nodes read it: only a quoted one may have escapes. Null if it is not set.</summary>
+    public string? ValueOf(string setting)
+    {
+        var value = Settings
+            .Select(each => each.Split('=', 2, StringSplitOptions.TrimEntries))
+            .LastOrDefault(pair => pair is [var key, _] && key == setting)
+            ?[1];
+        try
+        {
+            return value is ['"', ..] ? (string?)JsonNode.Parse(value) : value;
+        }
+        catch (JsonException)
+        {
+            return value;
+        }
+    }
 
     public FormationDocument With(LocalNode changed) =>
         this with

@@ -18,10 +18,6 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
 
     /// <summary>On a busy machine with two cores, 1,024 partitions take more than half a minute to start.</summary>
     private static readonly TimeSpan StartPatiencePerPartition = TimeSpan.FromMilliseconds(60);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
-
-    /// <summary>A node that is killed during <c>become-standby</c> leaves its application primary beside its successor.</summary>
-    private static readonly TimeSpan HandlerStopPatience = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Each poll lists every replica, and would otherwise take the CPU time that the nodes need to start.</summary>
@@ -172,7 +168,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         await Task.WhenAll(
             formation
                 .Running.Where(node => names.Contains(node.Name))
-                .Select(node => EndAsync(node, StopPatience, cancel))
+                .Select(node => EndAsync(node, StopTime.Of(formation), cancel))
         );
         Write(formation with { Nodes = [.. formation.Nodes.Where(node => !names.Contains(node.Name))] });
     }
@@ -193,8 +189,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         var node = Find(formation, name);
         if (node.Pid is null)
             throw new CommandException($"{name} is not running");
-        var hasHandlers = formation.Settings.Any(s => s.Contains("become-standby", StringComparison.Ordinal));
-        await EndAsync(node, hasHandlers ? HandlerStopPatience : StopPatience, atOnce ? new(canceled: true) : cancel);
+        await EndAsync(node, StopTime.Of(formation), atOnce ? new(canceled: true) : cancel);
         Write(formation.With(node with { Pid = null }));
         return node;
     }
@@ -207,7 +202,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         using var held = await LockAsync(CancellationToken.None);
         var formation = Read();
         LocalNode[] running = [.. formation.Running];
-        await Task.WhenAll(running.Select(node => EndAsync(node, StopPatience, cancel)));
+        await Task.WhenAll(running.Select(node => EndAsync(node, StopTime.Of(formation), cancel)));
         Write(formation with { Nodes = [.. formation.Nodes.Select(node => node with { Pid = null })] });
         return running;
     }
@@ -275,8 +270,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
 
     private async Task EndAsync(LocalNode node, TimeSpan limit, CancellationToken cancel)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(limit);
+        using var late = new CancellationTokenSource(limit, _time);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         await new NodeProcess(node.Pid!.Value, DataOf(node), LogOf(node)).EndAsync(patience.Token);
     }
 

@@ -24,6 +24,7 @@ internal sealed class ActorSystemHost : IDisposable
                 ActorNames.System,
                 akka =>
                     akka.AddHocon(settings.Config, HoconAddMode.Prepend)
+                        .AddHocon(ShutdownLimits.Hocon(settings), HoconAddMode.Prepend)
                         // The directory joins the cluster, once it knows which seeds are of this formation.
                         .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
                         // Other nodes write to it before it has started here.

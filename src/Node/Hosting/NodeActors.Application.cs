@@ -17,9 +17,6 @@ internal sealed partial class NodeActors
     /// <summary>Restarts the services after a lapse of the lease that <see cref="ServiceTerms"/> has stopped waiting for.</summary>
     private static readonly TimeSpan RepeatServices = TimeSpan.FromSeconds(1);
 
-    /// <summary>From the decision to end a process to its end, on a busy machine.</summary>
-    private static readonly TimeSpan KillTakes = TimeSpan.FromMilliseconds(250);
-
     /// <summary>Null if HTTP does not use TLS.</summary>
     private readonly CertificateFile? _httpCertificate;
 
@@ -104,14 +101,9 @@ internal sealed partial class NodeActors
         );
     }
 
-    /// <summary>
-    /// For how long services go on without a lease: otherwise they would be interrupted whenever the machine delays a
-    /// heartbeat. No successor starts its own within this time.
-    /// </summary>
-    private TimeSpan Lapse => _settings.Lease.Interval * 2;
+    private TimeSpan Lapse => ServiceTimes.Lapse(_settings);
 
-    /// <summary>After so long a former primary's services have ended, or its process has.</summary>
-    private TimeSpan ServicesEnd => ((Lapse + _settings.ServiceStopTimeout) * LeaseOptions.Margin) + KillTakes;
+    private TimeSpan ServicesEnd => ServiceTimes.End(_settings);
 
     /// <summary>How long a successor must wait for this node, whatever its own settings are.</summary>
     private NodeLimits ApplicationLimits =>

@@ -31,9 +31,6 @@ internal sealed partial class NodeHost(
     ILoggerFactory loggers
 ) : IHostedLifecycleService, IDisposable
 {
-    /// <summary>How long requests under way may take once the node stops.</summary>
-    private static readonly TimeSpan RequestPatience = TimeSpan.FromSeconds(5);
-
     /// <summary>The others may have stopped talking to a node that they took out: then they fail over as soon as it is gone.</summary>
     private static readonly TimeSpan RemovedPatience = TimeSpan.FromSeconds(1);
 
@@ -81,6 +78,7 @@ internal sealed partial class NodeHost(
     private async Task Start(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
+        EndGuard.Extension = ShutdownLimits.Extension(settings);
         if (settings.Upgrade is not ("automatic" or "manual"))
             LogUnknownUpgrade(settings.Upgrade);
         if (settings.HugePages)
@@ -186,7 +184,7 @@ internal sealed partial class NodeHost(
             await HandOver();
         // Ends the event streams, and the program if it was the cluster that ended the node.
         lifetime.StopApplication();
-        using var patience = new CancellationTokenSource(RequestPatience);
+        using var patience = new CancellationTokenSource(ShutdownLimits.Requests);
         await server.StopAsync(patience.Token);
         EndGuard.EndWithin(EndGuard.Rest);
         return Done.Instance;

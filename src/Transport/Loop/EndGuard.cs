@@ -10,9 +10,6 @@ namespace Failover.Transport.Loop;
 /// <remarks>Inactive when the node is embedded in another program. Thread-safe.</remarks>
 internal static partial class EndGuard
 {
-    /// <summary>The time allowed for switchovers and requests in flight.</summary>
-    public static readonly TimeSpan Orderly = TimeSpan.FromSeconds(75);
-
     /// <summary>The time allowed for the rest of the shutdown.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromSeconds(8);
 
@@ -24,6 +21,12 @@ internal static partial class EndGuard
     private static long _endsAt = long.MaxValue;
     private static int _unanswered;
     private static volatile bool _isStarted;
+
+    /// <summary>The time allowed for switchovers, handlers and requests in flight.</summary>
+    public static TimeSpan Orderly => TimeSpan.FromSeconds(75) + Extension;
+
+    /// <summary>Added to <see cref="Orderly"/> for a node whose settings allow a longer handover.</summary>
+    public static TimeSpan Extension { get; set; }
 
     public static void Start()
     {

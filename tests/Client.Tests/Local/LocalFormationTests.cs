@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Failover.Client.Api;
@@ -121,6 +122,27 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         (await CommandRun.OfAsync(["status"], _directory.Path)).Fails(
             "no node of this formation is running; start it with: failover up"
         );
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(90, "failover.application.become-standby=[true]")]
+    [InlineData(390, "failover.application.become-standby=[true]", "failover.application.timeout = 5 minutes")]
+    [InlineData(90, "failover.application.become-standby=[true]", "failover.application.timeout = soon")]
+    public async Task Stop_and_down_kill_a_node_only_after_its_handler_has_had_its_time(
+        int seconds,
+        params string[] settings
+    )
+    {
+        var formation = await UpAsync(Stubborn, null, settings);
+        var time = new TimerRecorder();
+        var local = new LocalFormation(_local.Directory, time);
+
+        await local.EndAsync("app1", atOnce: false, default);
+        await local.EndAllAsync(default);
+
+        Assert.Equal(formation.Nodes.Select(_ => TimeSpan.FromSeconds(seconds)), time.DueTimes);
+        Assert.Empty(_local.Read().Running);
     }
 
     [Fact]
@@ -291,5 +313,17 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
     {
         while (!File.Exists($"{_directory.Path}/node.sh.{node.Pid}"))
             await Task.Yield();
+    }
+
+    /// <summary>Records when each timer is due, and fires it at once.</summary>
+    private sealed class TimerRecorder : TimeProvider
+    {
+        public ConcurrentQueue<TimeSpan> DueTimes { get; } = [];
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            DueTimes.Enqueue(dueTime);
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
     }
 }
