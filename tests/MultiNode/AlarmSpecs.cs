@@ -39,9 +39,11 @@ public sealed class AlarmSpecs
             File.WriteAllText(Path.Combine(path, file), File.ReadAllText(Path.Combine(foreign, file)));
 
         await formation["app3"].StartAsync();
+        // The nodes share this file. While it is unusable, each keeps the certificate that it has.
+        File.WriteAllText(Path.Combine(path, "tls.crt"), "");
 
         await formation.WaitUntilAsync("app1 names the issuer", () => Reports("app1", "issued by 'a stranger'"));
-        await formation.WaitUntilAsync("app3 raises an alarm", () => Reports("app3", "certificate"));
+        await formation.WaitUntilAsync("app3 is rejected", () => Reports("app3", "it closed the connection"));
 
         bool Reports(string node, string reason) =>
             formation[node]

@@ -12,7 +12,7 @@ internal static class ShutdownLimits
     private const string PhaseTimeout =
         $"akka.coordinated-shutdown.phases.{CoordinatedShutdown.PhaseBeforeServiceUnbind}.timeout";
 
-    /// <summary>What the default limits allow for the switchovers, and then for the handler or the services.</summary>
+    /// <summary>The default limits allow this much time for the switchovers and for stopping the handler or the services.</summary>
     private static readonly TimeSpan Covered = TimeSpan.FromSeconds(50);
 
     /// <summary>Zero with the default settings.</summary>
