@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Runtime;
 using Akka;
 using Akka.Actor;
 using Failover.Core.Memory;
@@ -83,11 +82,12 @@ internal sealed partial class NodeHost(
             LogUnknownUpgrade(settings.Upgrade);
         if (settings.HugePages)
             HugePages.Start();
-        // The default mode stops all threads to compact a fragmented heap, and a large deletion fragments it on every replica.
-        if (settings.HasData && GCSettings.LatencyMode == GCLatencyMode.Interactive)
-            GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         if (settings.HasData)
+        {
+            HeapCompaction.Start(loggers.CreateLogger<HeapCompaction>());
             EarlyCollections.Start();
+        }
+
         if (settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
