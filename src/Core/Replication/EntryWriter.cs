@@ -5,8 +5,8 @@ namespace Failover.Core.Replication;
 /// <summary>Encodes consecutive entries into shared arrays, each of which lives as long as its last entry.</summary>
 internal sealed class EntryWriter
 {
-    /// <summary>Well below the threshold of the large object heap.</summary>
-    public const int MaxPieceBytes = 32 * 1024;
+    /// <summary>Pieces often die in the old generation. Larger ones rarely fit into its gaps, so the heap would grow instead.</summary>
+    public const int MaxPieceBytes = 8 * 1024;
 
     private byte[] _piece = [];
     private int _filled;
