@@ -16,25 +16,20 @@ internal sealed partial class HeapCompaction(double factor)
     /// <summary>Without it, a small heap would be compacted for little gain.</summary>
     public const long SlackBytes = 16 << 20;
 
-    /// <summary>Replicas fragment at similar rates, and the random factor keeps them from pausing together.</summary>
-    private static readonly HeapCompaction OfProcess = new(factor: 3 + (Random.Shared.NextDouble() / 2));
-
     private ILogger? _log;
     private long _peakLive;
 
-    /// <summary>Applies the rule to this process, unless the application has chosen a latency mode.</summary>
-    public static void Start(ILogger log)
+    /// <summary>Replicas fragment at similar rates, and the random factor keeps them from pausing together.</summary>
+    public static HeapCompaction OfProcess { get; } = new(factor: 3 + (Random.Shared.NextDouble() / 2));
+
+    /// <summary>
+    /// Leaves the default latency mode, and checks the heap after each full collection while this object lives.
+    /// A later call replaces the logger.
+    /// </summary>
+    public void Start(ILogger log)
     {
         if (GCSettings.LatencyMode == GCLatencyMode.Interactive)
             GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        else if (OfProcess._log is null)
-            return;
-        OfProcess.Watch(log);
-    }
-
-    /// <summary>Checks the heap after each full collection, while this object lives. A later call only replaces the logger.</summary>
-    public void Watch(ILogger log)
-    {
         if (Interlocked.Exchange(ref _log, log) is null)
             _ = new Watcher(this);
     }
@@ -59,7 +54,7 @@ internal sealed partial class HeapCompaction(double factor)
 
     private void Check()
     {
-        // An application may have switched modes, and any collection would end its no-GC region.
+        // In other modes the runtime's own rule applies, and any collection would end an application's no-GC region.
         if (GCSettings.LatencyMode != GCLatencyMode.SustainedLowLatency)
             return;
         var before = OldGeneration();

@@ -84,7 +84,7 @@ internal sealed partial class NodeHost(
             HugePages.Start();
         if (settings.HasData)
         {
-            HeapCompaction.Start(loggers.CreateLogger<HeapCompaction>());
+            HeapCompaction.OfProcess.Start(loggers.CreateLogger<HeapCompaction>());
             EarlyCollections.Start();
         }
 

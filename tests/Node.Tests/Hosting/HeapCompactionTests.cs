@@ -44,14 +44,16 @@ public sealed class HeapCompactionTests : IDisposable
         Assert.True(compaction.IsDue(100 * MiB, freeBytes: 90 * MiB));
     }
 
-    [Fact]
-    public void Regions_that_a_few_small_objects_keep_in_use_are_reclaimed()
+    [Theory]
+    [InlineData(GCLatencyMode.Interactive)]
+    [InlineData(GCLatencyMode.SustainedLowLatency)]
+    public void Regions_that_a_few_small_objects_keep_in_use_are_reclaimed(GCLatencyMode modeOfApplication)
     {
-        GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
+        GCSettings.LatencyMode = modeOfApplication;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
         // With this factor, only the slack may be free, whatever earlier tests have left on the heap.
         var (compaction, log) = (new HeapCompaction(factor: 1), new FakeLogger());
-        compaction.Watch(log);
+        compaction.Start(log);
         List<object> survivors = [];
 
         for (var round = 0; round < 40 && log.Collector.Count == 0; round++)
