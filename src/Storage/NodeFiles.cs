@@ -87,6 +87,9 @@ internal sealed partial class NodeFiles : IDisposable
     public long BytesSinceSnapshot(PartitionId partition) =>
         _slots[partition] is var slot && slot.Private is { } files ? files.BytesSinceSnapshot : slot.Bytes;
 
+    /// <summary>The size of the replica's snapshot file; 0 if it has none, or does not use the shared log.</summary>
+    public long SnapshotBytes(PartitionId partition) => _slots[partition].SnapshotBytes;
+
     public void Add(PartitionId partition, LogEntry entry)
     {
         var slot = Writable(partition, needsShared: EntryCodec.IsExecuted(entry));

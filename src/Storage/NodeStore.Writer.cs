@@ -142,6 +142,7 @@ internal sealed partial class NodeStore
         request.Load = _files.Load(session.Partition);
         _open[session.Partition] = session;
         session.BytesSinceSnapshot = _files.BytesSinceSnapshot(session.Partition);
+        session.InitialSnapshotBytes = _files.SnapshotBytes(session.Partition);
         request.Done.SetResult(true);
     }
 

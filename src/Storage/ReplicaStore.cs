@@ -33,6 +33,9 @@ internal sealed class ReplicaStore(NodeStore node, StoreSession session, Recover
 
     public long LogBytesSinceSnapshot => session.BytesSinceSnapshot;
 
+    /// <summary><see cref="NodeFiles.SnapshotBytes"/> when the store was opened.</summary>
+    public long InitialSnapshotBytes => session.InitialSnapshotBytes;
+
     /// <inheritdoc cref="NodeStore.SyncingFor"/>
     public TimeSpan SyncingFor => node.SyncingFor;
 

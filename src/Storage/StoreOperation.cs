@@ -14,6 +14,9 @@ internal sealed class StoreSession(PartitionId partition, StorageCallbacks? call
 
     public StorageException? Failure { get; set; }
 
+    /// <summary>Set once, before the replica's store exists.</summary>
+    public long InitialSnapshotBytes { get; set; }
+
     /// <summary>Thread-safe.</summary>
     public long BytesSinceSnapshot
     {

@@ -71,6 +71,8 @@ internal sealed class Formation : IAsyncDisposable
                 "failover.http.port = 0"
             );
 
+    public string DirectoryOf(string node) => _nodes[node].DataDirectory;
+
     public string AddressOf(string node) => _nodes[node].Address;
 
     /// <summary>The setting that gives a node one more seed than its formation's.</summary>
@@ -136,12 +138,15 @@ internal sealed class Formation : IAsyncDisposable
         return Monitor!;
     }
 
-    public async Task<WriteDone> Put(string via, string key, string value, ClientStamp? session = null)
+    public Task<WriteDone> Put(string via, string key, string value, ClientStamp? session = null) =>
+        Write(via, new Command.Put(key, value), session);
+
+    public async Task<WriteDone> Write(string via, Command command, ClientStamp? session = null)
     {
         var answer = await this[via]
-            .Service.Write(new Command.Put(key, value), session, RequestTimeout, CancellationToken.None)
+            .Service.Write(command, session, RequestTimeout, CancellationToken.None)
             .ConfigureAwait(false);
-        return answer.Value ?? throw Refused($"writing {key}", answer.Refusal);
+        return answer.Value ?? throw Refused($"writing through {via}", answer.Refusal);
     }
 
     public async Task<string?> Get(string via, string key)

@@ -10,6 +10,14 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
     private long _failedAt;
     private bool _isRequested;
 
+    /// <summary>
+    /// The data in the latest snapshot, or attempt at one. The file's size is used only at first: it includes sessions, so it could
+    /// make one snapshot after another due.
+    /// </summary>
+    private long _snapshotBytes = Math.Max(replica.Size, store.InitialSnapshotBytes);
+
+    private bool IsOversized => CheckpointPolicy.IsOversized(_snapshotBytes, replica.Size);
+
     public void Request()
     {
         _isRequested = true;
@@ -18,17 +26,25 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
 
     public void StartIfDue()
     {
-        var isDue = _isRequested || store.LogBytesSinceSnapshot >= _failedAt + policy.IntervalFor(replica.Size);
-        if (isDue && replica.Memory.TryStartCheckpoint())
-            store
-                .Checkpoint(replica.TakeSnapshot())
-                .PipeTo(owner, success: _ => new Ended(null), failure: e => new Ended(e));
+        var isDue =
+            _isRequested || IsOversized || store.LogBytesSinceSnapshot >= _failedAt + policy.IntervalFor(replica.Size);
+        if (!isDue || !replica.Memory.TryStartCheckpoint())
+            return;
+        _snapshotBytes = replica.Size;
+        store
+            .Checkpoint(replica.TakeSnapshot())
+            .PipeTo(owner, success: _ => new Ended(null), failure: e => new Ended(e));
     }
+
+    public void OnInstalled(Snapshot snapshot) => _snapshotBytes = snapshot.Entries.Size;
 
     public void OnEnded(Ended ended)
     {
         replica.Memory.OnCheckpointEnded();
         (_failedAt, _isRequested) = (ended.Failure is null ? 0 : store.LogBytesSinceSnapshot, false);
+        // Data may have been deleted meanwhile, and an idle replica has no next input.
+        if (IsOversized)
+            StartIfDue();
     }
 
     public sealed record Ended(Exception? Failure);

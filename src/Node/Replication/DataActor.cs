@@ -232,6 +232,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 break;
             case ReplicaEffect.Install install:
                 _store!.Install(install.Snapshot);
+                _checkpoints!.OnInstalled(install.Snapshot);
                 break;
             case ReplicaEffect.Became became:
                 OnBecame(became.Role);

@@ -18,6 +18,22 @@ public sealed class CheckpointPolicyTests
         Assert.InRange(written, total, 4 * total);
     }
 
+    [Fact]
+    public void Draining_rewrites_less_than_the_data_and_leaves_a_small_snapshot()
+    {
+        const long Total = 1_280 << 20;
+        var (snapshot, written) = (Total, 0L);
+
+        for (var size = Total; size >= 0; size -= 64 << 10)
+        {
+            if (CheckpointPolicy.IsOversized(snapshot, size))
+                (snapshot, written) = (size, written + size);
+        }
+
+        Assert.InRange(written, 0, Total);
+        Assert.InRange(snapshot, 1, 1 << 20);
+    }
+
     [Theory]
     [InlineData(0, 16)]
     [InlineData(100, 50)]

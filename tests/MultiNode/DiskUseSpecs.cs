@@ -1,0 +1,48 @@
+using Failover.Core.Store;
+
+namespace Failover.MultiNode;
+
+public sealed class DiskUseSpecs
+{
+    private const int Keys = 30;
+    private const long MiB = 1 << 20;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Deleted_data_leaves_the_snapshots_without_further_writes(bool standbyInstalls)
+    {
+        await using var formation = await Formation.Found(
+            new FormationPlan().With("failover.replication.snapshot-after = 1 MiB")
+        );
+        var (primary, standby) = (formation.Primary, formation.Standby);
+        await formation.Kill(standby);
+        formation.LoseDisk(standby);
+        for (var i = 0; i < Keys; i++)
+            await formation.Put(primary, $"large-{i}", $"\"{new string('x', 100_000)}\"");
+        await formation.Until("the primary has a large snapshot", () => SnapshotBytes(primary) > 3 * MiB / 2);
+        if (standbyInstalls)
+        {
+            // After a restart, the primary no longer has the start of its log in memory.
+            await formation.Kill(primary);
+            await formation.Start(primary);
+            await formation.UntilLedAfter(new Epoch(1));
+        }
+
+        await formation.Start(standby);
+        await formation.UntilAllInSync();
+        string[] nodes = [primary, standby];
+        await formation.Until("the standby has a large snapshot", () => SnapshotBytes(standby) > 3 * MiB / 2);
+
+        for (var i = 0; i < Keys; i++)
+            await formation.Write(primary, new Command.Delete($"large-{i}"));
+
+        await formation.Until("the snapshots have shrunk", () => nodes.All(node => SnapshotBytes(node) < MiB));
+        await formation.UntilHeldBy([], nodes);
+
+        long SnapshotBytes(string node) =>
+            new DirectoryInfo(formation.DirectoryOf(node))
+                .EnumerateFiles("*.snapshot", SearchOption.AllDirectories)
+                .Sum(file => file.Exists ? file.Length : 0);
+    }
+}
