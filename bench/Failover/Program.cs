@@ -14,12 +14,8 @@ if (Seclusion.Run(args) is { } exitCode)
 Scenario[] scenarios =
 [
     new("kill", "SIGKILL of the primary, which is started again", 20, 1, o => Losses.Run("kill", o)),
-    new(
-        "freeze",
-        "SIGSTOP of the primary, which goes on after its successor serves",
-        20,
-        1,
-        o => Losses.Run("freeze", o)
+    new("freeze", "SIGSTOP of the primary, which goes on after its successor serves", 20, 1, o =>
+        Losses.Run("freeze", o)
     ),
     new("switchover", "planned switchovers under load", 20, 1, o => Losses.Run("switchover", o)),
     new(
@@ -58,19 +54,14 @@ Scenario[] scenarios =
         1,
         o => Servers.Run("postgresql", new PostgresServers(), losesNothing: true, o)
     ),
-    new(
-        "postgresql-busy",
-        "the same under 10 MB of writes a second",
-        10,
-        1,
-        o =>
-            Servers.Run(
-                "postgresql-busy",
-                new PostgresServers(bytesPerWrite: 100_000),
-                losesNothing: true,
-                o,
-                perSecond: 100
-            )
+    new("postgresql-busy", "the same under 10 MB of writes a second", 10, 1, o =>
+        Servers.Run(
+            "postgresql-busy",
+            new PostgresServers(bytesPerWrite: 100_000),
+            losesNothing: true,
+            o,
+            perSecond: 100
+        )
     ),
     .. Balancer.Kinds.Select(kind => new Scenario(
         $"balancer-{kind}",
@@ -128,19 +119,11 @@ Scenario[] scenarios =
     .. Watches.All,
     new("large-writes", "MSETs of 7 MiB over a link of 100 Mbit/s", 20, 1, LargeWrites.Run),
     .. Shortages.All,
-    new(
-        "saturation",
-        "N minutes of full load: no node counts as slow",
-        20,
-        1,
-        o => Saturation.Run("saturation", TimeSpan.Zero, o)
+    new("saturation", "N minutes of full load: no node counts as slow", 20, 1, o =>
+        Saturation.Run("saturation", TimeSpan.Zero, o)
     ),
-    new(
-        "saturation-slow-disks",
-        "the same with syncs of 30 ms on every node",
-        10,
-        1,
-        o => Saturation.Run("saturation-slow-disks", TimeSpan.FromMilliseconds(30), o)
+    new("saturation-slow-disks", "the same with syncs of 30 ms on every node", 10, 1, o =>
+        Saturation.Run("saturation-slow-disks", TimeSpan.FromMilliseconds(30), o)
     ),
 ];
 

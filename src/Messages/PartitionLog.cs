@@ -28,16 +28,11 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
     /// <summary>Logs the line and publishes it as a <see cref="Happening"/>, or only counts it.</summary>
     /// <param name="summary">The event, to be followed by "200 more partitions". Lines with equal summaries are counted together.</param>
     public void Announce(ILoggingAdapter log, string kind, PartitionId partition, string summary, string line) =>
-        Write(
-            partition,
-            summary,
-            line,
-            message =>
-            {
-                log.Info("{0}", message);
-                system.EventStream.Publish(new Happening(kind, message));
-            }
-        );
+        Write(partition, summary, line, message =>
+        {
+            log.Info("{0}", message);
+            system.EventStream.Publish(new Happening(kind, message));
+        });
 
     /// <inheritdoc cref="Announce" path="/param"/>
     public void Write(PartitionId partition, string summary, string line, Action<string> write)

@@ -148,14 +148,11 @@ internal sealed partial class NodeFiles
     }
 
     private void ReadSections(CatalogEntry entry, long firstSegment, long end, Action<LogSection> found) =>
-        new LogReader(_disk, _layout.Store, FileFormat.Shared, _id, firstSegment).ReadBefore(
-            end,
-            section =>
-            {
-                if (section.Replica == entry.Id && section.Frame >= entry.FirstFrame)
-                    found(section);
-            }
-        );
+        new LogReader(_disk, _layout.Store, FileFormat.Shared, _id, firstSegment).ReadBefore(end, section =>
+        {
+            if (section.Replica == entry.Id && section.Frame >= entry.FirstFrame)
+                found(section);
+        });
 
     /// <summary>Keeps one damaged replica's snapshot and a copy of its records, and gives the partition a new id.</summary>
     private void SetAside(CatalogEntry entry, long firstSegment, StorageProblem problem)
@@ -165,16 +162,11 @@ internal sealed partial class NodeFiles
         using (var records = _disk.Open(Path.Combine(aside, "records"), FileMode.Create))
         {
             long length = 0;
-            ReadSections(
-                entry,
-                firstSegment,
-                _log.NextFrame,
-                section =>
-                {
-                    records.Write(section.Records.Span, length);
-                    length += section.Records.Length;
-                }
-            );
+            ReadSections(entry, firstSegment, _log.NextFrame, section =>
+            {
+                records.Write(section.Records.Span, length);
+                length += section.Records.Length;
+            });
             records.Sync();
         }
 

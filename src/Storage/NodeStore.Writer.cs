@@ -151,9 +151,8 @@ internal sealed partial class NodeStore
         CommitRecords();
         var job = _files.Install(session.Partition, snapshot);
         _held[session.Partition] = [];
-        _installs.Run(
-            job.Write,
-            failure => Post(new(session, new StoreOperation.Installed(job, failure), snapshot.At))
+        _installs.Run(job.Write, failure =>
+            Post(new(session, new StoreOperation.Installed(job, failure), snapshot.At))
         );
     }
 
@@ -161,18 +160,15 @@ internal sealed partial class NodeStore
     {
         CommitRecords();
         var job = _files.Checkpoint(session.Partition, request.Snapshot, request.Tail);
-        _checkpoints.Run(
-            job.Write,
-            failure =>
-            {
-                if (failure is null)
-                    Post(new(session, new StoreOperation.Written(job, request)));
-                else if (failure is OperationCanceledException)
-                    request.Done.SetResult(false);
-                else
-                    request.Done.SetException(failure);
-            }
-        );
+        _checkpoints.Run(job.Write, failure =>
+        {
+            if (failure is null)
+                Post(new(session, new StoreOperation.Written(job, request)));
+            else if (failure is OperationCanceledException)
+                request.Done.SetResult(false);
+            else
+                request.Done.SetException(failure);
+        });
     }
 
     /// <summary>Checkpoints a replica that nobody has open, or it would keep the log alive for ever.</summary>

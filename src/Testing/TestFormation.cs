@@ -91,8 +91,7 @@ public sealed class TestFormation : IAsyncDisposable
         var answer = await primary
             .Run.Service.Operate(switchover, Options.Timeout, CancellationToken.None)
             .ConfigureAwait(false);
-        var done =
-            answer.Value
+        var done = answer.Value
             ?? throw new InvalidOperationException($"the switchover was refused: {answer.Refusal?.Detail}");
         await WaitUntilAsync(done.Message, () => Journal.State?.ViewOf(partition)?.Epoch >= done.Epoch)
             .ConfigureAwait(false);

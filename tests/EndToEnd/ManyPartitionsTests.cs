@@ -71,9 +71,7 @@ public sealed class ManyPartitionsTests
     }
 
     private static Task WriteAll(LocalFormation formation, HttpStatusCode expected) =>
-        Parallel.ForEachAsync(
-            Keys,
-            new ParallelOptions { MaxDegreeOfParallelism = 16 },
-            async (key, _) => Assert.Equal(expected, await formation.Put(key, "value"))
+        Parallel.ForEachAsync(Keys, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (key, _) =>
+            Assert.Equal(expected, await formation.Put(key, "value"))
         );
 }

@@ -78,15 +78,12 @@ public sealed class MapClientTests(UsualFormation usual)
         builder.Services.AddFailoverClient(Addresses(formation)).AddSession();
         await using var site = builder.Build();
         site.UseSession();
-        site.MapGet(
-            "/",
-            (HttpContext context) =>
-            {
-                var session = context.Session;
-                session.SetInt32("visits", (session.GetInt32("visits") ?? 0) + 1);
-                return session.GetInt32("visits");
-            }
-        );
+        site.MapGet("/", (HttpContext context) =>
+        {
+            var session = context.Session;
+            session.SetInt32("visits", (session.GetInt32("visits") ?? 0) + 1);
+            return session.GetInt32("visits");
+        });
         await site.StartAsync();
         // It keeps cookies.
         using var browser = new HttpClient { BaseAddress = new Uri(site.Urls.Single()) };

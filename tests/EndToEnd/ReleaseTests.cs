@@ -76,24 +76,21 @@ public sealed class ReleaseTests
 
     [Fact]
     public Task Redis_clients_find_the_databases_types_values_and_ttls_of_the_third_release() =>
-        GoesOn(
-            "ae7d4e1",
-            async formation =>
+        GoesOn("ae7d4e1", async formation =>
+        {
+            await using var redis = await ConnectionMultiplexer.ConnectAsync(formation.Node("monitor1").Redis);
+            await using var file = StoredRelease.Open("ae7d4e1.redis.json.gz");
+            // Each row is [database, key, type, value or fields, has a TTL], with keys and values in base64.
+            foreach (var row in (await JsonSerializer.DeserializeAsync<JsonElement[]>(file))!)
             {
-                await using var redis = await ConnectionMultiplexer.ConnectAsync(formation.Node("monitor1").Redis);
-                await using var file = StoredRelease.Open("ae7d4e1.redis.json.gz");
-                // Each row is [database, key, type, value or fields, has a TTL], with keys and values in base64.
-                foreach (var row in (await JsonSerializer.DeserializeAsync<JsonElement[]>(file))!)
-                {
-                    var (database, key) = (redis.GetDatabase(row[0].GetInt32()), row[1].GetBytesFromBase64());
-                    object? value = row[2].ValueEquals("hash")
-                        ? (await database.HashGetAllAsync(key)).ToDictionary(f => $"{f.Name}", f => (byte[]?)f.Value)
-                        : (byte[]?)await database.StringGetAsync(key);
-                    Assert.True(JsonElement.DeepEquals(row[3], JsonSerializer.SerializeToElement(value)), $"{row}");
-                    Assert.Equal(row[4].GetBoolean(), await database.KeyTimeToLiveAsync(key) is not null);
-                }
+                var (database, key) = (redis.GetDatabase(row[0].GetInt32()), row[1].GetBytesFromBase64());
+                object? value = row[2].ValueEquals("hash")
+                    ? (await database.HashGetAllAsync(key)).ToDictionary(f => $"{f.Name}", f => (byte[]?)f.Value)
+                    : (byte[]?)await database.StringGetAsync(key);
+                Assert.True(JsonElement.DeepEquals(row[3], JsonSerializer.SerializeToElement(value)), $"{row}");
+                Assert.Equal(row[4].GetBoolean(), await database.KeyTimeToLiveAsync(key) is not null);
             }
-        );
+        });
 
     private static async Task GoesOn(string release, Func<LocalFormation, Task>? check = null, params string[] options)
     {

@@ -39,13 +39,11 @@ public sealed class StartOptionsTests
         var lines = await File.ReadAllLinesAsync(node.LogFile);
         Assert.Contains(lines, line => line.Contains("\"Category\":\"Akka", StringComparison.Ordinal));
         // Akka.NET prints plain text while its loggers are not running.
-        Assert.All(
-            lines.Where(line => line.StartsWith('{')),
-            line =>
-                Assert.Matches(
-                    @"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00$",
-                    JsonElement.Parse(line).GetProperty("Timestamp").GetString()
-                )
+        Assert.All(lines.Where(line => line.StartsWith('{')), line =>
+            Assert.Matches(
+                @"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00$",
+                JsonElement.Parse(line).GetProperty("Timestamp").GetString()
+            )
         );
     }
 }

@@ -31,8 +31,8 @@ internal static class StoredRelease
     {
         var root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "Failover.Actors.sln")))
-            root =
-                Path.GetDirectoryName(root) ?? throw new DirectoryNotFoundException("no repository around the tests");
+            root = Path.GetDirectoryName(root)
+                ?? throw new DirectoryNotFoundException("no repository around the tests");
         return new(File.OpenRead(Path.Combine(root, "tests", "releases", name)), CompressionMode.Decompress);
     }
 }

@@ -77,9 +77,8 @@ public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassF
         var metrics = await _formation.Http.GetStringAsync($"{node.Http}/metrics");
         Assert.Contains($"failover_build_info{{version=\"{version}\"", metrics, StringComparison.Ordinal);
         var cluster = await _formation.ClusterFrom(node.Name);
-        Assert.All(
-            cluster!.Value.GetProperty("nodes").EnumerateArray(),
-            each => Assert.Equal(version, each.GetProperty("version").GetString())
+        Assert.All(cluster!.Value.GetProperty("nodes").EnumerateArray(), each =>
+            Assert.Equal(version, each.GetProperty("version").GetString())
         );
     }
 

@@ -31,9 +31,8 @@ public sealed class TokenTests
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.UTF8));
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.Latin1));
         Assert.Equal(HttpStatusCode.Unauthorized, await Ask(Token.Replace('ü', 'ö'), Encoding.Latin1));
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(
-            node.Redis,
-            options => options.Password = Token
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(node.Redis, options =>
+            options.Password = Token
         );
         Assert.Equal("1 app1", await redis.GetDatabase().StringGetAsync("application-in-sync"));
 

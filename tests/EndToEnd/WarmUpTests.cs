@@ -23,9 +23,8 @@ public sealed class WarmUpTests
         formation.Kill("app2");
         await formation.ProcessOf("app2").WaitForExit();
         await formation.StartNode("app2");
-        Assert.Single(
-            formation.LogOf("app2").Split('\n'),
-            line => line.Contains("Warming up", StringComparison.Ordinal)
+        Assert.Single(formation.LogOf("app2").Split('\n'), line =>
+            line.Contains("Warming up", StringComparison.Ordinal)
         );
     }
 

@@ -155,15 +155,12 @@ public sealed class RedisLoad : IAsyncDisposable
 
             await Write([Key("set")], value, () => map.StringSetAsync(Key("set"), value));
             await Write([Key("ex")], value, () => map.StringSetAsync(Key("ex"), value, TimeToLive));
-            await Write(
-                [Key("m1"), Key("m2")],
-                value,
-                () => map.StringSetAsync([new(Key("m1"), value), new(Key("m2"), value)])
+            await Write([Key("m1"), Key("m2")], value, () =>
+                map.StringSetAsync([new(Key("m1"), value), new(Key("m2"), value)])
             );
             counts = await Count(counts, () => map.StringIncrementAsync(counter));
-            scripts = await Count(
-                scripts,
-                async () => (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
+            scripts = await Count(scripts, async () =>
+                (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
             );
             if (_usesHashes)
                 await EditHash(map, $"{name}-hash", value);

@@ -110,9 +110,8 @@ public sealed class OddEventsTests(PostgresServer postgres) : Pipeline
         Assert.Equal([stored[0]], await Find("?from=2026-12-20T04:59:00-05:00&to=2026-12-20T05:01:00-05:00"));
         var aside = await SetAside();
         Assert.Equal(reasons.Count, aside.Length);
-        Assert.All(
-            reasons,
-            reason => Assert.Single(aside, each => each.Reason.EndsWith(reason, StringComparison.Ordinal))
+        Assert.All(reasons, reason =>
+            Assert.Single(aside, each => each.Reason.EndsWith(reason, StringComparison.Ordinal))
         );
         Assert.Equal(store == "LATIN1", aside.Any(each => each.Event is { Id: "u-1", Message: Snow }));
         return stored;

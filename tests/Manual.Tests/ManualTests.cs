@@ -27,14 +27,12 @@ public sealed partial class ManualTests
 
     [Fact]
     public void The_README_lists_every_page() =>
-        Assert.All(
-            Directory.GetFiles(Path.Combine(Root, "docs"), "*.md"),
-            page =>
-                Assert.Contains(
-                    $"](docs/{Path.GetFileName(page)}) |",
-                    File.ReadAllText(Path.Combine(Root, "README.md")),
-                    StringComparison.Ordinal
-                )
+        Assert.All(Directory.GetFiles(Path.Combine(Root, "docs"), "*.md"), page =>
+            Assert.Contains(
+                $"](docs/{Path.GetFileName(page)}) |",
+                File.ReadAllText(Path.Combine(Root, "README.md")),
+                StringComparison.Ordinal
+            )
         );
 
     [Fact]

@@ -23,29 +23,22 @@ public sealed class ProbeCodecTests
 
     [Fact]
     public void A_frame_cut_anywhere_is_read_or_refused_but_nothing_worse_happens() =>
-        Prop.ForAll(
-                Arb.From(Frame),
-                frame =>
-                {
-                    var body = Body(frame);
-                    for (var length = 0; length < body.Length; length++)
-                        ReadOrRefused(body[..length]);
-                }
-            )
+        Prop.ForAll(Arb.From(Frame), frame =>
+            {
+                var body = Body(frame);
+                for (var length = 0; length < body.Length; length++)
+                    ReadOrRefused(body[..length]);
+            })
             .QuickCheckThrowOnFailure();
 
     [Fact]
     public void A_frame_with_any_byte_changed_is_read_or_refused_but_nothing_worse_happens() =>
-        Prop.ForAll(
-                Arb.From(Frame),
-                Arb.From(Gen.Two(Gen.Choose(0, int.MaxValue))),
-                (frame, change) =>
-                {
-                    var body = Body(frame);
-                    body[change.Item1 % body.Length] ^= (byte)(1 + (change.Item2 % 255));
-                    ReadOrRefused(body);
-                }
-            )
+        Prop.ForAll(Arb.From(Frame), Arb.From(Gen.Two(Gen.Choose(0, int.MaxValue))), (frame, change) =>
+            {
+                var body = Body(frame);
+                body[change.Item1 % body.Length] ^= (byte)(1 + (change.Item2 % 255));
+                ReadOrRefused(body);
+            })
             .Check(Config.QuickThrowOnFailure.WithMaxTest(5_000));
 
     [Fact]

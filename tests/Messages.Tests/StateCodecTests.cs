@@ -8,9 +8,8 @@ public sealed class StateCodecTests
 {
     [Fact]
     public void An_acceptors_memory_is_read_as_it_was_written() =>
-        Prop.ForAll(
-                Arb.From(ArbitraryRegister.Memory),
-                memory => Spelled.Same(memory, StateCodec.Decode(StateCodec.Encode(memory)))
+        Prop.ForAll(Arb.From(ArbitraryRegister.Memory), memory =>
+                Spelled.Same(memory, StateCodec.Decode(StateCodec.Encode(memory)))
             )
             .Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
 
@@ -20,19 +19,16 @@ public sealed class StateCodecTests
 
     [Fact]
     public void Bytes_that_are_no_acceptors_memory_are_refused() =>
-        Prop.ForAll(
-                ArbMap.Default.ArbFor<byte[]>(),
-                bytes =>
+        Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), bytes =>
+            {
+                try
                 {
-                    try
-                    {
-                        StateCodec.Decode(bytes);
-                    }
-                    catch (InvalidDataException)
-                    {
-                        // Refused: that is one of the two right answers.
-                    }
+                    StateCodec.Decode(bytes);
                 }
-            )
+                catch (InvalidDataException)
+                {
+                    // Refused: that is one of the two right answers.
+                }
+            })
             .Check(Config.QuickThrowOnFailure.WithMaxTest(5_000));
 }

@@ -21,32 +21,25 @@ public sealed class WireSerializerTests : Akka.TestKit.Xunit2.TestKit
 
     [Fact]
     public void A_message_cut_anywhere_is_read_or_refused_but_nothing_worse_happens() =>
-        Prop.ForAll(
-                Arb.From(Arbitrary.Message),
-                message =>
-                {
-                    var bytes = _serializer.ToBinary(message);
-                    for (var length = 0; length < bytes.Length; length++)
-                        ReadOrRefused(bytes[..length], _serializer.Manifest(message));
-                }
-            )
+        Prop.ForAll(Arb.From(Arbitrary.Message), message =>
+            {
+                var bytes = _serializer.ToBinary(message);
+                for (var length = 0; length < bytes.Length; length++)
+                    ReadOrRefused(bytes[..length], _serializer.Manifest(message));
+            })
             .QuickCheckThrowOnFailure();
 
     [Fact]
     public void A_message_with_any_byte_changed_is_read_or_refused_but_nothing_worse_happens() =>
-        Prop.ForAll(
-                Arb.From(Arbitrary.Message),
-                Arb.From(Gen.Two(Gen.Choose(0, int.MaxValue))),
-                (message, change) =>
-                {
-                    var bytes = _serializer.ToBinary(message);
-                    if (bytes.Length == 0)
-                        return;
-                    bytes[change.Item1 % bytes.Length] ^= (byte)(1 + (change.Item2 % 255));
+        Prop.ForAll(Arb.From(Arbitrary.Message), Arb.From(Gen.Two(Gen.Choose(0, int.MaxValue))), (message, change) =>
+            {
+                var bytes = _serializer.ToBinary(message);
+                if (bytes.Length == 0)
+                    return;
+                bytes[change.Item1 % bytes.Length] ^= (byte)(1 + (change.Item2 % 255));
 
-                    ReadOrRefused(bytes, _serializer.Manifest(message));
-                }
-            )
+                ReadOrRefused(bytes, _serializer.Manifest(message));
+            })
             .Check(Config.QuickThrowOnFailure.WithMaxTest(5_000));
 
     [Fact]

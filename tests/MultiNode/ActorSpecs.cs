@@ -21,9 +21,8 @@ public sealed class ActorSpecs
 
         var epoch = formation.View.Epoch;
         await formation.Kill(first);
-        await formation.Until(
-            "the others know the new primary",
-            () => formation.Running.All(n => formation.Journal.StateAt(new(n))?.ViewOf(new(0))?.Epoch > epoch)
+        await formation.Until("the others know the new primary", () =>
+            formation.Running.All(n => formation.Journal.StateAt(new(n))?.ViewOf(new(0))?.Epoch > epoch)
         );
         foreach (var node in formation.Running)
             Assert.Equal(new Billed("Ada", 2, second, 42), await Pay(formation, node));

@@ -24,9 +24,8 @@ public sealed class ClusterEntrySpecs
         await formation.UntilAllAreMembers();
 
         var first = Cluster.Get(formation["monitor1"].System).SelfMember;
-        Assert.All(
-            ["app1", "app2"],
-            app => Assert.True(first.IsOlderThan(Cluster.Get(formation[app].System).SelfMember), $"{app} is older")
+        Assert.All(["app1", "app2"], app =>
+            Assert.True(first.IsOlderThan(Cluster.Get(formation[app].System).SelfMember), $"{app} is older")
         );
     }
 
@@ -43,9 +42,8 @@ public sealed class ClusterEntrySpecs
         stray.SetIsolated(true);
         await second.JoinAsync(second.SelfAddress);
         await formation.StartAll();
-        await formation.Until(
-            "the others have a cluster",
-            () => Cluster.Get(formation["monitor1"].System).State.Members.Count == 2
+        await formation.Until("the others have a cluster", () =>
+            Cluster.Get(formation["monitor1"].System).State.Members.Count == 2
         );
         stray.SetIsolated(false);
         var writer = Writer.Start(formation, "monitor1");

@@ -32,9 +32,8 @@ public sealed class FailoverSpecs
         var (primary, standby) = (formation.Primary, formation.Standby);
 
         await formation.Kill(primary);
-        await formation.Until(
-            "the failover's steps are recorded",
-            () => formation.Journal.State?.History.Any(e => e.Phases is not null) == true
+        await formation.Until("the failover's steps are recorded", () =>
+            formation.Journal.State?.History.Any(e => e.Phases is not null) == true
         );
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);

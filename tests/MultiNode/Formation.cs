@@ -113,22 +113,16 @@ internal sealed class Formation : IAsyncDisposable
     /// Waits until all know each other as members: a formation is founded before that, but nobody can leave what it has not
     /// joined, nor can a Monitor move to where the membership has not come.
     /// </summary>
-    public Task UntilAllAreMembers() =>
-        Until(
-            "all are members",
-            () =>
-            {
-                var addresses = Running.Select(n => Cluster.Get(this[n].System).SelfAddress).ToArray();
-                // Looked up rather than heard: what happened before a node's witness listened, nobody tells again.
-                return Running.All(n =>
-                    addresses.All(a =>
-                        Cluster
-                            .Get(this[n].System)
-                            .State.Members.Any(m => m.Address == a && m.Status == MemberStatus.Up)
-                    )
-                );
-            }
-        );
+    public Task UntilAllAreMembers() => Until("all are members", () =>
+        {
+            var addresses = Running.Select(n => Cluster.Get(this[n].System).SelfAddress).ToArray();
+            // Looked up rather than heard: what happened before a node's witness listened, nobody tells again.
+            return Running.All(n =>
+                addresses.All(a =>
+                    Cluster.Get(this[n].System).State.Members.Any(m => m.Address == a && m.Status == MemberStatus.Up)
+                )
+            );
+        });
 
     /// <summary>Waits until a Monitor runs that could move, and tells where.</summary>
     public async Task<string> UntilMonitored()
@@ -164,10 +158,10 @@ internal sealed class Formation : IAsyncDisposable
             .Service.ReadAll(replica, RequestTimeout, CancellationToken.None)
             .ConfigureAwait(false);
         return answer.Value?.ToImmutableSortedDictionary(
-                e => $"{e.Key}",
-                e => $"{e.Value.Json}",
-                StringComparer.Ordinal
-            ) ?? throw Refused($"reading the map of {replica}", answer.Refusal);
+            e => $"{e.Key}",
+            e => $"{e.Value.Json}",
+            StringComparer.Ordinal
+        ) ?? throw Refused($"reading the map of {replica}", answer.Refusal);
     }
 
     public Task<ServiceAnswer<OperationDone>> Operate(string via, Operation operation) =>
@@ -178,9 +172,8 @@ internal sealed class Formation : IAsyncDisposable
     {
         var expected = entries.ToImmutableSortedDictionary(StringComparer.Ordinal);
         foreach (var replica in replicas)
-            await Until(
-                    $"{replica} holds {expected.Count} entries",
-                    async () => (await Map(replica).ConfigureAwait(false)).SequenceEqual(expected)
+            await Until($"{replica} holds {expected.Count} entries", async () =>
+                    (await Map(replica).ConfigureAwait(false)).SequenceEqual(expected)
                 )
                 .ConfigureAwait(false);
     }

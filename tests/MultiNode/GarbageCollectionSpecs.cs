@@ -32,9 +32,8 @@ public sealed class GarbageCollectionSpecs : IDisposable
         await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
 
         // The policy is field 41 of a thread's stat; the first two end with its name.
-        var stat = Assert.Single(
-            Directory.GetDirectories("/proc/self/task").Select(StatOf),
-            line => line.Contains($"({EarlyCollections.ThreadName})", StringComparison.Ordinal)
+        var stat = Assert.Single(Directory.GetDirectories("/proc/self/task").Select(StatOf), line =>
+            line.Contains($"({EarlyCollections.ThreadName})", StringComparison.Ordinal)
         );
         const string batch = "3";
         Assert.Equal(batch, stat.Split(") ")[1].Split(' ')[41 - 3]);

@@ -33,11 +33,8 @@ public sealed class OperatorSpecs
         Assert.Equal(new Epoch(4), formation.View.Epoch);
         Assert.Equal(3, formation.State.History.Count(e => e.Kind == DecisionKind.Switchover));
         await formation.UntilHeldBy(writers.SelectMany(w => w.Acknowledged), "app1", "app2");
-        await formation.Until(
-            "it is known how long each took",
-            () =>
-                formation.State.History.Count(e => e is { Kind: DecisionKind.Switchover, Phases.Drained: not null })
-                == 3
+        await formation.Until("it is known how long each took", () =>
+            formation.State.History.Count(e => e is { Kind: DecisionKind.Switchover, Phases.Drained: not null }) == 3
         );
     }
 
@@ -67,11 +64,9 @@ public sealed class OperatorSpecs
         var done = await formation.Operate("monitor1", new Operation.Rebalance());
         await formation.Until("both lead two", () => (Leads(formation, "app1"), Leads(formation, "app2")) == (2, 2));
         // What the node goes by may be a moment behind what is seen of it here.
-        await formation.Until(
-            "another one has nothing to do",
-            async () =>
-                (await formation.Operate("monitor1", new Operation.Rebalance())).Value?.Message
-                == "the primaries are spread as evenly as the in-sync sets allow: app1 leads 2, app2 leads 2"
+        await formation.Until("another one has nothing to do", async () =>
+            (await formation.Operate("monitor1", new Operation.Rebalance())).Value?.Message
+            == "the primaries are spread as evenly as the in-sync sets allow: app1 leads 2, app2 leads 2"
         );
 
         Assert.Null(done.Refusal);
@@ -87,9 +82,8 @@ public sealed class OperatorSpecs
 
         Assert.Null((await formation.Operate("app1", new Operation.SetPaused(true))).Refusal);
         await formation.Kill(primary);
-        await formation.Until(
-            "the Monitor knows that the primary is gone",
-            () => formation.Journal.Count($"monitor1: heartbeat: {primary} is gone") == 1
+        await formation.Until("the Monitor knows that the primary is gone", () =>
+            formation.Journal.Count($"monitor1: heartbeat: {primary} is gone") == 1
         );
         Assert.Null((await formation.Operate("monitor1", new Operation.SetPaused(false))).Refusal);
         await formation.Put("monitor1", "after", "1");
@@ -112,19 +106,16 @@ public sealed class OperatorSpecs
         await formation.UntilAllInSync();
         var (primary, standby) = (formation.Primary, formation.Standby);
         await formation.Kill(primary);
-        await formation.Until(
-            $"{standby} knows that the primary is gone",
-            () => formation.Journal.Count($"{standby}: heartbeat: {primary} is gone") == 1
+        await formation.Until($"{standby} knows that the primary is gone", () =>
+            formation.Journal.Count($"{standby}: heartbeat: {primary} is gone") == 1
         );
         var forced = await formation.Operate(standby, Force);
 
         Assert.Equal((null, new NodeId(standby)), (forced.Refusal, forced.Value?.Primary));
         await formation.Put("monitor1", "after", "1");
-        await formation.Until(
-            "it is known how long that took",
-            () =>
-                formation.State.History.Last(e => e.To == new NodeId(standby))
-                    is { Kind: DecisionKind.ForcedInSync, Phases: not null }
+        await formation.Until("it is known how long that took", () =>
+            formation.State.History.Last(e => e.To == new NodeId(standby))
+                is { Kind: DecisionKind.ForcedInSync, Phases: not null }
         );
         Assert.True(formation.State.Paused);
     }
@@ -152,13 +143,10 @@ public sealed class OperatorSpecs
         await formation.Put("monitor1", "primary-only", "2");
         await formation.Kill(primary);
         await formation.Start(behind);
-        await formation.Until(
-            $"monitor1 hears {behind} and not {primary}",
-            () =>
-                formation.Journal.Observed(new("monitor1"), new(behind))
-                    is { Assessment.IsDown: false, Report: { } report }
-                && report.Of(Formation.P0) is { Role: ReplicaRole.Joining }
-                && formation.Journal.Observed(new("monitor1"), new(primary)) is { Assessment.IsDown: true }
+        await formation.Until($"monitor1 hears {behind} and not {primary}", () =>
+            formation.Journal.Observed(new("monitor1"), new(behind)) is { Assessment.IsDown: false, Report: { } report }
+            && report.Of(Formation.P0) is { Role: ReplicaRole.Joining }
+            && formation.Journal.Observed(new("monitor1"), new(primary)) is { Assessment.IsDown: true }
         );
 
         var refused = await formation.Operate("monitor1", Force);
@@ -185,9 +173,8 @@ public sealed class OperatorSpecs
 
         await formation.Operate("app1", new Operation.SetMaintenance(new NodeId(standby), true));
         await formation.Kill(primary);
-        await formation.Until(
-            "the Monitor says that nobody can take over",
-            () => formation.Journal.Count("no other in-sync replica can take over") > 0
+        await formation.Until("the Monitor says that nobody can take over", () =>
+            formation.Journal.Count("no other in-sync replica can take over") > 0
         );
         await formation.Operate("monitor1", new Operation.SetMaintenance(new NodeId(standby), false));
         await formation.Put("monitor1", "after", "1");

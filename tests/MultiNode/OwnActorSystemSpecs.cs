@@ -91,14 +91,12 @@ public sealed class OwnActorSystemSpecs
     ) => resolver.Props<Billing>();
 
     private static void AddShop(IHostApplicationBuilder builder) =>
-        builder.Services.AddAkka(
-            "shop",
-            akka =>
-                akka.ConfigureLoggers(log => log.ClearLoggers())
-                    .WithActors(
-                        (system, registry, resolver) =>
-                            registry.Register<Checkout>(system.ActorOf(resolver.Props<Checkout>()))
-                    )
+        builder.Services.AddAkka("shop", akka =>
+            akka.ConfigureLoggers(log => log.ClearLoggers())
+                .WithActors(
+                    (system, registry, resolver) =>
+                        registry.Register<Checkout>(system.ActorOf(resolver.Props<Checkout>()))
+                )
         );
 
     /// <summary>The checkout sends the first bill itself, and forwards the second.</summary>

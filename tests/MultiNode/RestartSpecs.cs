@@ -20,9 +20,8 @@ public sealed class RestartSpecs
         foreach (var node in formation.Running.ToArray())
         {
             await (gracefully ? formation.Stop(node) : formation.Kill(node));
-            await formation.Until(
-                $"the others know that {node} is gone",
-                () => formation.Running.All(n => formation.Journal.Count($"{n}: heartbeat: {node} is gone") > 0)
+            await formation.Until($"the others know that {node} is gone", () =>
+                formation.Running.All(n => formation.Journal.Count($"{n}: heartbeat: {node} is gone") > 0)
             );
         }
 
@@ -105,9 +104,8 @@ public sealed class RestartSpecs
         formation.LoseDisk(standby);
         await formation.Start(standby);
         await formation.UntilAllInSync();
-        await formation.Until(
-            "it votes again",
-            () => formation.Journal.Count($"membership: {standby} is voting again") == 1
+        await formation.Until("it votes again", () =>
+            formation.Journal.Count($"membership: {standby} is voting again") == 1
         );
 
         // Now every majority needs it.

@@ -18,9 +18,8 @@ public sealed class SecretSpecs
         formation.Plan = new FormationPlan();
         await formation.Start("app2");
 
-        await formation.Until(
-            "it is refused",
-            () => formation["app1"].Service.Current.Alarms.Any(a => a.Contains("not signed with failover.secret"))
+        await formation.Until("it is refused", () =>
+            formation["app1"].Service.Current.Alarms.Any(a => a.Contains("not signed with failover.secret"))
         );
         await formation.Put("monitor1", "key", "2");
         Assert.Null(formation["app2"].Service.Current.Formation);

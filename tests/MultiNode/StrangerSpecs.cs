@@ -20,9 +20,8 @@ public sealed class StrangerSpecs
         await second.UntilAllInSync();
 
         await first.Until("it says whom it refuses", () => Alarms(first, "app1").Any(a => a.Contains("refuses app2")));
-        await second.Until(
-            "it says who refuses it",
-            () => Alarms(second, "app2").Any(a => a.Contains("is refused by app1"))
+        await second.Until("it says who refuses it", () =>
+            Alarms(second, "app2").Any(a => a.Contains("is refused by app1"))
         );
         Assert.Empty(first["app1"].Service.Current.Problems);
         Assert.Equal("1", await first.Get("app2", "whose"));
@@ -37,12 +36,10 @@ public sealed class StrangerSpecs
         var twin = await formation.StartTwin("app1");
         await using (twin.App)
         {
-            await formation.Until(
-                "the twin says where the first one is",
-                () =>
-                    twin.Service.Current.Problems.Any(p =>
-                        p.Contains($"the name app1 is in use by the node at {formation.AddressOf("app1")}")
-                    )
+            await formation.Until("the twin says where the first one is", () =>
+                twin.Service.Current.Problems.Any(p =>
+                    p.Contains($"the name app1 is in use by the node at {formation.AddressOf("app1")}")
+                )
             );
             await formation.Put("app2", "still", "here");
             Assert.Null(twin.Service.Current.Formation);

@@ -71,17 +71,14 @@ public sealed class FrameworkTests(FrameworkTests.Servers servers)
         builder.Services.AddSession();
         await using var app = builder.Build();
         app.UseSession();
-        app.MapGet(
-            "/{step:int}",
-            async (HttpContext http, int step) =>
-            {
-                await http.Session.LoadAsync();
-                var before = http.Session.GetInt32("last") ?? -1;
-                http.Session.SetInt32("last", step);
-                await http.Session.CommitAsync();
-                return before;
-            }
-        );
+        app.MapGet("/{step:int}", async (HttpContext http, int step) =>
+        {
+            await http.Session.LoadAsync();
+            var before = http.Session.GetInt32("last") ?? -1;
+            http.Session.SetInt32("last", step);
+            await http.Session.CommitAsync();
+            return before;
+        });
         await app.StartAsync();
         using var browser = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
         var last = -1;

@@ -21,9 +21,8 @@ public sealed class ScriptedScenarioTests
     {
         var (name, check) = MutantTable.All.Single(row => row.Name == mutant).Scenario!.Value;
 
-        Assert.All(
-            ScriptedScenario.Seeds,
-            seed => Assert.Equal(check, ScriptedScenario.All[name].Run(seed, mutant)?.Rule)
+        Assert.All(ScriptedScenario.Seeds, seed =>
+            Assert.Equal(check, ScriptedScenario.All[name].Run(seed, mutant)?.Rule)
         );
     }
 

@@ -104,26 +104,22 @@ internal sealed class TriggeredFaults(World world)
     {
         // The bad disk's node must be the only candidate.
         var other = StandbysOf(ledger).First(standby => standby != BadDisk || PrimaryOf(ledger) != BadDisk);
-        MakePrimary(
-            PrimaryOf(ledger) == BadDisk ? other : PrimaryOf(ledger),
-            ledger,
-            () =>
-            {
-                var primary = PrimaryOf(ledger);
-                foreach (var standby in StandbysOf(ledger).Where(standby => standby != BadDisk))
-                    world.CutThenHeal([(primary, standby)], Ms(1_000));
-                world.After(Ms(50), () => world.CrashThenStart(primary, Ms(30), wipe: false));
-                WhenDecided<Change.Promote>(
-                    promote => promote.Partition == ledger.Partition && promote.Target.Node == BadDisk.Name,
-                    (decider, _) =>
-                    {
-                        _waiting.Remove(fault);
-                        world.Pause(decider, Ms(Random.Between(50, 250)));
-                        LoseTail(ledger);
-                    }
-                );
-            }
-        );
+        MakePrimary(PrimaryOf(ledger) == BadDisk ? other : PrimaryOf(ledger), ledger, () =>
+        {
+            var primary = PrimaryOf(ledger);
+            foreach (var standby in StandbysOf(ledger).Where(standby => standby != BadDisk))
+                world.CutThenHeal([(primary, standby)], Ms(1_000));
+            world.After(Ms(50), () => world.CrashThenStart(primary, Ms(30), wipe: false));
+            WhenDecided<Change.Promote>(
+                promote => promote.Partition == ledger.Partition && promote.Target.Node == BadDisk.Name,
+                (decider, _) =>
+                {
+                    _waiting.Remove(fault);
+                    world.Pause(decider, Ms(Random.Between(50, 250)));
+                    LoseTail(ledger);
+                }
+            );
+        });
     }
 
     /// <summary>The primary proposes the standby's return, so after its crash no node knows whether that was committed.</summary>

@@ -28,9 +28,8 @@ internal sealed partial class World
                 break;
             case FaultKind.OlderCopy:
                 var (logs, votes) = (Array.ConvertAll(BadDisk.Logs, log => log.Copy()), BadDisk.Acceptor);
-                After(
-                    fault.For.AtMost((Scenario.FaultsFor - Now).AtLeast(TimeSpan.Zero)),
-                    () => LosePower(fault.For, () => PutBack(logs, votes))
+                After(fault.For.AtMost((Scenario.FaultsFor - Now).AtLeast(TimeSpan.Zero)), () =>
+                    LosePower(fault.For, () => PutBack(logs, votes))
                 );
                 break;
             case FaultKind.DamagedSuccessor when Ledgers[partition].NewestView is { } view:
@@ -99,9 +98,8 @@ internal sealed partial class World
         CutThenHeal(primary, FaultKind.CutOff, cutFor + TimeSpan.FromSeconds(1));
         foreach (var other in Others(primary))
             CrashThenStart(other, TimeSpan.Zero, wipe: false);
-        After(
-            TimeSpan.FromMilliseconds(Random.Between(400, 700)),
-            () => Surviving()?.Process?.Force(partition, acceptDataLoss: false)
+        After(TimeSpan.FromMilliseconds(Random.Between(400, 700)), () =>
+            Surviving()?.Process?.Force(partition, acceptDataLoss: false)
         );
     }
 

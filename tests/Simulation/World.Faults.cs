@@ -119,14 +119,11 @@ internal sealed partial class World
             case FaultKind.MonitorAbsent:
                 _monitorAbsent = true;
                 StopMonitors();
-                After(
-                    fault.For,
-                    () =>
-                    {
-                        _monitorAbsent = false;
-                        PlaceMonitor();
-                    }
-                );
+                After(fault.For, () =>
+                {
+                    _monitorAbsent = false;
+                    PlaceMonitor();
+                });
                 break;
             case FaultKind.MonitorDoubled:
                 acting?.StartMonitor();
@@ -277,14 +274,11 @@ internal sealed partial class World
             return;
         machine.Paused = true;
         var run = machine.Run;
-        After(
-            duration,
-            () =>
-            {
-                if (machine.Run == run && machine.Paused)
-                    Resume(machine);
-            }
-        );
+        After(duration, () =>
+        {
+            if (machine.Run == run && machine.Paused)
+                Resume(machine);
+        });
     }
 
     private static void Resume(Machine machine)
@@ -322,14 +316,11 @@ internal sealed partial class World
     {
         foreach (var (from, to) in cut)
             Cut(from, to, true);
-        After(
-            duration,
-            () =>
-            {
-                foreach (var (from, to) in cut)
-                    Cut(from, to, false);
-            }
-        );
+        After(duration, () =>
+        {
+            foreach (var (from, to) in cut)
+                Cut(from, to, false);
+        });
     }
 
     public void Reset(Machine machine, TimeSpan duration)

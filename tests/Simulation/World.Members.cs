@@ -29,17 +29,14 @@ internal sealed partial class World
     public void Removed(NodeId node)
     {
         var machine = MachineOf(node);
-        After(
-            TimeSpan.FromMilliseconds(Random.Between(0, 100)),
-            () =>
-            {
-                if (Register.Newest!.StageOf(node) != MemberStage.Removed)
-                    return;
-                Crash(machine);
-                machine.IsSwitchedOff = Random.Below(2) == 0;
-                StartProcess(machine);
-            }
-        );
+        After(TimeSpan.FromMilliseconds(Random.Between(0, 100)), () =>
+        {
+            if (Register.Newest!.StageOf(node) != MemberStage.Removed)
+                return;
+            Crash(machine);
+            machine.IsSwitchedOff = Random.Below(2) == 0;
+            StartProcess(machine);
+        });
     }
 
     private string? AdministerMembers(Fault fault, Machine machine)
@@ -60,9 +57,8 @@ internal sealed partial class World
             case FaultKind.ChangeCopies:
                 Copies = Random.Pick([0, Scenario.MinInSync, 2, 3]);
                 foreach (var each in Machines.Where(m => m.HasData))
-                    After(
-                        fault.For * Random.Unit(),
-                        () => CrashThenStart(each, TimeSpan.FromMilliseconds(20), wipe: false)
+                    After(fault.For * Random.Unit(), () =>
+                        CrashThenStart(each, TimeSpan.FromMilliseconds(20), wipe: false)
                     );
                 break;
             case FaultKind.ZoneOutage:
@@ -74,14 +70,11 @@ internal sealed partial class World
             case FaultKind.RecoverStale:
                 CutThenHeal(machine, FaultKind.CutOff, TimeSpan.FromSeconds(1.2));
                 After(TimeSpan.FromSeconds(0.6), () => Administer(fault with { Kind = FaultKind.Switchover }, machine));
-                After(
-                    TimeSpan.FromSeconds(1.1),
-                    () =>
-                    {
-                        if (Recover(machine, fault.For) is { } reason)
-                            Coverage.Faults.Skip($"{fault.Kind}: {reason}");
-                    }
-                );
+                After(TimeSpan.FromSeconds(1.1), () =>
+                {
+                    if (Recover(machine, fault.For) is { } reason)
+                        Coverage.Faults.Skip($"{fault.Kind}: {reason}");
+                });
                 break;
             case FaultKind.StrandedCopy when Ledgers[0].NewestView is { InSync.Length: > 1 } view:
                 Strand(
@@ -97,9 +90,8 @@ internal sealed partial class World
                 for (var left = 1 + Random.Below(3); left > 0; left--)
                 {
                     var victim = Random.Pick([.. Others(machine)]);
-                    After(
-                        Scenario.MaxDelay * Random.Between(0, 40),
-                        () => CrashThenStart(victim, TimeSpan.FromMilliseconds(20), wipe: false)
+                    After(Scenario.MaxDelay * Random.Between(0, 40), () =>
+                        CrashThenStart(victim, TimeSpan.FromMilliseconds(20), wipe: false)
                     );
                 }
 
@@ -114,9 +106,8 @@ internal sealed partial class World
     private void Strand(Machine primary, Machine[] standbys)
     {
         CutThenHeal([.. standbys.Select(standby => (primary, standby))], TimeSpan.FromSeconds(1));
-        After(
-            TimeSpan.FromSeconds(0.9),
-            () => CrashThenStart(primary, Scenario.RebuildAfter + TimeSpan.FromSeconds(1.5), wipe: false)
+        After(TimeSpan.FromSeconds(0.9), () =>
+            CrashThenStart(primary, Scenario.RebuildAfter + TimeSpan.FromSeconds(1.5), wipe: false)
         );
         After(TimeSpan.FromSeconds(1), () => standbys[0].Process?.Force(default, acceptDataLoss: true));
     }

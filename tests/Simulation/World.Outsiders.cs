@@ -117,18 +117,13 @@ internal sealed partial class World
         machine.IsOutsider && Scenario.Outsiders[machine.Index - Machines.Count].Kind == kind;
 
     /// <summary>A node ends its run, and begins another one above an incarnation that the others know.</summary>
-    public void StartAbove(Machine machine, Incarnation known) =>
-        For(
-            machine,
-            Now,
-            () =>
-            {
-                Crash(machine);
-                machine.Run = Math.Max(machine.Run, known.Value);
-                if (!machine.IsOutsider)
-                    StartProcess(machine);
-            }
-        );
+    public void StartAbove(Machine machine, Incarnation known) => For(machine, Now, () =>
+        {
+            Crash(machine);
+            machine.Run = Math.Max(machine.Run, known.Value);
+            if (!machine.IsOutsider)
+                StartProcess(machine);
+        });
 
     /// <summary>An operator notices that a node has taken another one's place, and ends it.</summary>
     public void TakeAway(Machine outsider)

@@ -147,21 +147,17 @@ internal sealed partial class World
         void Step(Change next)
         {
             _commanding.Add(process);
-            process.Propose(
-                next,
-                _commandPatience,
-                outcome =>
-                {
-                    _commanding.Remove(process);
-                    var isHalf = outcome is ProposalOutcome.Done { State.Former.IsEmpty: false };
-                    if (isHalf && dies)
-                        After(TimeSpan.Zero, () => CrashThenStart(at, _commandPatience * Random.Unit(), wipe: false));
-                    else if (isHalf)
-                        Step(new Change.SettleVoters());
-                    else
-                        then?.Invoke();
-                }
-            );
+            process.Propose(next, _commandPatience, outcome =>
+            {
+                _commanding.Remove(process);
+                var isHalf = outcome is ProposalOutcome.Done { State.Former.IsEmpty: false };
+                if (isHalf && dies)
+                    After(TimeSpan.Zero, () => CrashThenStart(at, _commandPatience * Random.Unit(), wipe: false));
+                else if (isHalf)
+                    Step(new Change.SettleVoters());
+                else
+                    then?.Invoke();
+            });
         }
     }
 }

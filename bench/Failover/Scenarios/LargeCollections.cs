@@ -35,19 +35,11 @@ internal static class LargeCollections
             new List<(string Name, string Value)> { ("resident", BulkData.Resident(primary)) },
             new List<string>()
         );
-        await Compare(
-            "LPUSH, RPOP",
-            (size, i) =>
-                i % 2 == 0 ? db.ListLeftPushAsync($"list{size}", Element(i)) : db.ListRightPopAsync($"list{size}")
+        await Compare("LPUSH, RPOP", (size, i) =>
+            i % 2 == 0 ? db.ListLeftPushAsync($"list{size}", Element(i)) : db.ListRightPopAsync($"list{size}")
         );
-        await Compare(
-            "ZADD",
-            (size, _) =>
-                db.SortedSetAddAsync(
-                    $"zset{size}",
-                    $"job:{Random.Shared.Next(size)}",
-                    Random.Shared.NextDouble() * size
-                )
+        await Compare("ZADD", (size, _) =>
+            db.SortedSetAddAsync($"zset{size}", $"job:{Random.Shared.Next(size)}", Random.Shared.NextDouble() * size)
         );
 
         await using var crowd = new WriterCrowd([primary.Http], order.Writers);
@@ -58,16 +50,13 @@ internal static class LargeCollections
         await pauses.Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
         await pauses.Beside("snapshot", () => BulkData.Snapshot(formation, primary));
         await pauses.Beside("COPY", () => Task.WhenAll(large.Zip(copies, (from, to) => db.KeyCopyAsync(from, to))));
-        await pauses.Beside(
-            "DEL",
-            async () =>
-            {
-                if (await db.KeyDeleteAsync([.. large, .. copies]) != 4)
-                    broken.Add("a collection or its copy was missing");
-                // The garbage collector frees them later.
-                await Task.Delay(TimeSpan.FromSeconds(2));
-            }
-        );
+        await pauses.Beside("DEL", async () =>
+        {
+            if (await db.KeyDeleteAsync([.. large, .. copies]) != 4)
+                broken.Add("a collection or its copy was missing");
+            // The garbage collector frees them later.
+            await Task.Delay(TimeSpan.FromSeconds(2));
+        });
         await crowd.Stop();
         return new Row("collections", columns, broken);
 

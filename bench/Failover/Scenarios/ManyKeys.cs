@@ -33,29 +33,23 @@ internal static class ManyKeys
         var pauses = new WritePauses(crowd, columns, broken);
         var counts = new List<TimeSpan>();
         await pauses.Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
-        await pauses.Beside(
-            "DBSIZE",
-            async () =>
+        await pauses.Beside("DBSIZE", async () =>
+        {
+            for (var i = 0; i < 200; i++)
             {
-                for (var i = 0; i < 200; i++)
-                {
-                    var start = Stopwatch.GetTimestamp();
-                    await server.DatabaseSizeAsync();
-                    counts.Add(Stopwatch.GetElapsedTime(start));
-                }
+                var start = Stopwatch.GetTimestamp();
+                await server.DatabaseSizeAsync();
+                counts.Add(Stopwatch.GetElapsedTime(start));
             }
-        );
-        await pauses.Beside(
-            "SCAN",
-            async () =>
-            {
-                var found = 0;
-                await foreach (var _ in server.KeysAsync(pattern: "key-*", pageSize: AtOnce))
-                    found++;
-                if (found != data.Keys)
-                    broken.Add($"SCAN found {found} keys");
-            }
-        );
+        });
+        await pauses.Beside("SCAN", async () =>
+        {
+            var found = 0;
+            await foreach (var _ in server.KeysAsync(pattern: "key-*", pageSize: AtOnce))
+                found++;
+            if (found != data.Keys)
+                broken.Add($"SCAN found {found} keys");
+        });
         await pauses.Beside("KEYS", () => redis.GetDatabase().ExecuteAsync("KEYS", "key-12345*"));
         await pauses.Beside("GET /state", () => BulkData.Read(formation, primary, "/state"));
         await pauses.Beside("export", () => BulkData.Read(formation, primary, "/state/export"));

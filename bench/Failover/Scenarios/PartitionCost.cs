@@ -12,9 +12,8 @@ internal static class PartitionCost
     private const int Writes = 20_000;
 
     public static Task<Row> Run(Order order) =>
-        Stage.On(
-            order.Options,
-            one => Stage.On([.. order.Options, "--partitions", $"{Partitions}"], many => Run(order, one, many))
+        Stage.On(order.Options, one =>
+            Stage.On([.. order.Options, "--partitions", $"{Partitions}"], many => Run(order, one, many))
         );
 
     private static async Task<Row> Run(Order order, LocalFormation one, LocalFormation many)

@@ -34,20 +34,17 @@ internal static class Recovery
         var broken = new List<string>();
         for (var round = 0; round < order.Rounds; round++)
         {
-            await Stage.On(
-                order.Options,
-                async formation =>
-                {
-                    (await formation.Run("down")).Succeeded();
-                    foreach (var node in Stage.DataNodes(formation))
-                        bytes = Fill(Path.Combine(formation.Directory, node));
-                    var up = formation.Up(order.Options);
-                    times.Add(await Serving(formation));
-                    await up;
-                    await Check(formation, broken);
-                    return new Row("recovery", [], []);
-                }
-            );
+            await Stage.On(order.Options, async formation =>
+            {
+                (await formation.Run("down")).Succeeded();
+                foreach (var node in Stage.DataNodes(formation))
+                    bytes = Fill(Path.Combine(formation.Directory, node));
+                var up = formation.Up(order.Options);
+                times.Add(await Serving(formation));
+                await up;
+                await Check(formation, broken);
+                return new Row("recovery", [], []);
+            });
         }
 
         if (times.Max() >= Goal)

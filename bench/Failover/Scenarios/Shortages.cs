@@ -131,8 +131,8 @@ internal static class Shortages
         var former = log[..log.LastIndexOf("==== started", StringComparison.Ordinal)];
         // The stack of a program that breaks follows its reason.
         return former
-                .Split('\n')
-                .LastOrDefault(line => line.Length > 0 && !line.StartsWith("   at ", StringComparison.Ordinal))
+            .Split('\n')
+            .LastOrDefault(line => line.Length > 0 && !line.StartsWith("   at ", StringComparison.Ordinal))
             ?? "";
     }
 
@@ -189,10 +189,9 @@ internal static class Shortages
             {
                 using var answer = await formation.Http.GetAsync($"{node.Http}/health", patience.Token);
                 if (!answer.IsSuccessStatusCode)
-                    Said =
-                        (await answer.Content.ReadFromJsonAsync<JsonElement>(patience.Token))
-                            .GetProperty("detail")
-                            .GetString()
+                    Said = (await answer.Content.ReadFromJsonAsync<JsonElement>(patience.Token))
+                        .GetProperty("detail")
+                        .GetString()
                         ?? "";
             }
             catch (Exception silent) when (silent is HttpRequestException or OperationCanceledException)

@@ -24,10 +24,8 @@ internal sealed class SiteUpgrade(LocalFormation formation)
         var rows = new List<Row>();
         for (var round = 1; round <= order.Rounds; round++)
             rows.Add(
-                await Stage.On(
-                    from,
-                    ["--sites", "2", "--set", "failover.site.takeover-after=3s", .. options],
-                    f => new SiteUpgrade(f).Run(round % 2 == 1 ? "ab" : "ba")
+                await Stage.On(from, ["--sites", "2", "--set", "failover.site.takeover-after=3s", .. options], f =>
+                    new SiteUpgrade(f).Run(round % 2 == 1 ? "ab" : "ba")
                 )
             );
         return new Row("site-upgrade", [.. rows.SelectMany(r => r.Columns)], [.. rows.SelectMany(r => r.Broken)]);
@@ -49,20 +47,16 @@ internal sealed class SiteUpgrade(LocalFormation formation)
             await WriteAndAwaitCopy('a', 'b');
         }
         await Until('a', c => !c.GetProperty("site").GetProperty("awaitsUpgrade").GetBoolean(), "executes");
-        var setAt = await Redis(
-            'a',
-            async db =>
-            {
-                await db.StringSetAsync("lock", "me", Ttl);
-                return Stopwatch.GetTimestamp();
-            }
-        );
+        var setAt = await Redis('a', async db =>
+        {
+            await db.StringSetAsync("lock", "me", Ttl);
+            return Stopwatch.GetTimestamp();
+        });
         await WriteAndAwaitCopy('a', 'b');
 
         await LoseActiveSiteAfterAnEdit();
-        var error = await Redis(
-            'b',
-            async db => (await db.KeyTimeToLiveAsync("lock") ?? default) + Stopwatch.GetElapsedTime(setAt) - Ttl
+        var error = await Redis('b', async db =>
+            (await db.KeyTimeToLiveAsync("lock") ?? default) + Stopwatch.GetElapsedTime(setAt) - Ttl
         );
         var broken = new List<string>();
         if (error.Duration() > MaxTtlError)

@@ -22,12 +22,8 @@ internal static class Watches
                 1,
                 o => Stage.On(o.Options, formation => Idle(o, formation))
             ),
-            new(
-                "watches-kills",
-                "SIGKILLs of the primary under watches: no event is missed or repeated",
-                20,
-                4,
-                o => Stage.On(o.Options, formation => Kills(o, formation))
+            new("watches-kills", "SIGKILLs of the primary under watches: no event is missed or repeated", 20, 4, o =>
+                Stage.On(o.Options, formation => Kills(o, formation))
             ),
         ];
 

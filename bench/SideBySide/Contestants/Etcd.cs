@@ -30,11 +30,8 @@ internal sealed class Etcd(params string[] options) : Contestant
         ];
 
     public static Entrant At(TimeSpan roundTrip) =>
-        new(
-            $"etcd, {roundTrip.TotalMilliseconds} ms",
-            "defaults",
-            [Measure.Kill, Measure.Cut],
-            () => new Etcd { RoundTrip = roundTrip }
+        new($"etcd, {roundTrip.TotalMilliseconds} ms", "defaults", [Measure.Kill, Measure.Cut], () =>
+            new Etcd { RoundTrip = roundTrip }
         );
 
     public override async Task<int> Start(CancellationToken cancellation)

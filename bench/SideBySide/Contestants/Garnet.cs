@@ -11,11 +11,8 @@ internal sealed class Garnet(params string[] options) : Contestant
 
     public static IEnumerable<Entrant> Entrants =>
         [
-            new(
-                "Garnet",
-                "two copies, acknowledged on the primary's disk only",
-                [Measure.Others],
-                () => new Garnet("--aof-commit-wait")
+            new("Garnet", "two copies, acknowledged on the primary's disk only", [Measure.Others], () =>
+                new Garnet("--aof-commit-wait")
             ),
         ];
 

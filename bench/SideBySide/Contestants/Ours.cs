@@ -21,23 +21,14 @@ internal sealed class Ours(bool speaksRedis, params string[] options) : Contesta
                 [Measure.Kill, Measure.Freeze],
                 () => new Ours(speaksRedis: false)
             ),
-            new(
-                "ours, HTTP",
-                "three copies, acknowledged on three disks",
-                [Measure.Others],
-                () => new Ours(speaksRedis: false, "--nodes", "3")
+            new("ours, HTTP", "three copies, acknowledged on three disks", [Measure.Others], () =>
+                new Ours(speaksRedis: false, "--nodes", "3")
             ),
-            new(
-                "ours, Failover.Client",
-                "three copies, acknowledged on three disks",
-                [Measure.Others],
-                () => new Ours(speaksRedis: false, "--nodes", "3") { UsesPackage = true }
+            new("ours, Failover.Client", "three copies, acknowledged on three disks", [Measure.Others], () =>
+                new Ours(speaksRedis: false, "--nodes", "3") { UsesPackage = true }
             ),
-            new(
-                "ours, RESP",
-                "two copies, acknowledged on two disks",
-                [Measure.Others],
-                () => new Ours(speaksRedis: true)
+            new("ours, RESP", "two copies, acknowledged on two disks", [Measure.Others], () =>
+                new Ours(speaksRedis: true)
             ),
         ];
 

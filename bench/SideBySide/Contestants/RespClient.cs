@@ -76,8 +76,8 @@ internal sealed class RespClient(int port, bool waits = false) : IClient
 
     internal static async Task<string> Answer(StreamReader answers, CancellationToken cancellation)
     {
-        var line =
-            await answers.ReadLineAsync(cancellation) ?? throw new IOException("the server closed the connection");
+        var line = await answers.ReadLineAsync(cancellation)
+            ?? throw new IOException("the server closed the connection");
         if (line[0] is '+' or ':')
             return line[1..];
         if (line[0] == '-' || !int.TryParse(line[1..], out var length) || length < 0)

@@ -20,55 +20,26 @@ internal sealed record Workload(string Name, Func<int, string[][]> Operation)
         new("GET, pipelines of 32", Get) { Writes = false, Depth = 32 },
         new("session: HSET + EXPIRE", Session),
         new("session, one shared connection", Session) { Connections = 1, Depth = 32 },
-        new(
-            "lock: SET NX + script",
-            n =>
-                [
-                    ["SET", $"l{n}", "me", "NX", "PX", "9000"],
-                    ["EVAL", Unlock, "1", $"l{n}", "me"],
-                ]
-        ),
-        new(
-            "limiter script, one key",
-            _ =>
-                [
-                    ["EVAL", Limiter, "1", "r"],
-                ]
-        )
-        {
-            Keys = 1,
-        },
-        new(
-            "MULTI INCR EXPIRE, one key",
-            _ =>
-                [
-                    ["MULTI"],
-                    ["INCR", "m"],
-                    ["EXPIRE", "m", "60"],
-                    ["EXEC"],
-                ]
-        )
-        {
-            Keys = 1,
-        },
-        new(
-            "queue: LPUSH + RPOP",
-            _ =>
-                [
-                    ["LPUSH", "q", Value],
-                    ["RPOP", "q"],
-                ]
-        )
-        {
-            Keys = 1,
-        },
-        new(
-            "HSET, a hash of 5,000 fields",
-            n =>
-                [
-                    ["HSET", "big", $"f{n % 5000}", $"{Value}{n}"],
-                ]
-        ),
+        new("lock: SET NX + script", n => [
+                ["SET", $"l{n}", "me", "NX", "PX", "9000"],
+                ["EVAL", Unlock, "1", $"l{n}", "me"],
+            ]),
+        new("limiter script, one key", _ => [
+                ["EVAL", Limiter, "1", "r"],
+            ]) { Keys = 1 },
+        new("MULTI INCR EXPIRE, one key", _ => [
+                ["MULTI"],
+                ["INCR", "m"],
+                ["EXPIRE", "m", "60"],
+                ["EXEC"],
+            ]) { Keys = 1 },
+        new("queue: LPUSH + RPOP", _ => [
+                ["LPUSH", "q", Value],
+                ["RPOP", "q"],
+            ]) { Keys = 1 },
+        new("HSET, a hash of 5,000 fields", n => [
+                ["HSET", "big", $"f{n % 5000}", $"{Value}{n}"],
+            ]),
         new("SET at a standby", Set) { IsAtStandby = true },
         new("GET at a standby", Get) { Writes = false, IsAtStandby = true },
     ];

@@ -116,8 +116,8 @@ internal sealed record MapLine(
         }
         catch (JsonException malformed)
         {
-            fault =
-                SyntaxFault(line) ?? (malformed.Path is ['$', '.', .. var field] ? Invalid(field) : NotAnObject(line));
+            fault = SyntaxFault(line)
+                ?? (malformed.Path is ['$', '.', .. var field] ? Invalid(field) : NotAnObject(line));
             return null;
         }
     }

@@ -47,8 +47,7 @@ internal static partial class UpdateFile
             if (file is not null && Export.Match(text) is { Success: true } export)
             {
                 key = export.Groups["key"].Value;
-                value =
-                    ShellValue(text[export.Length..])
+                value = ShellValue(text[export.Length..])
                     ?? throw Problem($"only a shell can evaluate the value of {key}; put it in single quotes");
             }
             else if (text.Split('=', 2) is [var name, var rest] && name.Trim().Length > 0)

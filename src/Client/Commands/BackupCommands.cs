@@ -47,9 +47,8 @@ internal static class BackupCommands
                         return;
                     }
 
-                    var count = await BackupFile.SaveAsync(
-                        Path.Combine(surroundings.WorkingDirectory, file),
-                        writer => MapExport.WriteAsync(api, node, writer, cancel)
+                    var count = await BackupFile.SaveAsync(Path.Combine(surroundings.WorkingDirectory, file), writer =>
+                        MapExport.WriteAsync(api, node, writer, cancel)
                     );
                     surroundings.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },

@@ -30,20 +30,11 @@ internal static class ClusterCommands
             "cluster",
             "Show or change cluster membership (pbm-compatible)",
             View("show", "List all members", Show),
-            View(
-                "status",
-                "Show the status of the responding member",
-                cluster => cluster.Nodes.Where(node => node.Node == cluster.Self).Select(Line)
+            View("status", "Show the status of the responding member", cluster =>
+                cluster.Nodes.Where(node => node.Node == cluster.Self).Select(Line)
             ),
-            View(
-                "leader",
-                "Show the cluster leader",
-                cluster =>
-                    [
-                        cluster.Leader
-                            ?? Leader(cluster)
-                            ?? throw new CommandException("the cluster currently has no leader"),
-                    ]
+            View("leader", "Show the cluster leader", cluster =>
+                [cluster.Leader ?? Leader(cluster) ?? throw new CommandException("the cluster currently has no leader")]
             ),
             remote.Command(
                 "tail",

@@ -14,13 +14,10 @@ internal static class LocalCommands
         return
         [
             UpCommand.Create(surroundings, remote),
-            Local(
-                "down",
-                "Stop a detached formation gracefully",
-                async (local, _, cancel) =>
-                    await local.EndAllAsync(cancel) is [_, ..] stopped
-                        ? $"stopped {string.Join(", ", stopped)}"
-                        : "nothing was running"
+            Local("down", "Stop a detached formation gracefully", async (local, _, cancel) =>
+                await local.EndAllAsync(cancel) is [_, ..] stopped
+                    ? $"stopped {string.Join(", ", stopped)}"
+                    : "nothing was running"
             ),
             Local("start", "Start a node that is not running", StartAsync, node),
             Local(

@@ -91,10 +91,8 @@ internal static class OperationCommands
         ];
 
         Command Plain(string name, string description) =>
-            remote.Command(
-                name,
-                description,
-                (api, _, cancel) => OperateAsync(api, HttpMethod.Post, $"/{name}", cancel)
+            remote.Command(name, description, (api, _, cancel) =>
+                OperateAsync(api, HttpMethod.Post, $"/{name}", cancel)
             );
 
         Command OnNode(string name, string description, HttpMethod method, string path) =>

@@ -21,11 +21,10 @@ internal static class RecoverCommand
             {
                 var local = remote.LocalIfAddressed(parsed);
                 var name = parsed.GetValue(survivor);
-                var endpoint =
-                    local
-                        ?.Read()
-                        .Running.FirstOrDefault(node => name is null ? !node.IsMonitor : node.Name == name)
-                        ?.Http
+                var endpoint = local
+                    ?.Read()
+                    .Running.FirstOrDefault(node => name is null ? !node.IsMonitor : node.Name == name)
+                    ?.Http
                     ?? (await any.GetAsync("/cluster", cancel)).Endpoint.ToString()[..^"/cluster".Length];
                 using var api = remote.Connect(parsed, [endpoint]);
                 var plan = FormationApi.Parse(

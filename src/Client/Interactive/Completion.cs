@@ -29,10 +29,8 @@ internal sealed class Completion(Surroundings surroundings) : PromptCallbacks
     /// <summary>Ctrl+D leaves, as in a shell.</summary>
     protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
         [
-            (
-                new(ConsoleModifiers.Control, ConsoleKey.D),
-                (text, _, _) =>
-                    Task.FromResult(text.Length == 0 ? new KeyPressCallbackResult("exit", output: null) : null)
+            (new(ConsoleModifiers.Control, ConsoleKey.D), (text, _, _) =>
+                Task.FromResult(text.Length == 0 ? new KeyPressCallbackResult("exit", output: null) : null)
             ),
         ];
 

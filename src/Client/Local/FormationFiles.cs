@@ -16,15 +16,11 @@ internal static partial class FormationFiles
         foreach (var data in nodes.Select(formation.DataOf).Where(HasBeenOpened))
             DeleteEntries(data, entry => NodeEntry().IsMatch(entry.Name));
         DeleteEntries(Path.Combine(formation.Directory, "logs"), entry => PipelineEntry().IsMatch(entry.Name));
-        DeleteEntries(
-            Path.Combine(formation.Directory, "garnet"),
-            entry =>
-                entry.Name == "handlers"
-                || nodes.Any(node => entry.Name == node.Name || entry.Name == $"{node.Name}.log")
+        DeleteEntries(Path.Combine(formation.Directory, "garnet"), entry =>
+            entry.Name == "handlers" || nodes.Any(node => entry.Name == node.Name || entry.Name == $"{node.Name}.log")
         );
-        DeleteEntries(
-            Path.Combine(formation.Directory, LocalFormation.Witness),
-            entry => entry.LinkTarget is not null && WitnessEntry().IsMatch(entry.Name)
+        DeleteEntries(Path.Combine(formation.Directory, LocalFormation.Witness), entry =>
+            entry.LinkTarget is not null && WitnessEntry().IsMatch(entry.Name)
         );
     }
 

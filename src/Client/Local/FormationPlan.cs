@@ -39,8 +39,7 @@ internal static class FormationPlan
             monitors == 0 ? 3 : 2
         );
         // The nodes apply --set last, and only when they bootstrap.
-        var partitions =
-            (former is null ? PartitionsIn(request.Settings) : null)
+        var partitions = (former is null ? PartitionsIn(request.Settings) : null)
             ?? Choose("--partitions", request.Partitions, former?.Partitions, 1);
         var sites = Choose("--sites", request.Sites, former?.Sites.Count(), 1);
         if (sites == 2 && request.Garnet is not null)

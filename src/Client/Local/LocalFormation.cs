@@ -124,13 +124,11 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
                 throw new CommandException("nodes cannot be added to a formation started with --garnet");
             var model = like is null ? null : Find(formation, like);
             // Of two sites, the name says which: a-app3.
-            var site =
-                model?.Site
+            var site = model?.Site
                 ?? formation
                     .Nodes.FirstOrDefault(each => name.StartsWith($"{each.Site}-", StringComparison.Ordinal))
                     ?.Site;
-            var member =
-                formation.Running.FirstOrDefault(each => each.Site == site)
+            var member = formation.Running.FirstOrDefault(each => each.Site == site)
                 ?? throw new CommandException(
                     formation.Nodes[0].Site is { } first && site is null
                         ? $"with two sites, the node name must start with the site name, as in {first}-{name}"
@@ -251,8 +249,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             progress.UnionWith(loading);
             if (_time.GetElapsedTime(start) > patience)
                 return told.FirstOrDefault(cluster =>
-                        cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
-                    )
+                    cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
+                )
                     ?? throw new CommandException(
                         $"not ready after {patience.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
@@ -325,9 +323,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     private string LastWordsOf(LocalNode node)
     {
         var lines = File.ReadAllLines(LogOf(node));
-        var start = Array.FindLastIndex(
-            lines,
-            line => line.StartsWith(NodeProcess.Beginning, StringComparison.Ordinal)
+        var start = Array.FindLastIndex(lines, line =>
+            line.StartsWith(NodeProcess.Beginning, StringComparison.Ordinal)
         );
         return $"last lines of {LogOf(node)}:\n{string.Join('\n', lines.Skip(start + 1).TakeLast(12))}";
     }

@@ -78,11 +78,9 @@ internal sealed class RedisSource : IAsyncDisposable
                 var keys in server.KeysAsync(database, pageSize: 1000).Chunk(KeysAtOnce).WithCancellation(cancel)
             )
             {
-                var readers = Array.ConvertAll(
-                    keys,
-                    key =>
-                        Lines(server, database, key, refuse, hasFieldTtls ? losesFieldTtls : null)
-                            .GetAsyncEnumerator(cancel)
+                var readers = Array.ConvertAll(keys, key =>
+                    Lines(server, database, key, refuse, hasFieldTtls ? losesFieldTtls : null)
+                        .GetAsyncEnumerator(cancel)
                 );
                 var started = await Task.WhenAll(readers.Select(reader => reader.MoveNextAsync().AsTask()));
                 foreach (var (reader, hasLine) in readers.Zip(started))
@@ -133,9 +131,8 @@ internal sealed class RedisSource : IAsyncDisposable
         }
 
         return masters.SelectMany(node => node.Slots).Sum(range => range.To - range.From + 1) == HashSlot.Count
-            ? Array.ConvertAll(
-                masters,
-                node => node.IsMyself || node.EndPoint is null ? first : _redis.GetServer(node.EndPoint)
+            ? Array.ConvertAll(masters, node =>
+                node.IsMyself || node.EndPoint is null ? first : _redis.GetServer(node.EndPoint)
             )
             : throw new CommandException("some slots of the cluster have no master, so nothing was imported");
     }

@@ -223,8 +223,8 @@ internal sealed class PrimaryState
         while (Requests.Uncommitted.TryPeek(out var reply) && (reply.Sequence <= _data.Commit || HasUnappliedBatch))
         {
             Requests.Uncommitted.Dequeue();
-            var outcome =
-                reply.Outcome ?? new RequestOutcome.Written(applied ?? CommandResult.None.Instance, _context.Epoch);
+            var outcome = reply.Outcome
+                ?? new RequestOutcome.Written(applied ?? CommandResult.None.Instance, _context.Epoch);
             if (_context.View.Follows || (HoldsLease && HasEnoughInSync))
                 _context.Answer(reply.Token, outcome);
             else

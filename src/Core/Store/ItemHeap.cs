@@ -122,8 +122,7 @@ internal sealed class ItemHeap
 
     public ItemAddress Add(in Item item)
     {
-        var large =
-            item.Value.Collection
+        var large = item.Value.Collection
             ?? (object?)(item.Value.Bytes.Length > MaxInlineBytes ? Whole(item.Value.Bytes) : null);
         var inline = large is null ? item.Value.Bytes.Span : [];
         var header = new Header(

@@ -13,9 +13,8 @@ internal static partial class JsonSurrogates
             : new Bytes(
                 Encoding.UTF8.GetBytes(
                     Escape()
-                        .Replace(
-                            Encoding.UTF8.GetString(json.Span),
-                            escape => escape.Groups[1].Success ? @"\uFFFD" : escape.Value
+                        .Replace(Encoding.UTF8.GetString(json.Span), escape =>
+                            escape.Groups[1].Success ? @"\uFFFD" : escape.Value
                         )
                 )
             );

@@ -358,10 +358,7 @@ public sealed class Acceptor(
     private void Recall(AcceptorState recalled, ICollection<AcceptorEffect> effects)
     {
         // What it promised in this life binds it, too.
-        State = recalled with
-        {
-            Promised = recalled.Promised > State.Promised ? recalled.Promised : State.Promised,
-        };
+        State = recalled with { Promised = recalled.Promised > State.Promised ? recalled.Promised : State.Promised };
         effects.Add(new AcceptorEffect.Persist(State));
     }
 }

@@ -116,10 +116,9 @@ internal sealed class Inbox(string directory, string node, long limit, long repl
     {
         var (number, offset) = Segment.Split(position);
         var waiting = Segment.From(partition, number);
-        var read =
-            waiting
-                .Select(each => each.CountAt(Math.Max(each.Number == number ? offset : 0, Segment.Beginning)))
-                .FirstOrDefault(count => count is not null)
+        var read = waiting
+            .Select(each => each.CountAt(Math.Max(each.Number == number ? offset : 0, Segment.Beginning)))
+            .FirstOrDefault(count => count is not null)
             ?? 0;
         // A write that failed is not counted, but may have been read.
         return new(Name(partition), read, Math.Max(0, (Segment.CountAfter(waiting) ?? 0) - read));

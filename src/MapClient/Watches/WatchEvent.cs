@@ -17,8 +17,8 @@ internal sealed record WatchEvent(
     /// <summary>Parses the data of a <c>key</c> event, or the response to a read.</summary>
     public static WatchEvent Parse(ReadOnlySpan<byte> json)
     {
-        var document =
-            JsonSerializer.Deserialize(json, AnswersContext.Default.KeyDocument) ?? throw new JsonException();
+        var document = JsonSerializer.Deserialize(json, AnswersContext.Default.KeyDocument)
+            ?? throw new JsonException();
         var kind =
             document.Version > 0 ? MapChangeKind.Written
             : document.Expired ? MapChangeKind.Expired

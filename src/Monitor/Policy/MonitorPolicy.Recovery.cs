@@ -21,10 +21,8 @@ public sealed partial class MonitorPolicy
     /// <summary>The in-sync replicas that may have acknowledged writes which the target lacks.</summary>
     private ImmutableArray<ReplicaId> MayHaveMore(PartitionId partition, View view, ReplicaId target) =>
         ReportOf(partition, target) is { IsUnconfirmed: true } report
-            ? RecoveryWait.MayHaveMore(
-                view,
-                Mutant.AnyLogWins ? new Position(view.Epoch.Next, 0) : report.Last,
-                node => _context.ReportOf(node)?.Of(partition)
+            ? RecoveryWait.MayHaveMore(view, Mutant.AnyLogWins ? new Position(view.Epoch.Next, 0) : report.Last, node =>
+                _context.ReportOf(node)?.Of(partition)
             )
             : [];
 

@@ -46,12 +46,16 @@ internal sealed partial class NodeService
                 ? new Epoch(own.Epoch)
                 : (Epoch?)null;
         var answer = await Submit(
-                new Submission(
-                    ErrandKind.Write,
+                new Submission(ErrandKind.Write, partition, timeout, e => new Request.Write(
+                    e.Id,
                     partition,
-                    timeout,
-                    e => new Request.Write(e.Id, partition, command, e.Stamp, term) { Deadline = e.AttemptDeadline }
+                    command,
+                    e.Stamp,
+                    term
                 )
+                {
+                    Deadline = e.AttemptDeadline,
+                })
                 {
                     Stamp = stamp,
                     Size = command.Size,
@@ -129,11 +133,8 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
-        var asked = new Submission(
-            ErrandKind.Read,
-            partition,
-            timeout,
-            e => node is null ? new Request.Read(e.Id, partition, key) : new Request.Peek(e.Id, partition, key)
+        var asked = new Submission(ErrandKind.Read, partition, timeout, e =>
+            node is null ? new Request.Read(e.Id, partition, key) : new Request.Peek(e.Id, partition, key)
         )
         {
             Node = node,

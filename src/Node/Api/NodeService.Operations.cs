@@ -85,12 +85,15 @@ internal sealed partial class NodeService
         if (to is { } target && !IsKnown(target))
             return new Refusal(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
         var answer = await Submit(
-                new Submission(
-                    ErrandKind.Switchover,
+                new Submission(ErrandKind.Switchover, partition, timeout, e => new Request.Switchover(
+                    e.Id,
                     partition,
-                    timeout,
-                    e => new Request.Switchover(e.Id, partition, e.Node, reason) { Evidence = Change.EvidenceOf(by) }
+                    e.Node,
+                    reason
                 )
+                {
+                    Evidence = Change.EvidenceOf(by),
+                })
                 {
                     Node = to ?? Choose(partition),
                 },
@@ -132,9 +135,8 @@ internal sealed partial class NodeService
     private PartitionId[] WaitingForRecovery() =>
         [
             .. from view in parts.Knowledge.State?.Views ?? ImmutableSortedDictionary<PartitionId, View>.Empty
-            let awaited = RecoveryWait.Awaited(
-                view.Value,
-                node => IsAlive(node) ? parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
+            let awaited = RecoveryWait.Awaited(view.Value, node =>
+                IsAlive(node) ? parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
             )
             where !awaited.IsEmpty
             select view.Key,

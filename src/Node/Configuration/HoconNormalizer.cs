@@ -157,9 +157,8 @@ internal sealed partial class HoconNormalizer
             "{" => $"{{\n{Fields(path, "}")}}}",
             "[" => List(path),
             ['$', '{', ..] and var substitution => substitution,
-            ['"', ..] and var quoted when !_files.IsEmpty => InQuotes.Replace(
-                quoted,
-                found => OwnVariable(found) is { } value ? Quote(value)[1..^1] : found.Value
+            ['"', ..] and var quoted when !_files.IsEmpty => InQuotes.Replace(quoted, found =>
+                OwnVariable(found) is { } value ? Quote(value)[1..^1] : found.Value
             ),
             var space when IsSpace(space) => string.Concat(space.Select(c => c == '\t' ? c : ' ')),
             var text when IsText(text) => text,

@@ -32,11 +32,8 @@ internal sealed partial class SettingsReader(Config config, string root)
         Bounded(key, $"{min}", $"{max}", (from, path) => from.GetDouble(path));
 
     public long Bytes(string key, string min, string max) =>
-        Bounded(
-            key,
-            min,
-            max,
-            (from, path) => from.GetByteSize(path, null) ?? throw new FormatException("not a valid size")
+        Bounded(key, min, max, (from, path) =>
+            from.GetByteSize(path, null) ?? throw new FormatException("not a valid size")
         );
 
     public TimeSpan Duration(string key, string min = "1 ms", string max = "1 h") =>

@@ -20,19 +20,15 @@ internal sealed class ActorSystemHost : IDisposable
             .AddSingleton(lifetime)
             .AddSingleton(loggers)
             .AddLogging()
-            .AddAkka(
-                ActorNames.System,
-                akka =>
-                    akka.AddHocon(settings.Config, HoconAddMode.Prepend)
-                        .AddHocon(ShutdownLimits.Hocon(settings), HoconAddMode.Prepend)
-                        // The directory joins the cluster, once it knows which seeds are of this formation.
-                        .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
-                        // Other nodes write to it before it has started here.
-                        .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
-                        .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
-                        // Actors inject from the application. AddSetup would ignore this one.
-                        .Setups.Add(DependencyResolverSetup.Create(application.Provider))
-            )
+            .AddAkka(ActorNames.System, akka => akka.AddHocon(settings.Config, HoconAddMode.Prepend)
+                    .AddHocon(ShutdownLimits.Hocon(settings), HoconAddMode.Prepend)
+                    // The directory joins the cluster, once it knows which seeds are of this formation.
+                    .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
+                    // Other nodes write to it before it has started here.
+                    .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
+                    .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
+                    // Actors inject from the application. AddSetup would ignore this one.
+                    .Setups.Add(DependencyResolverSetup.Create(application.Provider)))
             .BuildServiceProvider();
 
     /// <summary>The first access starts it.</summary>

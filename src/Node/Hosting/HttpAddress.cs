@@ -94,45 +94,33 @@ internal sealed class HttpAddress
         var earlier = ApplicationPorts.EndpointsOf(server).Count;
         // Any free port is as good as one of the program's own.
         if (http.Port > 0 || _listening is null)
-            server.Listen(
-                ListenHost.Resolve("http", http.Host),
-                http.Port,
-                listening =>
-                {
-                    _listening = _own.Options = listening;
-                    if (Certificate is not null)
-                        Secure(listening);
-                    listening.Use(_httpClients.Guard);
-                }
-            );
+            server.Listen(ListenHost.Resolve("http", http.Host), http.Port, listening =>
+            {
+                _listening = _own.Options = listening;
+                if (Certificate is not null)
+                    Secure(listening);
+                listening.Use(_httpClients.Guard);
+            });
         // `failover pbm HOST:PORT` connects here, and with node.conf the commands on the node's own machine.
         if (_settings.PbmPort > 0 && !(_settings.PbmPort == http.Port && IsSameHost(_settings.PbmHost, http.Host)))
-            server.Listen(
-                ListenHost.Resolve("pbm", _settings.PbmHost),
-                _settings.PbmPort,
-                listening =>
-                {
-                    if (Certificate is not null)
-                        Secure(listening);
-                    listening.Use(_httpClients.Guard);
-                }
-            );
+            server.Listen(ListenHost.Resolve("pbm", _settings.PbmHost), _settings.PbmPort, listening =>
+            {
+                if (Certificate is not null)
+                    Secure(listening);
+                listening.Use(_httpClients.Guard);
+            });
         if (redis.Port > 0)
-            server.Listen(
-                ListenHost.Resolve("redis", redis.Host),
-                redis.Port,
-                listening =>
-                {
-                    _listeningToRedis = listening;
-                    if (_isRedisSecure)
-                        listening.Use(SecureOnLoop);
-                    listening.Use(_redisClients.Guard);
-                    // Made with the first connection: the server itself is a part of what it needs.
-                    listening.Run(client =>
-                        server.ApplicationServices.GetRequiredService<RedisConnections>().Serve(client)
-                    );
-                }
-            );
+            server.Listen(ListenHost.Resolve("redis", redis.Host), redis.Port, listening =>
+            {
+                _listeningToRedis = listening;
+                if (_isRedisSecure)
+                    listening.Use(SecureOnLoop);
+                listening.Use(_redisClients.Guard);
+                // Made with the first connection: the server itself is a part of what it needs.
+                listening.Run(client =>
+                    server.ApplicationServices.GetRequiredService<RedisConnections>().Serve(client)
+                );
+            });
         _nodeEndpoints = [.. ApplicationPorts.EndpointsOf(server).Skip(earlier)];
     }
 
@@ -140,15 +128,11 @@ internal sealed class HttpAddress
     public void ListenWhileLoading(KestrelServerOptions server)
     {
         server.AddServerHeader = false;
-        server.Listen(
-            ListenHost.Resolve("http", _settings.Http.Host),
-            _settings.Http.Port,
-            listening =>
-            {
-                if (Certificate is not null)
-                    Secure(listening);
-            }
-        );
+        server.Listen(ListenHost.Resolve("http", _settings.Http.Host), _settings.Http.Port, listening =>
+        {
+            if (Certificate is not null)
+                Secure(listening);
+        });
     }
 
     /// <summary>Must run after all other configuration of the server, because the application's own endpoints take precedence.</summary>

@@ -40,9 +40,8 @@ internal static partial class HugePages
         {
             if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not [var range, "rw-p", _, _, "0"])
                 continue;
-            var bounds = Array.ConvertAll(
-                range.Split('-'),
-                hex => long.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
+            var bounds = Array.ConvertAll(range.Split('-'), hex =>
+                long.Parse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
             );
             for (var page = (bounds[0] + PageBytes - 1) & -PageBytes; page + PageBytes <= bounds[1]; page += PageBytes)
                 yield return page;

@@ -18,9 +18,8 @@ internal sealed partial class NodeActors
         var file = RecoveryFile;
         file.Format = FileFormat.Shared;
         file.Save(StateCodec.Encode(new AcceptorState(Ballot.None, Ballot.None, known)));
-        _system.Scheduler.Advanced.ScheduleOnce(
-            RestartAfter,
-            () => CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClusterDowningReason.Instance)
+        _system.Scheduler.Advanced.ScheduleOnce(RestartAfter, () =>
+            CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClusterDowningReason.Instance)
         );
     }
 

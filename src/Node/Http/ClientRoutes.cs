@@ -43,8 +43,7 @@ internal static class ClientRoutes
         // Its routes may be outdated. Clients ask the next node.
         if (node.IsIsolated)
             throw new ProblemException(Problem.Isolated(node.Self));
-        var topology =
-            node.Topology
+        var topology = node.Topology
             ?? throw new ProblemException(
                 Problem.Of(new Refusal(RefusalReason.NoPrimary, $"{node.Self} has not joined a formation yet"))
             );

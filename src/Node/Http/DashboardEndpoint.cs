@@ -13,12 +13,10 @@ internal static partial class DashboardEndpoint
 {
     private static readonly Lazy<string> Page = new(() =>
         Part()
-            .Replace(
-                Read("index.html"),
-                part =>
-                    part.Groups["script"] is { Success: true, Value: var script }
-                        ? $"<script>{Read(script)}</script>"
-                        : $"<style>{Read(part.Groups["style"].Value)}</style>"
+            .Replace(Read("index.html"), part =>
+                part.Groups["script"] is { Success: true, Value: var script }
+                    ? $"<script>{Read(script)}</script>"
+                    : $"<style>{Read(part.Groups["style"].Value)}</style>"
             )
     );
 

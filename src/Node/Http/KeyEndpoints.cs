@@ -112,10 +112,8 @@ internal static class KeyEndpoints
         var stamp = RequestHeaders.Stamp(request);
         var expected = RequestHeaders.ExpectedVersion(request);
         var timeout = RequestHeaders.PrimaryTimeout(request, settings, node);
-        var (value, ttl) = await RequestBody.Read(
-            request,
-            (key, http.ValueBytes),
-            static (json, s) => ParseValue(json, s.key, s.ValueBytes)
+        var (value, ttl) = await RequestBody.Read(request, (key, http.ValueBytes), static (json, s) =>
+            ParseValue(json, s.key, s.ValueBytes)
         );
 
         var command = new Command.Put(key, value, expected, ttl);
@@ -137,8 +135,7 @@ internal static class KeyEndpoints
         RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
-        var body =
-            await RequestBody.Read(context.Request, Documents.Default.NewAmount)
+        var body = await RequestBody.Read(context.Request, Documents.Default.NewAmount)
             ?? throw RequestBody.Invalid("the request body is missing: send {\"add\": 1}");
         var (result, epoch) = (
             await node.Write(new Command.Add(key, body.Add), stamp, timeout, context.RequestAborted)

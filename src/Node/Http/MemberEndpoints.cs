@@ -11,28 +11,21 @@ internal static class MemberEndpoints
     public static void MapMembers(this IEndpointRouteBuilder api)
     {
         var members = api.MapGroup("/members").AsCommands().ProducesProblem(404);
-        members.MapPost(
-            "/{node}/leave",
-            (string node, INodeService service, [FromServices] NodeSystem system) =>
-                TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Leave(a), "leaves the cluster")
+        members.MapPost("/{node}/leave", (string node, INodeService service, [FromServices] NodeSystem system) =>
+            TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Leave(a), "leaves the cluster")
         );
-        members.MapPost(
-            "/{node}/down",
-            (string node, INodeService service, [FromServices] NodeSystem system) =>
-                TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Down(a), "is declared down")
+        members.MapPost("/{node}/down", (string node, INodeService service, [FromServices] NodeSystem system) =>
+            TakeOut(node, service, Cluster.Get(system.Actors), (c, a) => c.Down(a), "is declared down")
         );
-        members.MapPost(
-            "/down-unreachable",
-            ([FromServices] NodeSystem system) =>
-            {
-                var cluster = Cluster.Get(system.Actors);
-                var addresses = cluster.State.Unreachable.Select(member => member.Address).Order().ToList();
-                addresses.ForEach(cluster.Down);
-                return new MessageDocument(
-                    addresses.Count == 0 ? "no member is unreachable" : $"declared down: {string.Join(", ", addresses)}"
-                );
-            }
-        );
+        members.MapPost("/down-unreachable", ([FromServices] NodeSystem system) =>
+        {
+            var cluster = Cluster.Get(system.Actors);
+            var addresses = cluster.State.Unreachable.Select(member => member.Address).Order().ToList();
+            addresses.ForEach(cluster.Down);
+            return new MessageDocument(
+                addresses.Count == 0 ? "no member is unreachable" : $"declared down: {string.Join(", ", addresses)}"
+            );
+        });
     }
 
     private static MessageDocument TakeOut(

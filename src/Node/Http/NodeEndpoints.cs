@@ -25,26 +25,17 @@ internal static class NodeEndpoints
             .ProducesProblem(409);
 
         var changes = api.MapGroup("").AsCommands().ProducesProblem(404).ProducesProblem(409);
-        changes.MapPut(
-            "/nodes/{node}",
-            (HttpRequest request, string node, string? replaces, bool? allowFewVoters) =>
-                request.Ask(
-                    new Operation.ChangeMembers(
-                        new(node),
-                        replaces is null ? null : new(replaces),
-                        allowFewVoters ?? false
-                    )
-                )
+        changes.MapPut("/nodes/{node}", (HttpRequest request, string node, string? replaces, bool? allowFewVoters) =>
+            request.Ask(
+                new Operation.ChangeMembers(new(node), replaces is null ? null : new(replaces), allowFewVoters ?? false)
+            )
         );
-        changes.MapDelete(
-            "/nodes/{node}",
-            (HttpRequest request, string node, bool? allowFewVoters) =>
-                request.Ask(new Operation.ChangeMembers(null, new(node), allowFewVoters ?? false))
+        changes.MapDelete("/nodes/{node}", (HttpRequest request, string node, bool? allowFewVoters) =>
+            request.Ask(new Operation.ChangeMembers(null, new(node), allowFewVoters ?? false))
         );
         // The name keeps a load balancer from choosing the survivor.
-        changes.MapPost(
-            "/recovery/{node}",
-            (HttpRequest request, string node) => request.Ask(new Operation.Recover(new(node)))
+        changes.MapPost("/recovery/{node}", (HttpRequest request, string node) =>
+            request.Ask(new Operation.Recover(new(node)))
         );
     }
 

@@ -10,29 +10,24 @@ internal static class OperationEndpoints
         operations.MapPost("/failover", ForceFailover).Accepts<FailoverRequest>("application/json");
         operations.MapPost("/rebalance", (HttpRequest request) => Ask(request, new Operation.Rebalance()));
         operations.MapPost("/upgrade", (HttpRequest request) => Ask(request, new Operation.Upgrade()));
-        operations.MapPost(
-            "/restore",
-            (HttpRequest request, long? highestVersion) => Ask(request, new Operation.Restore(highestVersion ?? 0))
+        operations.MapPost("/restore", (HttpRequest request, long? highestVersion) =>
+            Ask(request, new Operation.Restore(highestVersion ?? 0))
         );
         operations.MapPost("/pause", (HttpRequest request) => Ask(request, new Operation.SetPaused(true)));
         operations.MapPost("/resume", (HttpRequest request) => Ask(request, new Operation.SetPaused(false)));
         const string maintenance = "/maintenance/{node}";
-        operations.MapPost(
-            maintenance,
-            (HttpRequest request, string node) => Ask(request, new Operation.SetMaintenance(Node(node), true))
+        operations.MapPost(maintenance, (HttpRequest request, string node) =>
+            Ask(request, new Operation.SetMaintenance(Node(node), true))
         );
-        operations.MapDelete(
-            maintenance,
-            (HttpRequest request, string node) => Ask(request, new Operation.SetMaintenance(Node(node), false))
+        operations.MapDelete(maintenance, (HttpRequest request, string node) =>
+            Ask(request, new Operation.SetMaintenance(Node(node), false))
         );
         const string voter = "/voters/{node}";
-        operations.MapPut(
-            voter,
-            (HttpRequest request, string node) => Ask(request, new Operation.SetVoter(Node(node), true))
+        operations.MapPut(voter, (HttpRequest request, string node) =>
+            Ask(request, new Operation.SetVoter(Node(node), true))
         );
-        operations.MapDelete(
-            voter,
-            (HttpRequest request, string node) => Ask(request, new Operation.SetVoter(Node(node), false))
+        operations.MapDelete(voter, (HttpRequest request, string node) =>
+            Ask(request, new Operation.SetVoter(Node(node), false))
         );
     }
 

@@ -57,20 +57,15 @@ internal static class RequestBody
 
     /// <summary>One document, or null when there is no body.</summary>
     public static ValueTask<T?> Read<T>(HttpRequest request, JsonTypeInfo<T> type)
-        where T : class =>
-        Read(
-            request,
-            type,
-            static (json, type) =>
-            {
-                var reader = new Utf8JsonReader(json);
-                var document = json.IsEmpty ? null : JsonSerializer.Deserialize(ref reader, type);
-                // Throws at anything but whitespace behind the document.
-                if (document is not null)
-                    reader.Read();
-                return document;
-            }
-        );
+        where T : class => Read(request, type, static (json, type) =>
+        {
+            var reader = new Utf8JsonReader(json);
+            var document = json.IsEmpty ? null : JsonSerializer.Deserialize(ref reader, type);
+            // Throws at anything but whitespace behind the document.
+            if (document is not null)
+                reader.Read();
+            return document;
+        });
 
     /// <summary>
     /// The value that <paramref name="reader"/> stands on as compact JSON text: whitespace between tokens gone, every

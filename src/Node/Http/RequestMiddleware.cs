@@ -43,8 +43,8 @@ internal sealed partial class RequestMiddleware(
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
         headers["Failover-Node"] = _name;
-        headers[PositionHeader] =
-            ClientRoutes.ScopedPosition(context.Request, node, new PartitionId(0)) ?? node.Reached;
+        headers[PositionHeader] = ClientRoutes.ScopedPosition(context.Request, node, new PartitionId(0))
+            ?? node.Reached;
         // A TCP load balancer can choose another node only for a new connection.
         if (node.IsIsolated && HttpProtocol.IsHttp11(context.Request.Protocol))
             headers.Connection = "close";
@@ -109,8 +109,7 @@ internal sealed partial class RequestMiddleware(
             case ProblemException refused:
                 return refused.Problem;
             case BadHttpRequestException { StatusCode: 413 }:
-                var limit =
-                    context.GetEndpoint()?.Metadata.GetMetadata<NodeEndpoint>()?.MaxRequestBodySize
+                var limit = context.GetEndpoint()?.Metadata.GetMetadata<NodeEndpoint>()?.MaxRequestBodySize
                     ?? settings.Http.BodyBytes;
                 return Problem.TooLarge("body", limit, $"the body is larger than {limit} bytes");
             case BadHttpRequestException bad:

@@ -16,9 +16,8 @@ internal static class SiteEndpoints
     public static void MapSites(this IEndpointRouteBuilder api)
     {
         var site = api.MapGroup("/site").CountAs("site").ProducesProblem(404).ProducesProblem(409);
-        site.MapGet(
-                "",
-                (INodeService node) => TypedResults.Json(Sites(node).Describe(), SiteDocuments.Default.SiteDocument)
+        site.MapGet("", (INodeService node) =>
+                TypedResults.Json(Sites(node).Describe(), SiteDocuments.Default.SiteDocument)
             )
             .Produces<SiteDocument>();
         site.MapPost("/grant", Grant).Accepts<GrantRequest>("application/json").Produces<SiteDocument>();
@@ -35,8 +34,7 @@ internal static class SiteEndpoints
 
     private static async Task<IResult> Grant(HttpRequest request, INodeService node)
     {
-        var asked =
-            await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
+        var asked = await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
             ?? throw new ProblemException(Problem.BadRequest("invalid-json", "the request body is missing"));
         if (asked is { TakeoverAfter: <= 0 or > LongestSeconds } or { StopsWithin: < 0 or > LongestSeconds })
             throw new ProblemException(

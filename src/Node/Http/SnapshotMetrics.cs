@@ -53,10 +53,8 @@ internal sealed class SnapshotMetrics
             "Number of replicas that hold every acknowledged write of the partition, including the primary.",
             p => p.InSync.Length
         );
-        Add(
-            "failover_partition_serving",
-            "Whether the partition has a serving primary, as seen by this node.",
-            p => p.Answers ? 1 : 0
+        Add("failover_partition_serving", "Whether the partition has a serving primary, as seen by this node.", p =>
+            p.Answers ? 1 : 0
         );
         Gauge(
             "failover_outage_partitions",
@@ -72,15 +70,11 @@ internal sealed class SnapshotMetrics
         void Add(string name, string help, Func<ReplicaDocument, double?> figure) =>
             Gauge(name, help, _replicas, figure, ("partition", r => $"{r.Partition}"));
 
-        Add(
-            "leader_status",
-            "Whether this node is the partition's primary and serves (1) or not (0).",
-            r => RoleChecks.Of(_now, node.Self, new(r.Partition)).IsPrimary ? 1 : 0
+        Add("leader_status", "Whether this node is the partition's primary and serves (1) or not (0).", r =>
+            RoleChecks.Of(_now, node.Self, new(r.Partition)).IsPrimary ? 1 : 0
         );
-        Add(
-            "failover_replica_position",
-            "Sequence number of the last log entry in this node's replica.",
-            r => r.Position.Sequence
+        Add("failover_replica_position", "Sequence number of the last log entry in this node's replica.", r =>
+            r.Position.Sequence
         );
         Add(
             "failover_replica_commit_position",
@@ -116,20 +110,14 @@ internal sealed class SnapshotMetrics
             Gauge(name, help, _peers, figure, ("peer", n => n.Node.Value));
 
         Add("failover_suspicion_phi", "Phi-accrual suspicion level of a peer.", n => n.Phi);
-        Add(
-            "failover_peer_heartbeat_age_seconds",
-            "Age of a peer's last heartbeat.",
-            n => n.HeartbeatAge?.TotalSeconds
+        Add("failover_peer_heartbeat_age_seconds", "Age of a peer's last heartbeat.", n =>
+            n.HeartbeatAge?.TotalSeconds
         );
-        Add(
-            "failover_peer_round_trip_seconds",
-            "Median round-trip time of recent heartbeats to a reachable peer.",
-            n => n.RoundTrip?.TotalSeconds
+        Add("failover_peer_round_trip_seconds", "Median round-trip time of recent heartbeats to a reachable peer.", n =>
+            n.RoundTrip?.TotalSeconds
         );
-        Add(
-            "failover_peer_reachable",
-            "Whether a peer is reachable (1) or not (0).",
-            n => n.Reachability == "reachable" ? 1 : 0
+        Add("failover_peer_reachable", "Whether a peer is reachable (1) or not (0).", n =>
+            n.Reachability == "reachable" ? 1 : 0
         );
         Gauge(
             "failover_probe_state",

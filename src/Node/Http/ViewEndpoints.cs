@@ -10,24 +10,21 @@ internal static class ViewEndpoints
     {
         var instance = $"{Guid.NewGuid()}";
         var views = api.MapGroup("").CountAs("view");
-        views.MapGet(
-            "/cluster",
-            (HttpContext context, INodeService node, IServiceProvider program) =>
-            {
-                context.ReportAccessRole();
-                var cluster = Views.Cluster(node.Current, node.Self);
-                if (program.GetService<PrimaryServices>()?.Leases(node.Current.Partitions) is { Count: > 0 } leases)
-                    cluster = cluster with { Leases = leases };
-                return node.Sites is { } sites
-                    ? cluster with
-                    {
-                        Site = sites.Describe(),
-                        Alarms = [.. cluster.Alarms, .. sites.Alarms],
-                        Notices = Views.NullIfEmpty(sites.Notices.Concat(cluster.Notices ?? [])),
-                    }
-                    : cluster;
-            }
-        );
+        views.MapGet("/cluster", (HttpContext context, INodeService node, IServiceProvider program) =>
+        {
+            context.ReportAccessRole();
+            var cluster = Views.Cluster(node.Current, node.Self);
+            if (program.GetService<PrimaryServices>()?.Leases(node.Current.Partitions) is { Count: > 0 } leases)
+                cluster = cluster with { Leases = leases };
+            return node.Sites is { } sites
+                ? cluster with
+                {
+                    Site = sites.Describe(),
+                    Alarms = [.. cluster.Alarms, .. sites.Alarms],
+                    Notices = Views.NullIfEmpty(sites.Notices.Concat(cluster.Notices ?? [])),
+                }
+                : cluster;
+        });
         views.MapGet("/history", (INodeService node) => Views.History(node.Current));
         views.MapGet("/samples", (LastHour hour) => Views.Samples(hour));
         views.MapGet("/voters", (INodeService node) => Views.Voters(node.Current));
@@ -35,10 +32,8 @@ internal static class ViewEndpoints
             .MapGet("/config", (NodeSettings settings) => EffectiveConfiguration.Show(settings.Config))
             .WithMetadata(RequiredRole.Admin);
         views.MapGet("/api/system/status", (INodeService node) => Views.System(node.Current));
-        views.MapGet(
-            "/api/failover/status",
-            (INodeService node, uint? partition) =>
-                Views.Failover(node.Current, node.Self, new PartitionId((int)(partition ?? 0)), instance)
+        views.MapGet("/api/failover/status", (INodeService node, uint? partition) =>
+            Views.Failover(node.Current, node.Self, new PartitionId((int)(partition ?? 0)), instance)
         );
         api.MapGet("/metrics", Metrics).CountAs("metrics").Produces<string>(200, "text/plain");
     }

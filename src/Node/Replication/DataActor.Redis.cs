@@ -60,9 +60,8 @@ internal sealed partial class DataActor : IChangeSink
     /// <summary>A poll only says when to try again, so it needs neither the primary's role nor its lease.</summary>
     private void OnPoll(Request.Write poll, IActorRef? sender)
     {
-        _waiting.Handle(
-            (Command.Execute)poll.Command,
-            reply => Reply(sender, poll.Id, new RequestOutcome.Written(new CommandResult.Reply(reply), _replica.Epoch))
+        _waiting.Handle((Command.Execute)poll.Command, reply =>
+            Reply(sender, poll.Id, new RequestOutcome.Written(new CommandResult.Reply(reply), _replica.Epoch))
         );
         ServeWaiting();
     }

@@ -54,10 +54,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
         _waiting = new WaitQueues(() => Now);
         _sweep = new WakeUp(Context.System.Scheduler, setup.Clock, _self, new Sweep());
-        _feed = setup.Feed.History.Attach(
-            setup.Options.Partition,
-            _replica.LastApplied,
-            key => _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
+        _feed = setup.Feed.History.Attach(setup.Options.Partition, _replica.LastApplied, key =>
+            _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
         );
         _replica.Executor = _executor = NewExecutor(isDetached: false);
         _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
@@ -259,11 +257,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             case ReplicaEffect.Noted noted:
                 PartitionLog
                     .Of(_context.System)
-                    .Write(
-                        _setup.Options.Partition,
-                        $"{noted.Message}, in",
-                        noted.Message,
-                        line => _log.Warning("{0}", line)
+                    .Write(_setup.Options.Partition, $"{noted.Message}, in", noted.Message, line =>
+                        _log.Warning("{0}", line)
                     );
                 break;
             default:

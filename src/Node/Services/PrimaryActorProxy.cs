@@ -212,19 +212,16 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     {
         try
         {
-            return Serialization.WithTransport(
-                _system,
-                () =>
-                {
-                    var serializer = _system.Serialization.FindSerializerFor(message);
-                    return new ActorMessage(
-                        epoch,
-                        serializer.Identifier,
-                        Serialization.ManifestFor(serializer, message),
-                        new Bytes(serializer.ToBinary(message))
-                    );
-                }
-            );
+            return Serialization.WithTransport(_system, () =>
+            {
+                var serializer = _system.Serialization.FindSerializerFor(message);
+                return new ActorMessage(
+                    epoch,
+                    serializer.Identifier,
+                    Serialization.ManifestFor(serializer, message),
+                    new Bytes(serializer.ToBinary(message))
+                );
+            });
         }
         catch (Exception failed)
         {

@@ -120,18 +120,11 @@ internal sealed class SiteService(
 
     /// <returns>How this site stands; null while its formation is not known.</returns>
     public static SiteReport? Report(string name, NodeParts parts) =>
-        parts.Knowledge.State is { } state
-            ? SiteReport.Of(
-                name,
-                state,
-                (node, partition) =>
-                    node == parts.Self
-                        ? parts.Board.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
-                    : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
-                        ? sight.Report?.Of(partition)
-                    : null
-            )
-            : null;
+        parts.Knowledge.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
+                    ? parts.Board.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
+                : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
+                    ? sight.Report?.Of(partition)
+                : null) : null;
 
     /// <summary>The other site is active, or wants to know whether it still is.</summary>
     public async Task<SiteDocument> Grant(GrantRequest request)

@@ -169,11 +169,9 @@ internal sealed record Evidence(
             );
         }
 
-        var fit = Array.FindAll(
-            holders,
-            node =>
-                ReportOf(node, partition) is { Trouble: null } report
-                && (node != view.Primary.Node || report.Role is ReplicaRole.Candidate or ReplicaRole.Starting)
+        var fit = Array.FindAll(holders, node =>
+            ReportOf(node, partition) is { Trouble: null } report
+            && (node != view.Primary.Node || report.Role is ReplicaRole.Candidate or ReplicaRole.Starting)
         );
         NodeId[] eligible = [.. fit.Except(State!.Maintenance)];
         var advice =

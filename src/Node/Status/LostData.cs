@@ -41,14 +41,9 @@ internal static class LostData
         if (parts.Knowledge.State?.ViewOf(partition) is not { } view)
             return null;
         var own = parts.Board.Report(parts.Clock.Now);
-        return Describe(
-            partition,
-            view,
-            node =>
-                node == parts.Self ? own.FirstOrDefault(r => r.Partition == partition)
-                : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
-                    ? sight.Report?.Of(partition)
-                : null
-        );
+        return Describe(partition, view, node => node == parts.Self ? own.FirstOrDefault(r => r.Partition == partition)
+            : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
+                ? sight.Report?.Of(partition)
+            : null);
     }
 }

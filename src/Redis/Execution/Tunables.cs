@@ -44,12 +44,10 @@ internal static class Tunables
     private static KeyEvents ParseEvents(string letters) =>
         letters
             .Replace("A", AllClasses, StringComparison.Ordinal)
-            .Aggregate(
-                KeyEvents.None,
-                (events, letter) =>
-                    Letters.IndexOf(letter, StringComparison.Ordinal) is >= 0 and var bit
-                        ? events | (KeyEvents)(1 << bit)
-                        : throw Invalid(Events, "Invalid event class character. Use 'Ag$lshzxeKEtdn'.")
+            .Aggregate(KeyEvents.None, (events, letter) =>
+                Letters.IndexOf(letter, StringComparison.Ordinal) is >= 0 and var bit
+                    ? events | (KeyEvents)(1 << bit)
+                    : throw Invalid(Events, "Invalid event class character. Use 'Ag$lshzxeKEtdn'.")
             );
 
     private static long ParseNumber(string name, Bytes text, long min, long max) =>

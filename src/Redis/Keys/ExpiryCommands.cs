@@ -14,11 +14,8 @@ internal static class ExpiryCommands
         new("TTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerSecond)),
         new("PTTL", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), -c.Keys.Now, TimeSpan.TicksPerMillisecond)),
         new("EXPIRETIME", 2, Traits.Key, (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerSecond)),
-        new(
-            "PEXPIRETIME",
-            2,
-            Traits.Key,
-            (c, a) => Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerMillisecond)
+        new("PEXPIRETIME", 2, Traits.Key, (c, a) =>
+            Report(c.Find(a[0]), c.Keys.UnixOffset, TimeSpan.TicksPerMillisecond)
         ),
     ];
 

@@ -22,11 +22,8 @@ internal static class ListCommands
         new("RPOPLPUSH", 3, Moves, (c, a) => Move(c, a[0], a[1], false, true, null)),
         new("BRPOPLPUSH", 4, Moves | Traits.Blocks, (c, a) => Move(c, a[0], a[1], false, true, a[2].ToTimeout())),
         new("LMOVE", 5, Moves, (c, a) => Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), null)),
-        new(
-            "BLMOVE",
-            6,
-            Moves | Traits.Blocks,
-            (c, a) => Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), a[4].ToTimeout())
+        new("BLMOVE", 6, Moves | Traits.Blocks, (c, a) =>
+            Move(c, a[0], a[1], IsLeft(a[2]), IsLeft(a[3]), a[4].ToTimeout())
         ),
         new("LLEN", 2, Traits.Key, (c, a) => Reply.Integer(List(c, a[0]).Count)),
         new("LINDEX", 3, Traits.Key, Index),
@@ -94,24 +91,16 @@ internal static class ListCommands
     }
 
     private static Reply PopOrBlock(Context context, ReadOnlySpan<Bytes> args, bool isLeft) =>
-        context.PopAny(
-            args[..^1],
-            DataType.List,
-            args[^1].ToTimeout(),
-            1,
-            (key, list) => Reply.Array(Reply.Bulk(key), Take(list, isLeft))
+        context.PopAny(args[..^1], DataType.List, args[^1].ToTimeout(), 1, (key, list) =>
+            Reply.Array(Reply.Bulk(key), Take(list, isLeft))
         ) ?? Reply.NullArray;
 
     private static Reply PopMany(Context context, ReadOnlySpan<Bytes> args, Bytes? timeout)
     {
         var (keys, isLeft, count) = Collections.ParseMultiPop(args, "LEFT"u8, "RIGHT"u8);
-        return context.PopAny(
-                keys,
-                DataType.List,
-                timeout?.ToTimeout(),
-                count,
-                (key, list) => Reply.Array(Reply.Bulk(key), Take(context, list, isLeft, count))
-            ) ?? Reply.NullArray;
+        return context.PopAny(keys, DataType.List, timeout?.ToTimeout(), count, (key, list) =>
+            Reply.Array(Reply.Bulk(key), Take(context, list, isLeft, count))
+        ) ?? Reply.NullArray;
     }
 
     private static Reply Move(Context context, Bytes from, Bytes to, bool fromLeft, bool toLeft, long? timeout)

@@ -67,8 +67,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
     {
         var version = client.SpeaksResp3 ? 3L : 2;
         if (args is [var wanted, ..])
-            version =
-                Words.TryNumber(wanted)
+            version = Words.TryNumber(wanted)
                 ?? throw new ErrorReplyException("ERR Protocol version is not an integer or out of range");
         if (version is not (2 or 3))
             return Reply.Error("NOPROTO unsupported protocol version");

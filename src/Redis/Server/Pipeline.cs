@@ -205,15 +205,12 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
     {
         var slot = Slots[index];
         var unit = new Bytes(Units.Written[slot.Start..slot.End].ToArray());
-        RunTask(
-            index,
-            async () =>
-            {
-                var reply = await server.Router.Run(unit, partition, slot.Access != Access.Read, client.OfPipeline);
-                server.PubSub.Publish(reply.Published);
-                return Reply.Encoded(reply.Body);
-            }
-        );
+        RunTask(index, async () =>
+        {
+            var reply = await server.Router.Run(unit, partition, slot.Access != Access.Read, client.OfPipeline);
+            server.PubSub.Publish(reply.Published);
+            return Reply.Encoded(reply.Body);
+        });
     }
 
     private void RunTask(int index, Func<Task<Reply>> task)

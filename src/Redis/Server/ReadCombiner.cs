@@ -57,10 +57,8 @@ internal sealed class ReadCombiner(
             return;
         foreach (var read in reads)
             _payload.Add(read.Request.Payload.Span);
-        submit(
-            partition,
-            new Command.Execute(_payload.Take(), IsReadOnly: true),
-            (replies, failure) => Distribute(partition, reads, replies.Memory, failure)
+        submit(partition, new Command.Execute(_payload.Take(), IsReadOnly: true), (replies, failure) =>
+            Distribute(partition, reads, replies.Memory, failure)
         );
     }
 

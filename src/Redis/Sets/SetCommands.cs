@@ -22,11 +22,8 @@ internal static class SetCommands
         new("SINTER", -2, Traits.Key, (c, a) => ToReply(Intersection(c, Sets(c, a)))),
         new("SDIFF", -2, Traits.Key, (c, a) => ToReply(Difference(c, Sets(c, a)))),
         new("SUNIONSTORE", -3, Traits.WritesKey, (c, a) => Store(c, a[0], Union(c, Sets(c, a[1..])), "sunionstore")),
-        new(
-            "SINTERSTORE",
-            -3,
-            Traits.WritesKey,
-            (c, a) => Store(c, a[0], Intersection(c, Sets(c, a[1..])), "sinterstore")
+        new("SINTERSTORE", -3, Traits.WritesKey, (c, a) =>
+            Store(c, a[0], Intersection(c, Sets(c, a[1..])), "sinterstore")
         ),
         new("SDIFFSTORE", -3, Traits.WritesKey, (c, a) => Store(c, a[0], Difference(c, Sets(c, a[1..])), "sdiffstore")),
         new("SINTERCARD", -3, Traits.Key, CountIntersection) { KeyAt = 2 },

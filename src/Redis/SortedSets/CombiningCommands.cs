@@ -64,9 +64,8 @@ internal static class CombiningCommands
         var sources = args[0].ToNumber() switch
         {
             < 1 => throw new ErrorReplyException($"ERR at least 1 input key is needed for '{name}' command"),
-            var keys when keys < args.Length => Array.ConvertAll(
-                args.Slice(1, (int)keys).ToArray(),
-                key => Open(context, key)
+            var keys when keys < args.Length => Array.ConvertAll(args.Slice(1, (int)keys).ToArray(), key =>
+                Open(context, key)
             ),
             _ => throw Errors.Syntax,
         };

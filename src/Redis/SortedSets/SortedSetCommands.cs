@@ -198,12 +198,8 @@ internal static class SortedSetCommands
     }
 
     private static Reply PopOrBlock(Context context, ReadOnlySpan<Bytes> args, bool isLowest) =>
-        context.PopAny(
-            args[..^1],
-            DataType.SortedSet,
-            args[^1].ToTimeout(),
-            1,
-            (key, stored) => Reply.Array([Reply.Bulk(key), .. Pair(Take(context, stored, isLowest, 1)[0])])
+        context.PopAny(args[..^1], DataType.SortedSet, args[^1].ToTimeout(), 1, (key, stored) =>
+            Reply.Array([Reply.Bulk(key), .. Pair(Take(context, stored, isLowest, 1)[0])])
         ) ?? Reply.NullArray;
 
     private static Reply PopMany(Context context, ReadOnlySpan<Bytes> args, Bytes? timeout)

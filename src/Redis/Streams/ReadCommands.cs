@@ -14,11 +14,8 @@ internal static class ReadCommands
         {
             KeyAt = CommandSpec.AfterStreams,
         },
-        new(
-            "XREADGROUP",
-            -7,
-            Traits.WritesKey | Traits.Consumes | Traits.Blocks | Traits.Drains,
-            (c, a) => Read(c, a, inGroup: true)
+        new("XREADGROUP", -7, Traits.WritesKey | Traits.Consumes | Traits.Blocks | Traits.Drains, (c, a) =>
+            Read(c, a, inGroup: true)
         )
         {
             KeyAt = CommandSpec.AfterStreams,

@@ -129,9 +129,8 @@ internal static class BitCommands
         if (isNot && args.Length != 3)
             throw new ErrorReplyException("ERR BITOP NOT must be called with a single source key.");
 
-        var sources = Array.ConvertAll(
-            args[2..].ToArray(),
-            key => StringCommands.Get(context, key).GetValueOrDefault()
+        var sources = Array.ConvertAll(args[2..].ToArray(), key =>
+            StringCommands.Get(context, key).GetValueOrDefault()
         );
         var result = new byte[sources.Max(source => source.Length)];
         context.Spend((long)result.Length * sources.Length >> 7);

@@ -93,23 +93,18 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
     private async Task Accept(Task<IAssociationEventListener> ready)
     {
         var listener = await ready;
-        _loop.Post(() =>
-            _loop.Watch(
-                _listener!,
-                () =>
+        _loop.Post(() => _loop.Watch(_listener!, () =>
+            {
+                try
                 {
-                    try
-                    {
-                        var socket = _listener!.Accept();
-                        _ = Admit(socket, (IPEndPoint)socket.RemoteEndPoint!, listener);
-                    }
-                    catch (SocketException)
-                    {
-                        // Out of file descriptors, or the peer has disconnected.
-                    }
+                    var socket = _listener!.Accept();
+                    _ = Admit(socket, (IPEndPoint)socket.RemoteEndPoint!, listener);
                 }
-            )
-        );
+                catch (SocketException)
+                {
+                    // Out of file descriptors, or the peer has disconnected.
+                }
+            }));
     }
 
     private async Task Admit(Socket socket, IPEndPoint from, IAssociationEventListener listener)

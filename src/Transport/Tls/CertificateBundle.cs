@@ -29,8 +29,7 @@ internal sealed record CertificateBundle(
     /// <exception cref="CryptographicException">A file is malformed, or the certificate lacks a required usage.</exception>
     public static CertificateBundle Load(CertificateSettings settings)
     {
-        var bundle =
-            Candidates(settings).Select(Named).MaxBy(each => each.Shown.TargetCertificate.NotBefore)
+        var bundle = Candidates(settings).Select(Named).MaxBy(each => each.Shown.TargetCertificate.NotBefore)
             ?? throw new CryptographicException("the folder is empty");
         return settings.Usages.FirstOrDefault(usage => !bundle.Allows(usage)) is { } missing
             ? throw new CryptographicException(
@@ -83,8 +82,8 @@ internal sealed record CertificateBundle(
         else
         {
             chain = X509CertificateLoader.LoadPkcs12CollectionFromFile(files.Certificate, password);
-            own =
-                chain.FirstOrDefault(c => c.HasPrivateKey) ?? throw new CryptographicException("it has no private key");
+            own = chain.FirstOrDefault(c => c.HasPrivateKey)
+                ?? throw new CryptographicException("it has no private key");
         }
 
         // Some issuers leave ca.crt empty.

@@ -46,41 +46,31 @@ internal sealed class PeerTls
 
     /// <summary>Performs the client handshake.</summary>
     public Task Dial(LoopSocket socket, string host, CancellationToken timeout) =>
-        Secure(
-            socket,
-            _checksHost ? host : null,
-            (stream, check) =>
-                stream.AuthenticateAsClientAsync(
-                    new SslClientAuthenticationOptions
-                    {
-                        TargetHost = host,
-                        ClientCertificateContext = _certificate.Shown,
-                        AllowTlsResume = false,
-                        CertificateChainPolicy = CertificateCheck.Policy(),
-                        RemoteCertificateValidationCallback = check,
-                    },
-                    timeout
-                )
-        );
+        Secure(socket, _checksHost ? host : null, (stream, check) => stream.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = host,
+                    ClientCertificateContext = _certificate.Shown,
+                    AllowTlsResume = false,
+                    CertificateChainPolicy = CertificateCheck.Policy(),
+                    RemoteCertificateValidationCallback = check,
+                },
+                timeout
+            ));
 
     /// <summary>Performs the server handshake.</summary>
     public Task Admit(LoopSocket socket, CancellationToken timeout) =>
-        Secure(
-            socket,
-            host: null,
-            (stream, check) =>
-                stream.AuthenticateAsServerAsync(
-                    new SslServerAuthenticationOptions
-                    {
-                        ServerCertificateContext = _certificate.Shown,
-                        ClientCertificateRequired = _isMutual,
-                        AllowTlsResume = false,
-                        CertificateChainPolicy = CertificateCheck.Policy(),
-                        RemoteCertificateValidationCallback = _isMutual ? check : null,
-                    },
-                    timeout
-                )
-        );
+        Secure(socket, host: null, (stream, check) => stream.AuthenticateAsServerAsync(
+                new SslServerAuthenticationOptions
+                {
+                    ServerCertificateContext = _certificate.Shown,
+                    ClientCertificateRequired = _isMutual,
+                    AllowTlsResume = false,
+                    CertificateChainPolicy = CertificateCheck.Policy(),
+                    RemoteCertificateValidationCallback = _isMutual ? check : null,
+                },
+                timeout
+            ));
 
     private async Task Secure(
         LoopSocket socket,

@@ -20,14 +20,11 @@ public sealed class BackupFileTests : IDisposable
         var file = _directory.Write("map", "old");
         await Run("chmod", mode, file);
 
-        await BackupFile.SaveAsync(
-            file,
-            async writer =>
-            {
-                Assert.Equal("600", await Run("stat", "-c", "%a", _directory[Assert.Single(Names(), n => n != "map")]));
-                return await Write(writer, "new");
-            }
-        );
+        await BackupFile.SaveAsync(file, async writer =>
+        {
+            Assert.Equal("600", await Run("stat", "-c", "%a", _directory[Assert.Single(Names(), n => n != "map")]));
+            return await Write(writer, "new");
+        });
 
         Assert.Equal(("new", mode), (await File.ReadAllTextAsync(file), await Run("stat", "-c", "%a", file)));
     }
@@ -134,15 +131,12 @@ public sealed class BackupFileTests : IDisposable
     {
         var (file, neighbor) = (_directory["map"], _directory.Write("map.tmp", "mine"));
 
-        await BackupFile.SaveAsync(
-            file,
-            async writer =>
-            {
-                await Save("map", "second");
-                Assert.Equal("second", await File.ReadAllTextAsync(file));
-                return await Write(writer, "first");
-            }
-        );
+        await BackupFile.SaveAsync(file, async writer =>
+        {
+            await Save("map", "second");
+            Assert.Equal("second", await File.ReadAllTextAsync(file));
+            return await Write(writer, "first");
+        });
 
         Assert.Equal(("first", "mine"), (await File.ReadAllTextAsync(file), await File.ReadAllTextAsync(neighbor)));
         Assert.Equal(["map", "map.tmp"], Names());

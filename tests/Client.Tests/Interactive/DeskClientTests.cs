@@ -138,9 +138,8 @@ public sealed class DeskClientTests : IAsyncLifetime
     {
         var desk = _cluster.ActorOf(Props.Create(() => new FakeDesk(_asked, answer, stateRefusal)), ActorNames.Desk);
         ClusterClientReceptionist.Get(_cluster).RegisterService(desk);
-        return new DeskClient(
-            [$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"],
-            state => _states.Writer.TryWrite(state)
+        return new DeskClient([$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"], state =>
+            _states.Writer.TryWrite(state)
         );
     }
 

@@ -12,13 +12,11 @@ public sealed class LoadGeneratorTests
 
         var sessions = requests.GroupBy(request => request["Failover-Client"]).ToArray();
         Assert.Equal(3, sessions.Length);
-        Assert.All(
-            sessions,
-            session =>
-                Assert.Equal(
-                    Enumerable.Range(1, session.Count()).Select(number => $"{number}"),
-                    session.Select(request => request["Failover-Request"])
-                )
+        Assert.All(sessions, session =>
+            Assert.Equal(
+                Enumerable.Range(1, session.Count()).Select(number => $"{number}"),
+                session.Select(request => request["Failover-Request"])
+            )
         );
         Assert.Equal("""{"value":"xxxxxxxxxx"}""", requests[0].Body);
         Assert.InRange(load.Writes, 297, requests.Count);

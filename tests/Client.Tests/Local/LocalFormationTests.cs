@@ -114,9 +114,8 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
 
         (await CommandRun.OfAsync(["down"], _directory.Path)).Succeeds($"stopped {string.Join(", ", formation.Nodes)}");
 
-        Assert.All(
-            formation.Nodes,
-            node => Assert.EndsWith("left in order\n", File.ReadAllText(_local.LogOf(node)), StringComparison.Ordinal)
+        Assert.All(formation.Nodes, node =>
+            Assert.EndsWith("left in order\n", File.ReadAllText(_local.LogOf(node)), StringComparison.Ordinal)
         );
         (await CommandRun.OfAsync(["down"], _directory.Path)).Succeeds("nothing was running");
         (await CommandRun.OfAsync(["status"], _directory.Path)).Fails(
@@ -277,9 +276,8 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
         if (http is null)
             return formation;
         var file = Path.Combine(_local.Directory, "formation.json");
-        var written = formation.Nodes.Aggregate(
-            await File.ReadAllTextAsync(file),
-            (text, node) => text.Replace(node.Http, http.Endpoint.ToString(), StringComparison.Ordinal)
+        var written = formation.Nodes.Aggregate(await File.ReadAllTextAsync(file), (text, node) =>
+            text.Replace(node.Http, http.Endpoint.ToString(), StringComparison.Ordinal)
         );
         await File.WriteAllTextAsync(file, written);
         return formation;

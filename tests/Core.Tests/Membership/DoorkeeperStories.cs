@@ -23,9 +23,8 @@ public abstract class DoorkeeperStories
     )
     {
         var self = Process(A) with { Formation = formation, TakesPart = false };
-        _door = new Doorkeeper(
-            new DoorOptions(self, ["at-a", "at-b", "at-c"]) { Remembered = remembered },
-            node => _sights.GetValueOrDefault(node)
+        _door = new Doorkeeper(new DoorOptions(self, ["at-a", "at-b", "at-c"]) { Remembered = remembered }, node =>
+            _sights.GetValueOrDefault(node)
         );
         return Step(DoorInput.DeadlineReached.Instance);
     }

@@ -161,9 +161,8 @@ public sealed class ReplicatedLogTests
         var kept = log.Slice(log.Start.Sequence + 1, int.MaxValue, int.MaxValue);
         Assert.InRange(kept.Length, 2, 30);
         Assert.Equal(entries.TakeLast(kept.Length), kept);
-        Assert.All(
-            kept,
-            entry => Assert.True(MemoryMarshal.TryGetArray(entry.Record, out var slice) && slice.Array!.Length <= 1000)
+        Assert.All(kept, entry =>
+            Assert.True(MemoryMarshal.TryGetArray(entry.Record, out var slice) && slice.Array!.Length <= 1000)
         );
     }
 

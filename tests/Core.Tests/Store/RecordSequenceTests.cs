@@ -61,9 +61,8 @@ public sealed class RecordSequenceTests
             value = Reloaded(value);
         }
 
-        Assert.All(
-            versions,
-            version => Assert.True(version.Records.SequenceEqual(new RecordSequence(version.Value).All))
+        Assert.All(versions, version =>
+            Assert.True(version.Records.SequenceEqual(new RecordSequence(version.Value).All))
         );
     }
 

@@ -196,10 +196,7 @@ public sealed class ForgetfulAcceptorTests : AcceptorStories
         Tells(B, Round(7), Older);
 
         // Three of a, b, c, d, e are a majority: two others can be one with a, so three must have told.
-        var later = Newer with
-        {
-            Voters = [A, B, C, d, e],
-        };
+        var later = Newer with { Voters = [A, B, C, d, e] };
         Spelled.Equal([Asks(d, _asked), Asks(e, _asked)], Tells(C, Round(9), later));
         Spelled.Equal([Persist(_asked, Round(9), later)], Tells(d, Round(7), Older));
     }

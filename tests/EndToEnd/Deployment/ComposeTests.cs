@@ -19,9 +19,8 @@ public sealed class ComposeTests
         Assert.Equal(["unless-stopped", "unless-stopped", "unless-stopped"], nodes.Select(n => (string?)n["restart"]));
         Assert.Single(nodes.DistinctBy(node => (string?)node["image"]));
         Assert.Single(nodes, node => node["build"] is not null);
-        Assert.All(
-            nodes.Where(node => node["build"] is null),
-            node => Assert.Equal("never", (string?)node["pull_policy"])
+        Assert.All(nodes.Where(node => node["build"] is null), node =>
+            Assert.Equal("never", (string?)node["pull_policy"])
         );
     }
 }

@@ -56,9 +56,8 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
         await server.Run("kubectl -n all get service node-4");
         var arguments = (await Container("all"))["args"]!.AsArray().GetValues<string>().ToList();
         Assert.Contains("""failover.voters=["node-0","node-1","node-2","node-3","node-4"]""", arguments);
-        Assert.Contains(
-            arguments,
-            a => a.EndsWith("\"akka.ssl.tcp://failover@node-4:4053\"]", StringComparison.Ordinal)
+        Assert.Contains(arguments, a =>
+            a.EndsWith("\"akka.ssl.tcp://failover@node-4:4053\"]", StringComparison.Ordinal)
         );
         Assert.Equal("failover.heartbeat.lease=1s", arguments[^1]);
     }

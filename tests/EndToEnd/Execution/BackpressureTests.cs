@@ -61,9 +61,8 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
             var escapes = await Task.WhenAll(CountEscapes(url), CountEscapes(url)).WaitAsync(Patience);
 
             Assert.All(escapes, count => Assert.Equal(Elements * element.Length, count));
-            Assert.All(
-                shared.Formation.Nodes,
-                node => Assert.DoesNotContain("OutOfMemory", shared.Formation.LogOf(node.Name))
+            Assert.All(shared.Formation.Nodes, node =>
+                Assert.DoesNotContain("OutOfMemory", shared.Formation.LogOf(node.Name))
             );
         }
         finally

@@ -127,9 +127,8 @@ public sealed class OutageTests(ITestOutputHelper output)
         Assert.Equal(reads, await CountedReads());
 
         async Task<string?> CountedReads() =>
-            Array.Find(
-                await formation.Metrics(primary),
-                line => line.StartsWith("failover_read_duration_seconds_count", StringComparison.Ordinal)
+            Array.Find(await formation.Metrics(primary), line =>
+                line.StartsWith("failover_read_duration_seconds_count", StringComparison.Ordinal)
             );
     }
 

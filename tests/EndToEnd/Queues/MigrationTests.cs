@@ -40,15 +40,9 @@ public sealed class MigrationTests
         (await formation.Run("down")).Succeeded();
         await formation.Up();
         Assert.Equal(imported, await Collections.Describe(formation, Entry));
-        Assert.Contains(
-            formation.Nodes,
-            node =>
-                Directory.GetFiles(
-                    Path.Combine(formation.Directory, node.Name),
-                    "*.snapshot",
-                    SearchOption.AllDirectories
-                )
-                    is [_, ..]
+        Assert.Contains(formation.Nodes, node =>
+            Directory.GetFiles(Path.Combine(formation.Directory, node.Name), "*.snapshot", SearchOption.AllDirectories)
+                is [_, ..]
         );
 
         var backup = Path.Combine(formation.Directory, "backup.jsonl");

@@ -62,9 +62,8 @@ public sealed class TraceTests
         Assert.Equal("secret", await redis.GetDatabase().StringGetAsync("secret"));
         await collector.Await("failover.write", span => span.Parent == "" && span.Tags["failover.target"] == traced);
         await collector.Await("failover.read", span => span.Parent == "" && span.Tags["failover.target"] == traced);
-        Assert.DoesNotContain(
-            collector.Spans.SelectMany(span => span.Tags.Values),
-            value => value.Contains("secret", StringComparison.Ordinal)
+        Assert.DoesNotContain(collector.Spans.SelectMany(span => span.Tags.Values), value =>
+            value.Contains("secret", StringComparison.Ordinal)
         );
     }
 }

@@ -156,9 +156,12 @@ public sealed class FailoverTests : PolicyStories
                 ),
             ],
             Hears(
-                With(
-                    Report(ReplicaA, ReplicaRole.Primary),
-                    r => r with { Idle = Ms(3_000), Trouble = "its disk is not responding" }
+                With(Report(ReplicaA, ReplicaRole.Primary), r =>
+                    r with
+                    {
+                        Idle = Ms(3_000),
+                        Trouble = "its disk is not responding",
+                    }
                 )
             )
         );

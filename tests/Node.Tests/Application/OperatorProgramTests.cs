@@ -56,9 +56,8 @@ public sealed class OperatorProgramTests
         await abort.CancelAsync();
 
         Assert.Equal("terminated because the role was lost", await run);
-        Assert.All(
-            (await File.ReadAllTextAsync(pids)).Trim().Split(),
-            pid => Assert.True(SpinWait.SpinUntil(() => !Runs(pid), Patience), pid)
+        Assert.All((await File.ReadAllTextAsync(pids)).Trim().Split(), pid =>
+            Assert.True(SpinWait.SpinUntil(() => !Runs(pid), Patience), pid)
         );
     }
 

@@ -126,9 +126,8 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
         var lines = (await Export()).TrimEnd().Split('\n');
 
         Assert.Equal(20_000, lines.Length);
-        Assert.All(
-            lines.Index(),
-            l => Assert.Equal(l.Index, JsonElement.Parse(l.Item).GetProperty("value").GetInt32())
+        Assert.All(lines.Index(), l =>
+            Assert.Equal(l.Index, JsonElement.Parse(l.Item).GetProperty("value").GetInt32())
         );
     }
 

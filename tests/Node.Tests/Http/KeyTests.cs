@@ -286,9 +286,8 @@ public sealed class KeyTests : HttpTests
         var found = await Put(Root + "k", """{"value":1}""");
         var missing = await Get(Root + "none");
 
-        Assert.All(
-            [found, missing],
-            r => Assert.Equal("3:41,2:17", Assert.Single(r.Headers.GetValues("Failover-Position")))
+        Assert.All([found, missing], r =>
+            Assert.Equal("3:41,2:17", Assert.Single(r.Headers.GetValues("Failover-Position")))
         );
     }
 

@@ -77,9 +77,8 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit2.TestKit
         Introduces(App2, answerWanted: true);
         Introduces(App2, answerWanted: true);
 
-        Assert.All(
-            _there.ReceiveN(2).Cast<Introduction>(),
-            i => Assert.Equal((App1, false), (i.Node.Node, i.Greeting.AnswerWanted))
+        Assert.All(_there.ReceiveN(2).Cast<Introduction>(), i =>
+            Assert.Equal((App1, false), (i.Node.Node, i.Greeting.AnswerWanted))
         );
         Assert.Equal(App2, _met.ExpectMsg<NodeMet>().Node.Node);
         _met.ExpectNoMsg(TimeSpan.Zero);
@@ -170,11 +169,8 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit2.TestKit
             seeds,
             _directory,
             new MonotonicClock(TimeProvider.System),
-            new SecretSource(
-                new SettingsReader(ConfigurationLoader.Reference, "failover"),
-                TimeProvider.System,
-                _ => { }
-            ),
+            new SecretSource(new SettingsReader(ConfigurationLoader.Reference, "failover"), TimeProvider.System, _ =>
+            { }),
             _ => null,
             known => _outgrown.Ref.Tell(known),
             new RememberedPeers(

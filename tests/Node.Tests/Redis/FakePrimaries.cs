@@ -99,8 +99,7 @@ internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub
                 _capacity.After(Size),
                 AreClientsGone
             );
-            var outcome =
-                batch.Run(command, null, Executor(partition, isDetached: false))
+            var outcome = batch.Run(command, null, Executor(partition, isDetached: false))
                 ?? batch.Run(command, null, Executor(partition, isDetached: true));
             foreach (var entry in batch.Entries)
             {

@@ -93,14 +93,12 @@ public sealed class IsolationTests
         await server.SetIsolated(true);
 
         Assert.Contains("cluster_state:fail", server.Run("CLUSTER INFO"), StringComparison.Ordinal);
-        Assert.All(
-            ["CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES", "HELLO 3", "SET k v"],
-            command =>
-                Assert.StartsWith(
-                    $"-CLUSTERDOWN {Reason}",
-                    server.Connect().Ask(command.Split(' ')),
-                    StringComparison.Ordinal
-                )
+        Assert.All(["CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES", "HELLO 3", "SET k v"], command =>
+            Assert.StartsWith(
+                $"-CLUSTERDOWN {Reason}",
+                server.Connect().Ask(command.Split(' ')),
+                StringComparison.Ordinal
+            )
         );
     }
 

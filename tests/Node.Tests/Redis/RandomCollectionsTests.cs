@@ -130,10 +130,8 @@ public sealed class RandomCollectionsTests(RedisAndNode servers) : IClassFixture
         var scores = request[0] is "ZSCAN" or "zscan"
             ? @"-?\d[\d.]*(e[+-]\d+)?"
             : @"-?[\d.]{15,}(e[+-]\d+)?|-?[\d.]+e\+\d+";
-        reply = Regex.Replace(
-            reply,
-            $@"(\$\d+\||,)(?<n>{scores})(?=\||$)",
-            m => $"{double.Parse(m.Groups["n"].Value) + 0.0}"
+        reply = Regex.Replace(reply, $@"(\$\d+\||,)(?<n>{scores})(?=\||$)", m =>
+            $"{double.Parse(m.Groups["n"].Value) + 0.0}"
         );
 
         // Without what also differs between two Redis servers: orders, clocks and memory layouts.

@@ -7,8 +7,7 @@ namespace Failover.Node.Tests.Redis;
 internal sealed class RealRedis : IDisposable
 {
     /// <summary>Replies differ between versions, and nodes follow 7.2. <c>.ci/run</c> installs it here.</summary>
-    private static readonly string Program =
-        Environment.GetEnvironmentVariable("REDIS_SERVER")
+    private static readonly string Program = Environment.GetEnvironmentVariable("REDIS_SERVER")
         ?? Path.Combine(
             Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData),
             "failover/redis-7.2/bin/redis-server"

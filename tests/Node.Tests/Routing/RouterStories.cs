@@ -81,12 +81,12 @@ public abstract class RouterStories : Akka.TestKit.Xunit2.TestKit
 
     private protected Task<RoutedAnswer> Writes(TimeSpan? timeout = null, SessionStamp? stamp = null) =>
         Submits(
-            new Submission(
-                ErrandKind.Write,
+            new Submission(ErrandKind.Write, P0, timeout ?? Patient, e => new Request.Write(
+                e.Id,
                 P0,
-                timeout ?? Patient,
-                e => new Request.Write(e.Id, P0, new Command.Delete("k"), e.Stamp)
-            )
+                new Command.Delete("k"),
+                e.Stamp
+            ))
             {
                 Stamp = stamp,
             }
@@ -102,12 +102,12 @@ public abstract class RouterStories : Akka.TestKit.Xunit2.TestKit
 
     private protected Task<RoutedAnswer> SwitchesOver(NodeId? to = null) =>
         Submits(
-            new Submission(
-                ErrandKind.Switchover,
+            new Submission(ErrandKind.Switchover, P0, Patient, e => new Request.Switchover(
+                e.Id,
                 P0,
-                Patient,
-                e => new Request.Switchover(e.Id, P0, e.Node, "an operator asked for it")
-            )
+                e.Node,
+                "an operator asked for it"
+            ))
             {
                 Node = to,
             }

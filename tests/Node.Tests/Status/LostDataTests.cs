@@ -30,10 +30,8 @@ public sealed class LostDataTests
         );
 
     private static string? Described(params ImmutableArray<ReplicaId> living) =>
-        LostData.Describe(
-            P0,
-            new View(new Epoch(3), App1, [App1, App2]),
-            node => living.Where(r => r.Node == node).Select(Report).FirstOrDefault()
+        LostData.Describe(P0, new View(new Epoch(3), App1, [App1, App2]), node =>
+            living.Where(r => r.Node == node).Select(Report).FirstOrDefault()
         );
 
     private static ReplicaReport Report(ReplicaId replica) =>

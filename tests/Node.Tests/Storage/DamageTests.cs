@@ -96,15 +96,12 @@ public sealed class DamageTests
     [Fact]
     public void After_a_torn_end_was_cut_the_log_goes_on_and_damage_before_it_is_noticed()
     {
-        OpenWith(
-            Changed(_ends[2] + 30),
-            files =>
-            {
-                foreach (var entry in Entries(2, 5, 9))
-                    files.Log.Add(entry);
-                files.Log.Commit();
-            }
-        );
+        OpenWith(Changed(_ends[2] + 30), files =>
+        {
+            foreach (var entry in Entries(2, 5, 9))
+                files.Log.Add(entry);
+            files.Log.Commit();
+        });
 
         var recovered = Open();
         Assert.Null(recovered.TailCut);

@@ -128,8 +128,7 @@ public sealed class PowerFailureTests
         {
             var recovered = _files.Load(replica.Partition)();
             Assert.Empty(recovered.Problems);
-            var found =
-                replica.States.Find(s => s.Matches(recovered))
+            var found = replica.States.Find(s => s.Matches(recovered))
                 ?? throw new InvalidOperationException(
                     $"partition {replica.Partition} has {recovered.Snapshot.At} to {recovered.Tail}, expected {string.Join(" or ", replica.States.Select(s => s.Tail))}"
                 );

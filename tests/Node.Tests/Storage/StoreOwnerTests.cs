@@ -75,14 +75,11 @@ public sealed class StoreOwnerTests : IDisposable
         {
             Level = level ?? Level.Overlapped,
         };
-        Start(
-            node,
-            memory =>
-            {
-                memory.Save(state.Formation);
-                memory.Save(AcceptorState.Initial with { State = state });
-            }
-        );
+        Start(node, memory =>
+        {
+            memory.Save(state.Formation);
+            memory.Save(AcceptorState.Initial with { State = state });
+        });
         return state.Formation;
     }
 

@@ -159,15 +159,11 @@ public sealed class ActorLoopTests : IDisposable
         _loop.Run(() => _loop.Unwatch(socket));
         Assert.True(works > 0);
 
-        void Ring() =>
-            _loop.Alarm(
-                TimeSpan.FromMilliseconds(1),
-                () =>
-                {
-                    Count(ref rings);
-                    Ring();
-                }
-            );
+        void Ring() => _loop.Alarm(TimeSpan.FromMilliseconds(1), () =>
+            {
+                Count(ref rings);
+                Ring();
+            });
 
         void Count(ref int count)
         {

@@ -48,16 +48,12 @@ public sealed class TimerThreadTests : IDisposable
     public void A_repeated_one_comes_again_until_it_fails()
     {
         var count = 0;
-        Actions.ScheduleRepeatedly(
-            TimeSpan.Zero,
-            TimeSpan.FromMilliseconds(1),
-            () =>
-            {
-                _heard.Add($"{++count}");
-                if (count == 3)
-                    throw new InvalidOperationException("enough");
-            }
-        );
+        Actions.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(1), () =>
+        {
+            _heard.Add($"{++count}");
+            if (count == 3)
+                throw new InvalidOperationException("enough");
+        });
         Assert.Equal(["1", "2", "3"], Next(3));
 
         After(20, "after it");

@@ -65,10 +65,8 @@ internal static class Generators
                 )
         );
 
-    public static readonly Gen<Position> Positions = Gen.Select(
-        Numbers,
-        Numbers,
-        (epoch, sequence) => new Position(new Epoch(epoch), sequence)
+    public static readonly Gen<Position> Positions = Gen.Select(Numbers, Numbers, (epoch, sequence) =>
+        new Position(new Epoch(epoch), sequence)
     );
 
     public static readonly Gen<(Position Position, Command.Effects Command, SessionStamp? Session)> Entries =
@@ -83,12 +81,8 @@ internal static class Generators
                 (time, changes, result, fingerprint, continues) =>
                     new Command.Effects(time, changes, result, fingerprint, continues)
             ),
-            Gen.Select(
-                    Blobs,
-                    Numbers,
-                    Numbers,
-                    Positions.Nullable(),
-                    (client, request, completed, since) => new SessionStamp(client, request, completed, since)
+            Gen.Select(Blobs, Numbers, Numbers, Positions.Nullable(), (client, request, completed, since) =>
+                    new SessionStamp(client, request, completed, since)
                 )
                 .Null()
         );

@@ -127,17 +127,13 @@ public sealed class RequestTests
         Commands.Array[1, 3].Select(Targets.ToPayload).Corrupted().ForAll(Targets.Payload);
 
     private static byte[] ToResp(Bytes[][] requests) =>
-        Join(
-            requests,
-            words =>
-                $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{Encoding.Latin1.GetString(word.Span)}\r\n"))}"
+        Join(requests, words =>
+            $"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{Encoding.Latin1.GetString(word.Span)}\r\n"))}"
         );
 
     private static byte[] ToInline(Bytes[][] requests) =>
-        Join(
-            requests,
-            words =>
-                $"{string.Join(' ', words.Select(word => $"\"{string.Concat(word.Span.ToArray().Select(b => $"\\x{b:x2}"))}\""))}\r\n"
+        Join(requests, words =>
+            $"{string.Join(' ', words.Select(word => $"\"{string.Concat(word.Span.ToArray().Select(b => $"\\x{b:x2}"))}\""))}\r\n"
         );
 
     private static byte[] Join(Bytes[][] requests, Func<Bytes[], string> encode) =>

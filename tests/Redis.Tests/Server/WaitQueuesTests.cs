@@ -100,9 +100,8 @@ public sealed class WaitQueuesTests
 
     private void Poll(long order)
     {
-        _queues.Poll(
-            new Wait(new(order, order), 0, [Jobs], []),
-            isCalled => _answers.Add($"{order} {(isCalled ? "called" : "not yet")}")
+        _queues.Poll(new Wait(new(order, order), 0, [Jobs], []), isCalled =>
+            _answers.Add($"{order} {(isCalled ? "called" : "not yet")}")
         );
         _queues.Serve(_map);
     }

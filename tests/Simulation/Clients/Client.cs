@@ -146,14 +146,11 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         var to = _favourite ?? random.Pick(world.Machines);
         request.MayHaveHappened |= request.Command is not null;
         world.SendFromClient(to, process => Arrive(process, request, attempt));
-        world.After(
-            TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + _writeTakes,
-            () =>
-            {
-                if (attempt == _attempt)
-                    AskElsewhere(request);
-            }
-        );
+        world.After(TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + _writeTakes, () =>
+        {
+            if (attempt == _attempt)
+                AskElsewhere(request);
+        });
     }
 
     private void Arrive(Process process, Request request, long attempt)

@@ -34,15 +34,12 @@ internal sealed class QueueWorker(World world, SeededRandom random)
         var request = new ClientErrand(default, Draw(), "", _requestTimeout, _ => world.SendToClient(End));
         var (node, accepted) = (random.Pick(world.Machines), default(Process));
         world.SendFromClient(node, process => (accepted = process).Tell(new RouterInput.Submitted(request)));
-        world.After(
-            _socketTimeout,
-            () =>
-            {
-                if (!hasEnded)
-                    world.SendFromClient(node, process => Disconnect(request, process == accepted ? process : null));
-                End();
-            }
-        );
+        world.After(_socketTimeout, () =>
+        {
+            if (!hasEnded)
+                world.SendFromClient(node, process => Disconnect(request, process == accepted ? process : null));
+            End();
+        });
     }
 
     public static void Disconnect(ClientErrand request, Process? at)

@@ -23,22 +23,18 @@ internal sealed class Alarm(
         var generation = ++_generation;
         if (next is not { } at)
             return;
-        world.For(
-            machine,
-            machine.TrueTimeOf(at),
-            () =>
-            {
-                if (generation != _generation)
-                    return;
-                _armed = null;
-                (_repeats, _rangAt) = (_rangAt == world.Now ? _repeats + 1 : 0, world.Now);
-                if (_repeats > 10_000)
-                    throw new Violation(
-                        "no spinning",
-                        $"{machine.Name} keeps the deadline {at} at {machine.Clock}: {owner}"
-                    );
-                rings();
-            }
-        );
+        world.For(machine, machine.TrueTimeOf(at), () =>
+        {
+            if (generation != _generation)
+                return;
+            _armed = null;
+            (_repeats, _rangAt) = (_rangAt == world.Now ? _repeats + 1 : 0, world.Now);
+            if (_repeats > 10_000)
+                throw new Violation(
+                    "no spinning",
+                    $"{machine.Name} keeps the deadline {at} at {machine.Clock}: {owner}"
+                );
+            rings();
+        });
     }
 }

@@ -20,15 +20,11 @@ internal sealed partial class Process
         if (!_guests.TryGetValue(to, out var other))
             return;
         Sender? sender = _machine.Speaks.Newest < Level.Named ? null : new Sender(_id, _door.Door.Guests.Formation);
-        _world.Send(
-            _machine,
-            other,
-            p =>
-            {
-                if (sender is { } named ? p._door.Door.Guests.Hears(named) : p._door.Door.Guests.HearsUnnamed)
-                    deliver(p);
-            }
-        );
+        _world.Send(_machine, other, p =>
+        {
+            if (sender is { } named ? p._door.Door.Guests.Hears(named) : p._door.Door.Guests.HearsUnnamed)
+                deliver(p);
+        });
     }
 
     public void Perform(DoorEffect effect)

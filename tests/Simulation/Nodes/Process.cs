@@ -167,10 +167,8 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     public void Wake(DeciderStation decider, Instant? at)
     {
         if (!_deciderAlarms.TryGetValue(decider, out var alarm))
-            _deciderAlarms[decider] = alarm = new Alarm(
-                _world,
-                _machine,
-                () => Tell(decider, PolicyInput.DeadlineReached.Instance)
+            _deciderAlarms[decider] = alarm = new Alarm(_world, _machine, () =>
+                Tell(decider, PolicyInput.DeadlineReached.Instance)
             );
         alarm.Rearm(at);
     }
@@ -248,10 +246,8 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                     _world.Ledgers[promote.Partition.Value].PromotionDecided(promote, Replaced);
                 break;
             case PolicyEffect.SwitchOver healthy:
-                _world.Send(
-                    _machine,
-                    _world.MachineOf(healthy.Primary),
-                    p => p.SwitchOver(healthy.Partition, to: null)
+                _world.Send(_machine, _world.MachineOf(healthy.Primary), p =>
+                    p.SwitchOver(healthy.Partition, to: null)
                 );
                 break;
             case PolicyEffect.MoveAway move:
@@ -263,10 +259,8 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                         _ => Tell(decider, PolicyInput.MoveEnded.With(move, outcome)),
                         run
                     );
-                _world.Send(
-                    _machine,
-                    _world.MachineOf(move.Primary),
-                    p => p.Ask(move.Partition, move.Request, outcome => Answer(p, outcome))
+                _world.Send(_machine, _world.MachineOf(move.Primary), p =>
+                    p.Ask(move.Partition, move.Request, outcome => Answer(p, outcome))
                 );
                 break;
         }
@@ -282,15 +276,10 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         {
             case RouterEffect.Ask { Errand: ClientErrand errand } ask:
                 var (id, run, request) = (errand.Id, _machine.Run, errand.NextAttempt());
-                Send(
-                    ask.Node,
-                    p =>
-                        p.Ask(
-                            errand.Partition,
-                            request,
-                            outcome =>
-                                _world.Send(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
-                        )
+                Send(ask.Node, p =>
+                    p.Ask(errand.Partition, request, outcome =>
+                        _world.Send(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
+                    )
                 );
                 break;
             case RouterEffect.End { Errand: ClientErrand errand } end:

@@ -77,10 +77,8 @@ internal sealed class ServiceDriver(World world, Process process)
             _runsUntil = process.Now + process.Settings.StopTimeout;
         }
 
-        world.For(
-            process.Machine,
-            starts ? world.Now : process.Machine.TrueTimeOf(_runsUntil),
-            () => Tell(new RoleKeeperInput.RunEnded(null))
+        world.For(process.Machine, starts ? world.Now : process.Machine.TrueTimeOf(_runsUntil), () =>
+            Tell(new RoleKeeperInput.RunEnded(null))
         );
     }
 }

@@ -269,10 +269,7 @@ internal sealed class ScenarioBuilder
     {
         Placement(Random.Pick([0, 1, 2, 2, 3]));
         // No formation survives the loss of its only zone.
-        Scenario = Scenario with
-        {
-            LastLoss = (LastLoss)Random.Below(Scenario.Zones > 1 ? 4 : 3),
-        };
+        Scenario = Scenario with { LastLoss = (LastLoss)Random.Below(Scenario.Zones > 1 ? 4 : 3) };
         Faults(most, _memberChanges);
     }
 

@@ -48,14 +48,11 @@ internal sealed class ScriptedClient
     {
         var call = new Call(request);
         var replica = node.Process?.ReplicaOf(default) ?? throw new StuckScenario($"{node.Name} has no replica");
-        replica.Ask(
-            request,
-            outcome =>
-            {
-                call.Outcome = outcome;
-                replied?.Invoke();
-            }
-        );
+        replica.Ask(request, outcome =>
+        {
+            call.Outcome = outcome;
+            replied?.Invoke();
+        });
         return call;
     }
 }

@@ -310,14 +310,11 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             case ReplicaEffect.RunDetached { Request: var request }:
                 var run = Run;
                 request.Run(new ScriptExecutor(world.ExecutionRandom, isDetached: true));
-                world.At(
-                    TimeSpan.FromMilliseconds(world.ExecutionRandom.Below(300)),
-                    () =>
-                    {
-                        if (IsUp && run == Run)
-                            Tell(new ReplicaInput.DetachedEnded(request));
-                    }
-                );
+                world.At(TimeSpan.FromMilliseconds(world.ExecutionRandom.Below(300)), () =>
+                {
+                    if (IsUp && run == Run)
+                        Tell(new ReplicaInput.DetachedEnded(request));
+                });
                 break;
             case ReplicaEffect.ScheduleFlush:
                 Tell(ReplicaInput.Flush.Instance);
@@ -334,17 +331,14 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         if (_log.Syncing || !_log.HasPending)
             return;
         var (run, operations) = (Run, _log.BeginSync());
-        world.At(
-            world.Random.Between(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(2)),
-            () =>
-            {
-                if (!IsUp || run != Run)
-                    return;
-                Tell(new ReplicaInput.Persisted(_log.EndSync(operations)));
-                if (Replica.Commit >= _log.Snapshot.At.Sequence + 50)
-                    _log.Checkpoint(Replica.TakeSnapshot());
-                Sync();
-            }
-        );
+        world.At(world.Random.Between(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(2)), () =>
+        {
+            if (!IsUp || run != Run)
+                return;
+            Tell(new ReplicaInput.Persisted(_log.EndSync(operations)));
+            if (Replica.Commit >= _log.Snapshot.At.Sequence + 50)
+                _log.Checkpoint(Replica.TakeSnapshot());
+            Sync();
+        });
     }
 }

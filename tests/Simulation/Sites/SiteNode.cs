@@ -76,10 +76,7 @@ internal sealed class SiteNode : ISiteHost
     }
 
     private void AskWitness(Instant askedAt, WitnessRecord? next) =>
-        _world.AskWitness(
-            _site,
-            _witness,
-            next,
-            (newest, written) => Tell(new SiteInput.WitnessAnswered(askedAt, newest, written))
+        _world.AskWitness(_site, _witness, next, (newest, written) =>
+            Tell(new SiteInput.WitnessAnswered(askedAt, newest, written))
         );
 }

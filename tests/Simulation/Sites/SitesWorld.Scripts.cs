@@ -40,12 +40,8 @@ internal sealed partial class SitesWorld
         var command = Script.Pipeline(
             new Script($"{(number % 8 == 0 ? "slow;" : "")}set lease{number} held {ttl};hset leases {number} granted")
         );
-        Submit(
-            site,
-            command,
-            number,
-            reply =>
-                _leases.Add(new Lease(number, command, reply, TimeSpan.FromMilliseconds(ttl), sentAt, Now, promotions))
+        Submit(site, command, number, reply =>
+            _leases.Add(new Lease(number, command, reply, TimeSpan.FromMilliseconds(ttl), sentAt, Now, promotions))
         );
     }
 
@@ -72,16 +68,11 @@ internal sealed partial class SitesWorld
             )
                 throw new Violation("no key outlives its deadline", $"{lease} is held at {Now}");
 
-            Submit(
-                site,
-                lease.Command,
-                lease.Number,
-                again =>
-                {
-                    if (again != lease.Reply)
-                        throw new Violation("exactly once", $"{lease}, then {again}");
-                }
-            );
+            Submit(site, lease.Command, lease.Number, again =>
+            {
+                if (again != lease.Reply)
+                    throw new Violation("exactly once", $"{lease}, then {again}");
+            });
         }
     }
 

@@ -64,10 +64,8 @@ internal sealed partial class SitesWorld
     private void PlanRestartsAndRestores()
     {
         Plan("NodeRestart", Scenario.NodeRestarts, site => site.RestartSecondNode());
-        Plan(
-            "Restore",
-            Scenario.Restores,
-            site => site.Restore(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds))
+        Plan("Restore", Scenario.Restores, site =>
+            site.Restore(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds))
         );
 
         void Plan(string kind, int count, Action<SiteMachine> happens)

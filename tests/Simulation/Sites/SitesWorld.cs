@@ -98,18 +98,15 @@ internal sealed partial class SitesWorld
         At(Patience, () => End(failed));
         if (_cuts.Contains((from.Name, to.Name)))
             return;
-        At(
-            Latency(),
-            () =>
-            {
-                if (to.IsUp)
-                    ask(answer =>
-                    {
-                        if (!_cuts.Contains((to.Name, from.Name)))
-                            At(Latency(), () => End(() => answered(answer)));
-                    });
-            }
-        );
+        At(Latency(), () =>
+        {
+            if (to.IsUp)
+                ask(answer =>
+                {
+                    if (!_cuts.Contains((to.Name, from.Name)))
+                        At(Latency(), () => End(() => answered(answer)));
+                });
+        });
     }
 
     /// <param name="next">The record to add; null to read only.</param>
@@ -119,33 +116,27 @@ internal sealed partial class SitesWorld
         var records = _witnesses[witness];
         if (_cuts.Contains((by.Name, Witness)))
             return;
-        At(
-            Latency(),
-            () =>
+        At(Latency(), () =>
+        {
+            // A directory on a network may be shown as it was a while ago; what is created is checked by the server.
+            var newest = next is null && Random.Chance(0.1) ? Random.Pick(records) : records[^1];
+            var isWritten = next?.Number == records[^1].Number + 1;
+            if (isWritten)
             {
-                // A directory on a network may be shown as it was a while ago; what is created is checked by the server.
-                var newest = next is null && Random.Chance(0.1) ? Random.Pick(records) : records[^1];
-                var isWritten = next?.Number == records[^1].Number + 1;
-                if (isWritten)
-                {
-                    records.Add(next!);
-                    newest = next!;
-                    if (Logs)
-                        Log($"witness: {next}");
-                }
-
-                if (_cuts.Contains((Witness, by.Name)))
-                    return;
-                At(
-                    Latency(),
-                    () =>
-                    {
-                        if (by.IsUp && by.Run == run)
-                            answered(newest, isWritten);
-                    }
-                );
+                records.Add(next!);
+                newest = next!;
+                if (Logs)
+                    Log($"witness: {next}");
             }
-        );
+
+            if (_cuts.Contains((Witness, by.Name)))
+                return;
+            At(Latency(), () =>
+            {
+                if (by.IsUp && by.Run == run)
+                    answered(newest, isWritten);
+            });
+        });
     }
 
     private TimeSpan Latency() =>
@@ -237,14 +228,11 @@ internal sealed partial class SitesWorld
         if (!site.IsUp)
             return;
         site.Crash();
-        At(
-            duration,
-            () =>
-            {
-                if (!site.IsUp)
-                    site.Start();
-            }
-        );
+        At(duration, () =>
+        {
+            if (!site.IsUp)
+                site.Start();
+        });
     }
 
     /// <summary>A client writes a key of its own, now here, now there.</summary>

@@ -19,12 +19,10 @@ internal static class BaseLibrary
         globals.Define("rawlen", args => args[0].AsString?.Length ?? args.Table(0).Length);
         globals.Define("rawget", args => args.Table(0)[args.Any(1)]);
         globals.Define("rawset", RawSet);
-        globals.Define(
-            "getmetatable",
-            args =>
-                args.Machine.Metamethod(args.Any(0), Protection) is { IsNil: false } mask
-                    ? mask
-                    : args.Machine.MetatableOf(args[0])
+        globals.Define("getmetatable", args =>
+            args.Machine.Metamethod(args.Any(0), Protection) is { IsNil: false } mask
+                ? mask
+                : args.Machine.MetatableOf(args[0])
         );
         globals.Define("setmetatable", SetMetatable);
         // The garbage collector is shared with the node, so scripts don't control it.

@@ -42,10 +42,8 @@ internal sealed class MathLibrary(Func<int> seed)
         math.Define("log", args => args[1].IsNil ? Math.Log(args.Number(0)) : Math.Log(args.Number(0), args.Number(1)));
         math.Define("min", args => Fold(args, Math.Min));
         math.Define("max", args => Fold(args, Math.Max));
-        math.DefineMany(
-            "modf",
-            args =>
-                args.Return(Math.Truncate(args.Number(0)), double.IsInfinity(args.Number(0)) ? 0 : args.Number(0) % 1)
+        math.DefineMany("modf", args =>
+            args.Return(Math.Truncate(args.Number(0)), double.IsInfinity(args.Number(0)) ? 0 : args.Number(0) % 1)
         );
         math.DefineMany("frexp", SplitExponent);
         math.Define("random", args => NextRandom(args));

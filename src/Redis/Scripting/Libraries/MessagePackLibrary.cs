@@ -96,8 +96,8 @@ internal static class MessagePackLibrary
             case MessagePackType.Integer or MessagePackType.Float:
                 return reader.ReadDouble();
             case MessagePackType.String or MessagePackType.Binary:
-                var bytes =
-                    (type == MessagePackType.String ? reader.ReadStringSequence() : reader.ReadBytes()) ?? default;
+                var bytes = (type == MessagePackType.String ? reader.ReadStringSequence() : reader.ReadBytes())
+                    ?? default;
                 budget.Reserve(LuaObject.Overhead + bytes.Length);
                 return new LuaString(new Bytes(bytes.ToArray()));
             case MessagePackType.Array or MessagePackType.Map when depth <= MaxUnpackDepth:

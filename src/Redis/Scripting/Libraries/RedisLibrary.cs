@@ -18,12 +18,10 @@ internal sealed class RedisLibrary(Func<ReadOnlySpan<Bytes>, Reply> execute)
         // A slow script is rolled back and run again, so it must have no effect outside the store.
         redis.Define("log", _ => LuaValue.Nil);
         redis.Define("replicate_commands", _ => true);
-        redis.Define(
-            "setresp",
-            args =>
-                args.Number(0) == 2
-                    ? LuaValue.Nil
-                    : throw Replies.Failure("ERR scripts get answers in version 2 of the protocol only", args.Budget)
+        redis.Define("setresp", args =>
+            args.Number(0) == 2
+                ? LuaValue.Nil
+                : throw Replies.Failure("ERR scripts get answers in version 2 of the protocol only", args.Budget)
         );
         var version = System.Version.Parse(RedisVersion.Text);
         redis["REDIS_VERSION"] = RedisVersion.Text;

@@ -8,9 +8,8 @@ internal static class StringLibrary
     public static void Open(LuaTable strings)
     {
         strings.Define("len", args => args.String(0).Length);
-        strings.Define(
-            "sub",
-            args => LuaString.Copy(Slice(args.String(0).Span, args.Integer(1), args.Integer(2, -1)), args.Budget)
+        strings.Define("sub", args =>
+            LuaString.Copy(Slice(args.String(0).Span, args.Integer(1), args.Integer(2, -1)), args.Budget)
         );
         strings.Define("lower", args => FlipCase(args, 'A', 'Z'));
         strings.Define("upper", args => FlipCase(args, 'a', 'z'));

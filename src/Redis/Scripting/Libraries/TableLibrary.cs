@@ -23,8 +23,7 @@ internal static class TableLibrary
         var separator = args[1].IsNil ? [] : args.String(1).Span;
         for (long i = args.Integer(2, 1), last = args.Integer(3, list.Length); i <= last; i++)
         {
-            var item =
-                list[i].ToText()
+            var item = list[i].ToText()
                 ?? throw new LuaException($"invalid value ({list[i].TypeName}) at index {i} in table for 'concat'");
             output.Append(item.Span);
             if (i < last)

@@ -10,17 +10,13 @@ internal sealed partial class CompiledFunction : LuaObject
     {
         Prototype = prototype;
         Children = Array.ConvertAll(prototype.ChildPrototypes.ToArray(), child => new CompiledFunction(child));
-        Constants = Array.ConvertAll(
-            prototype.Constants.ToArray(),
-            constant =>
-                constant.Type switch
-                {
-                    Lua.LuaValueType.String => constant.Read<string>(),
-                    Lua.LuaValueType.Number => constant.Read<double>(),
-                    Lua.LuaValueType.Boolean => constant.ToBoolean(),
-                    _ => LuaValue.Nil,
-                }
-        );
+        Constants = Array.ConvertAll(prototype.Constants.ToArray(), constant => constant.Type switch
+            {
+                Lua.LuaValueType.String => constant.Read<string>(),
+                Lua.LuaValueType.Number => constant.Read<double>(),
+                Lua.LuaValueType.Boolean => constant.ToBoolean(),
+                _ => LuaValue.Nil,
+            });
     }
 
     public Prototype Prototype { get; }

@@ -7,81 +7,65 @@ namespace Failover.Simulation.Scripted.Scenarios;
 internal static class RecoveryScenarios
 {
     /// <summary>The promotion was decided on the log of the earlier process.</summary>
-    public static ScriptedScenario The_target_of_a_switchover_restarts_with_a_shorter_log =>
-        new(
-            ThreeNodes,
-            c =>
-            {
-                var prepares = c.Messages.Hold(m => m.From == c.A && m.Body is RegisterMessage.Prepare);
-                c.A.Process!.SwitchOver(default, c.B.Name);
-                c.Until(() => prepares.HasMatched);
+    public static ScriptedScenario The_target_of_a_switchover_restarts_with_a_shorter_log => new(ThreeNodes, c =>
+        {
+            var prepares = c.Messages.Hold(m => m.From == c.A && m.Body is RegisterMessage.Prepare);
+            c.A.Process!.SwitchOver(default, c.B.Name);
+            c.Until(() => prepares.HasMatched);
 
-                var repairs = c.Messages.Hold(m => m.From == c.A && m.Body is ReplicaMessage.Replicate);
-                c.Crash(c.B);
-                c.B.Logs[0].LoseTail(1);
-                c.Restart(c.B);
-                c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Standby });
-                prepares.Drop();
-                c.Until(() => ReplicaOn(c.B)!.View!.Primary.Node == c.B.Name);
-                repairs.Drop();
+            var repairs = c.Messages.Hold(m => m.From == c.A && m.Body is ReplicaMessage.Replicate);
+            c.Crash(c.B);
+            c.B.Logs[0].LoseTail(1);
+            c.Restart(c.B);
+            c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Standby });
+            prepares.Drop();
+            c.Until(() => ReplicaOn(c.B)!.View!.Primary.Node == c.B.Name);
+            repairs.Drop();
 
-                c.Until(() => c.Serves(c.Primary));
-                Expect(c.Primary == c.A, "acknowledged writes survive");
-            }
-        );
+            c.Until(() => c.Serves(c.Primary));
+            Expect(c.Primary == c.A, "acknowledged writes survive");
+        });
 
     /// <summary>The Monitor believes that the restarted primary is the only in-sync replica, and compares its log with no other.</summary>
-    public static ScriptedScenario A_primary_restarts_with_a_shorter_log_after_adding_a_standby =>
-        new(
-            ThreeNodes,
-            c =>
-            {
-                var epoch = c.View.Epoch;
-                var news = c.Messages.Hold(m =>
-                    c.IsInSync(c.B) && m.To == c.Monitor && m.Body is RegisterMessage.Committed
-                );
-                CrashAfterAddingStandby(c);
-                c.A.Logs[0].LoseTail(1);
-                c.Restart(c.A);
-                c.Until(() => c.View.Epoch > epoch);
-                news.Release();
+    public static ScriptedScenario A_primary_restarts_with_a_shorter_log_after_adding_a_standby => new(ThreeNodes, c =>
+        {
+            var epoch = c.View.Epoch;
+            var news = c.Messages.Hold(m =>
+                c.IsInSync(c.B) && m.To == c.Monitor && m.Body is RegisterMessage.Committed
+            );
+            CrashAfterAddingStandby(c);
+            c.A.Logs[0].LoseTail(1);
+            c.Restart(c.A);
+            c.Until(() => c.View.Epoch > epoch);
+            news.Release();
 
-                c.Until(() => c.Serves(c.Primary));
-                Expect(c.Primary == c.B, "acknowledged writes survive");
-            }
-        );
+            c.Until(() => c.Serves(c.Primary));
+            Expect(c.Primary == c.B, "acknowledged writes survive");
+        });
 
     /// <summary>No survivor has learned that the standby is in sync, so one of them must read the register.</summary>
-    public static ScriptedScenario A_primary_dies_before_announcing_its_only_standby =>
-        new(
-            ThreeNodes,
-            c =>
-            {
-                CrashAfterAddingStandby(c);
-                c.Within(Ms(5_000), "an in-sync standby takes over", () => c.Serves(c.B));
-            }
-        );
+    public static ScriptedScenario A_primary_dies_before_announcing_its_only_standby => new(ThreeNodes, c =>
+        {
+            CrashAfterAddingStandby(c);
+            c.Within(Ms(5_000), "an in-sync standby takes over", () => c.Serves(c.B));
+        });
 
     /// <summary>The standby holds an acknowledged write, but has not been told that it is committed.</summary>
-    public static ScriptedScenario A_forced_primary_replaces_an_entry_whose_commit_is_unknown =>
-        new(
-            FiveNodes,
-            c =>
-            {
-                c.CrashStandby(c.C);
-                var commit = c.Messages.Hold(m => m.Body is ReplicaMessage.Replicate { Entries: [] });
-                c.Write();
-                c.Crash(c.A, c.B);
-                commit.Drop();
+    public static ScriptedScenario A_forced_primary_replaces_an_entry_whose_commit_is_unknown => new(FiveNodes, c =>
+        {
+            c.CrashStandby(c.C);
+            var commit = c.Messages.Hold(m => m.Body is ReplicaMessage.Replicate { Entries: [] });
+            c.Write();
+            c.Crash(c.A, c.B);
+            commit.Drop();
 
-                c.Restart(c.C);
-                c.UntilMonitorMisses(c.A, c.B);
-                c.ForceFailover(acceptDataLoss: true);
-                c.Write();
-                c.Restart(c.B);
-                c.Until(() => c.IsInSync(c.B));
-            }
-        );
+            c.Restart(c.C);
+            c.UntilMonitorMisses(c.A, c.B);
+            c.ForceFailover(acceptDataLoss: true);
+            c.Write();
+            c.Restart(c.B);
+            c.Until(() => c.IsInSync(c.B));
+        });
 
     /// <summary>The register adds <see cref="Cluster.B"/> to the in-sync set, and the primary dies before it learns that.</summary>
     private static void CrashAfterAddingStandby(Cluster c)

@@ -17,18 +17,14 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario The_primary_has_a_slow_disk =>
         new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.DegradedDisks[c.A] = Ms(200)));
 
-    public static ScriptedScenario The_primary_has_a_slow_disk_and_the_monitor_is_down =>
-        new(
-            FiveNodes,
-            c =>
-            {
-                c.LoseMonitor();
-                c.World.DegradedDisks[c.A] = Ms(200);
-                WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.A));
-                SlowestWrite(c, Ms(500));
-                Expect(SlowestWrite(c, Ms(2_000)) < Ms(20), SetsNoPace);
-            }
-        );
+    public static ScriptedScenario The_primary_has_a_slow_disk_and_the_monitor_is_down => new(FiveNodes, c =>
+        {
+            c.LoseMonitor();
+            c.World.DegradedDisks[c.A] = Ms(200);
+            WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.A));
+            SlowestWrite(c, Ms(500));
+            Expect(SlowestWrite(c, Ms(2_000)) < Ms(20), SetsNoPace);
+        });
 
     public static ScriptedScenario A_standby_is_throttled =>
         new(FiveNodes, c => LeavesAndReturns(c, c.B, () => c.World.Throttle(c.B, Ms(80), c.World.Now + Ms(8_000))));
@@ -36,19 +32,13 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario The_primary_is_throttled =>
         new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.Throttle(c.A, Ms(80), c.World.Now + Ms(8_000))));
 
-    public static ScriptedScenario A_standby_acknowledges_late =>
-        new(
-            FiveNodes,
-            c =>
-            {
-                var end = c.World.Now + Ms(8_000);
-                LeavesAndReturns(
-                    c,
-                    c.B,
-                    () => c.Messages.Delay(Ms(60), m => m.To == c.B && m.IsRemote && c.World.Now < end)
-                );
-            }
-        );
+    public static ScriptedScenario A_standby_acknowledges_late => new(FiveNodes, c =>
+        {
+            var end = c.World.Now + Ms(8_000);
+            LeavesAndReturns(c, c.B, () =>
+                c.Messages.Delay(Ms(60), m => m.To == c.B && m.IsRemote && c.World.Now < end)
+            );
+        });
 
     public static ScriptedScenario A_standby_has_always_been_far_away =>
         new(FiveNodes, c => StaysInPlace(c, slow: []))
@@ -61,30 +51,22 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario All_disks_become_slow => new(FiveNodes, c => StaysInPlace(c, c.A, c.B, c.C));
 
     /// <summary>The standby times out on every message, so waiting for it to catch up would stall writes again and again.</summary>
-    public static ScriptedScenario A_standby_needs_two_seconds_for_a_sync =>
-        new(
-            ThreeNodes,
-            c =>
-            {
-                c.World.DegradedDisks[c.B] = Ms(2_000);
-                c.Write();
-                c.Until(() => !c.IsInSync(c.B));
-                Expect(SlowestWrite(c, Ms(15_000)) < Ms(20), SetsNoPace);
-            }
-        );
+    public static ScriptedScenario A_standby_needs_two_seconds_for_a_sync => new(ThreeNodes, c =>
+        {
+            c.World.DegradedDisks[c.B] = Ms(2_000);
+            c.Write();
+            c.Until(() => !c.IsInSync(c.B));
+            Expect(SlowestWrite(c, Ms(15_000)) < Ms(20), SetsNoPace);
+        });
 
     /// <summary>When the healthy standby dies, the slow one is better than no second copy.</summary>
-    public static ScriptedScenario An_evicted_standby_is_needed_again =>
-        new(
-            FiveNodes,
-            c =>
-            {
-                c.World.DegradedDisks[c.B] = Ms(200);
-                WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.B));
-                c.Crash(c.C);
-                WriteUntil(c, Ms(2_000), () => c.IsInSync(c.B));
-            }
-        );
+    public static ScriptedScenario An_evicted_standby_is_needed_again => new(FiveNodes, c =>
+        {
+            c.World.DegradedDisks[c.B] = Ms(200);
+            WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.B));
+            c.Crash(c.C);
+            WriteUntil(c, Ms(2_000), () => c.IsInSync(c.B));
+        });
 
     /// <param name="slowDown">The fault lasts for 8 s.</param>
     private static void LeavesAndReturns(Cluster c, Machine slow, Action slowDown)

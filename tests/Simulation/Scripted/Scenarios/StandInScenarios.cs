@@ -6,39 +6,31 @@ namespace Failover.Simulation.Scripted.Scenarios;
 internal static class StandInScenarios
 {
     /// <summary>Each compares log positions of different ages, and must not conclude that the other one is ahead.</summary>
-    public static ScriptedScenario Busy_standbys_do_not_wait_for_each_other =>
-        new(
-            FiveNodes,
-            c =>
+    public static ScriptedScenario Busy_standbys_do_not_wait_for_each_other => new(FiveNodes, c =>
+        {
+            // The crashes fall at different points between two heartbeats, and between two periodic reports.
+            for (var round = 0; round < 12; round++)
             {
-                // The crashes fall at different points between two heartbeats, and between two periodic reports.
-                for (var round = 0; round < 12; round++)
-                {
-                    var primary = c.Primary;
-                    c.World.MoveMonitor(primary);
-                    c.RunFor(Ms(600));
-                    for (var end = c.World.Now + Ms(100 + (23 * round)); c.World.Now < end; )
-                        c.Write();
+                var primary = c.Primary;
+                c.World.MoveMonitor(primary);
+                c.RunFor(Ms(600));
+                for (var end = c.World.Now + Ms(100 + (23 * round)); c.World.Now < end; )
+                    c.Write();
 
-                    c.Crash(primary);
+                c.Crash(primary);
 
-                    c.Within(Ms(70), "a stand-in takes over at once", () => c.Serves(c.Primary));
-                    c.World.StartProcess(primary);
-                    c.Until(() => c.IsInSync(primary));
-                }
+                c.Within(Ms(70), "a stand-in takes over at once", () => c.Serves(c.Primary));
+                c.World.StartProcess(primary);
+                c.Until(() => c.IsInSync(primary));
             }
-        );
+        });
 
-    public static ScriptedScenario An_unhealthy_primary_hands_over_without_a_monitor =>
-        new(
-            ThreeNodes,
-            c =>
-            {
-                c.LoseMonitor();
-                c.A.Process!.Board.HealthAilment = "its check fails";
+    public static ScriptedScenario An_unhealthy_primary_hands_over_without_a_monitor => new(ThreeNodes, c =>
+        {
+            c.LoseMonitor();
+            c.A.Process!.Board.HealthAilment = "its check fails";
 
-                c.Within(Ms(2_200), "an unhealthy primary hands over after the absence timeout", () => c.Serves(c.B));
-                c.A.Process!.Board.HealthAilment = null;
-            }
-        );
+            c.Within(Ms(2_200), "an unhealthy primary hands over after the absence timeout", () => c.Serves(c.B));
+            c.A.Process!.Board.HealthAilment = null;
+        });
 }
