@@ -1,11 +1,11 @@
 # The node on Microsoft's runtime image. Build it from the repository root:
 #   docker build -f deploy/containers/Dockerfile -t failover-node:0.4.0 .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN dotnet publish src/Node -c Release -o /opt/failover
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt/failover /opt/failover
 COPY hocon/node.conf /etc/failover/node.conf
 # A new volume inherits this directory's owner.

@@ -104,7 +104,8 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
         await incident.KillVictims();
         var restart = Restart();
         // After a fill, the data nodes may replay their logs for longer than that.
-        if (await Task.WhenAny(restart, Task.Delay(RefusesClientsAfter)) != restart)
+        await restart.WaitAsync(RefusesClientsAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!restart.IsCompleted)
             await incident.Load.ExpectErrorsDuring(() => restart);
         await restart;
         incident.ExpectBrokenConnections();

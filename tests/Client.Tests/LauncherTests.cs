@@ -18,7 +18,7 @@ public sealed class LauncherTests : IDisposable
     )
     {
         Script("dotnet", $"cat; echo Core built; until [ -e continue ]; do sleep 0.02; done; exit {exitCode}");
-        Script("src/Client/bin/Release/net10.0/failover", "echo \"$1: $(cat)\"");
+        Script("src/Client/bin/Release/net11.0/failover", "echo \"$1: $(cat)\"");
         File.Copy(Path.Combine(AppContext.BaseDirectory, "launcher"), Path.Combine(_directory.Path, "failover"));
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var launcher = Process.Start(

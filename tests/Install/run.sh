@@ -43,6 +43,8 @@ dotnet new web -o "$home/billing" --no-restore
 cd "$home/billing"
 follow docs/service.md 'dotnet add package'
 cp "$source"/samples/billing/{Program.cs,node.conf} .
+# The packages also support .NET 10. This copy brings that runtime with it.
+dotnet publish -v quiet -o bin/net10 -p:TargetFramework=net10.0 --self-contained --use-current-runtime
 dotnet build -v quiet -o bin/app
 
 dotnet new console -o "$home/client" --no-restore
@@ -50,6 +52,7 @@ cd "$home/client"
 follow docs/client.md 'dotnet add package'
 follow docs/akka-lease.md 'dotnet add package'
 cp "$here/Program.cs" .
+dotnet build -v quiet -o bin/net10 -p:TargetFramework=net10.0
 dotnet build -v quiet -o bin/app -warnaserror -p:AnalysisMode=Recommended -p:NuGetAudit=false
 
 dotnet new worker -o "$home/worker" --no-restore

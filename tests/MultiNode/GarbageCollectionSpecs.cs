@@ -27,16 +27,25 @@ public sealed class GarbageCollectionSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_data_node_starts_full_collections_from_a_thread_that_preempts_no_other()
+    public async Task Only_on_dotnet_10_do_full_collections_start_from_a_thread_that_preempts_no_other()
     {
         await using var formation = await TestFormation.StartAsync(new TestFormationOptions { DataNodes = 1 });
+        Assert.Empty(Policies());
+
+        EarlyCollections.Start(new Version(10, 0));
+
+        const string batch = "3";
+        Assert.True(SpinWait.SpinUntil(() => Policies() is [batch], TimeSpan.FromSeconds(30)));
 
         // The policy is field 41 of a thread's stat; the first two end with its name.
-        var stat = Assert.Single(Directory.GetDirectories("/proc/self/task").Select(StatOf), line =>
-            line.Contains($"({EarlyCollections.ThreadName})", StringComparison.Ordinal)
-        );
-        const string batch = "3";
-        Assert.Equal(batch, stat.Split(") ")[1].Split(' ')[41 - 3]);
+        static string[] Policies() =>
+            [
+                .. Directory
+                    .GetDirectories("/proc/self/task")
+                    .Select(StatOf)
+                    .Where(stat => stat.Contains($"({EarlyCollections.ThreadName})", StringComparison.Ordinal))
+                    .Select(stat => stat.Split(") ")[1].Split(' ')[41 - 3]),
+            ];
 
         static string StatOf(string thread)
         {

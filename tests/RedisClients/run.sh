@@ -1,6 +1,6 @@
 #!/bin/bash
 # Client libraries and frameworks of other languages against a formation whose primary is killed while they work.
-# Needs node and npm (which fetches the packages of package.json), and Debian's packages of ../debian-packages*.txt.
+# Needs Node.js 26 and npm (which fetches the packages of package.json), and Debian's packages of ../debian-packages*.txt.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 failover=$here/../../failover

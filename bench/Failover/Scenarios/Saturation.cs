@@ -86,7 +86,8 @@ internal static class Saturation
             load.StandardOutput.BaseStream.CopyToAsync(Stream.Null),
             load.StandardError.ReadToEndAsync()
         );
-        if (await Task.WhenAny(output, Task.Delay(EachWorkload)) == output)
+        await output.WaitAsync(EachWorkload).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (output.IsCompleted)
             throw new InvalidOperationException($"redis-benchmark exited: {await errors}");
         load.Kill();
         await load.WaitForExitAsync();

@@ -68,7 +68,10 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
             }
 
             if (!isTold)
-                await error.WriteLineAsync($"failover: {reason}; retrying until the events are accepted");
+                await error.WriteLineAsync(
+                    $"failover: {reason}; retrying until the events are accepted",
+                    CancellationToken.None
+                );
             await Task.Delay(Pause, cancel);
         }
 

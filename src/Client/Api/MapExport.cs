@@ -67,7 +67,8 @@ internal static class MapExport
                     continue;
                 var ttl = document.TryGetProperty("ttl", out var seconds) ? $",\"ttl\":{seconds.GetRawText()}" : "";
                 await to.WriteLineAsync(
-                    $$"""{"key":{{ValueText.Quote(key.Name)}},"value":{{key.Value.GetRawText()}}{{ttl}}}"""
+                    $$"""{"key":{{ValueText.Quote(key.Name)}},"value":{{key.Value.GetRawText()}}{{ttl}}}""",
+                    CancellationToken.None
                 );
                 count++;
             }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
@@ -6,13 +7,10 @@ namespace Failover.Client.Local;
 /// <summary>The operating system's process of one node.</summary>
 /// <param name="Directory">Where the node keeps its data. It is on the command line, and proves that the process is the node: ids are handed out again.</param>
 /// <param name="Log">The node's standard output. On Linux, it also identifies a node that was started under another path to its directory.</param>
-internal sealed partial record NodeProcess(int Pid, string Directory, string Log)
+internal sealed record NodeProcess(int Pid, string Directory, string Log)
 {
     /// <summary>The first line of each run in a node's log.</summary>
     public const string Beginning = "==== started ";
-
-    private const int SigKill = 9;
-    private const int SigTerm = 15;
 
     // The shell replaces itself with the node, so the process id is the node's own, and the log file belongs to the node: it
     // outlives this program. With a session of its own the node does not receive the terminal's Ctrl+C. The runtime reads the
@@ -30,7 +28,9 @@ internal sealed partial record NodeProcess(int Pid, string Directory, string Log
         get
         {
             if (!OperatingSystem.IsLinux())
-                return Output("ps", "-ww", "-o", "command=", "-p", $"{Pid}").Contains(Mark, StringComparison.Ordinal);
+                return Process
+                    .RunAndCaptureText("ps", ["-ww", "-o", "command=", "-p", $"{Pid}"])
+                    .StandardOutput.Contains(Mark, StringComparison.Ordinal);
             try
             {
                 var command = File.ReadAllText($"/proc/{Pid}/cmdline");
@@ -64,32 +64,43 @@ internal sealed partial record NodeProcess(int Pid, string Directory, string Log
     public async Task EndAsync(CancellationToken patience)
     {
         if (!patience.IsCancellationRequested)
-            Send(SigTerm);
+            Stop(kill: false);
         while (IsAlive)
         {
             if (patience.IsCancellationRequested)
-                Send(SigKill);
+                Stop(kill: true);
             await Task.Delay(TimeSpan.FromMilliseconds(10), CancellationToken.None);
         }
     }
 
     /// <summary>Asks any process to end.</summary>
-    public static void Terminate(int pid) => _ = Kill(pid, SigTerm);
+    public static void Terminate(int pid) => _ = Signal(pid, kill: false);
 
-    private void Send(int signal)
+    private void Stop(bool kill)
     {
-        if (IsAlive && Kill(Pid, signal) != 0 && IsAlive)
-            throw new CommandException(
-                $"cannot send signal {signal} to process {Pid}: {Marshal.GetLastPInvokeErrorMessage()}"
-            );
+        if (IsAlive && Signal(Pid, kill) is { } error && IsAlive)
+            throw new CommandException($"cannot stop process {Pid}: {error}");
     }
 
-    private static string Output(string program, params string[] arguments)
+    /// <returns>The error; null if the signal was sent or the process has exited.</returns>
+    private static string? Signal(int pid, bool kill)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        return process.StandardOutput.ReadToEnd();
+        if (!Process.TryGetProcessById(pid, out var process))
+            return null;
+        using (process)
+        {
+            try
+            {
+                if (kill)
+                    process.Kill();
+                else
+                    process.Signal(PosixSignal.SIGTERM);
+                return null;
+            }
+            catch (Win32Exception refused)
+            {
+                return refused.Message;
+            }
+        }
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int Kill(int pid, int signal);
 }

@@ -31,12 +31,12 @@ internal sealed partial class EarlyCollections(TimeProvider time, Func<long> las
     private long _index;
     private long? _seenAt;
 
-    /// <summary>Starts one background thread per process, if its runtime has the defect.</summary>
-    public static void Start()
+    /// <summary>Starts one background thread per process, if its runtime has the defect. .NET 11 does not.</summary>
+    public static void Start(Version runtime)
     {
         if (
             OperatingSystem.IsLinux()
-            && Environment.Version.Major == 10
+            && runtime.Major == 10
             && !GCSettings.IsServerGC
             && GCSettings.LatencyMode != GCLatencyMode.Batch
             && Interlocked.Exchange(ref _started, 1) == 0

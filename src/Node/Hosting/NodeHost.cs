@@ -85,7 +85,7 @@ internal sealed partial class NodeHost(
         if (settings.HasData)
         {
             HeapCompaction.OfProcess.Start(loggers.CreateLogger<HeapCompaction>());
-            EarlyCollections.Start();
+            EarlyCollections.Start(Environment.Version);
         }
 
         if (settings.HasData && settings.Redis.Port > 0)

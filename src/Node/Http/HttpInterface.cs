@@ -3,7 +3,10 @@ using Failover.Node.Metrics;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.OpenApi;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using Microsoft.OpenApi;
 
 namespace Failover.Node.Http;
 
@@ -43,6 +46,15 @@ internal static class HttpInterface
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, Documents.Default)
+        );
+        // Clients of earlier releases read OpenAPI 3.1. This comes first, so that an application's own choice overrides it.
+        services.Insert(
+            0,
+            ServiceDescriptor.Singleton<IConfigureOptions<OpenApiOptions>>(
+                new ConfigureNamedOptions<OpenApiOptions>("v1", api =>
+                    api.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1
+                )
+            )
         );
         return services.AddOpenApi();
     }

@@ -16,7 +16,8 @@ internal static class Pulse
         {
             var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             LoopDispatcher.LoopOf(system, thread).Post(turn.SetResult);
-            if (await Task.WhenAny(turn.Task, Task.Delay(MaxWait)) != turn.Task)
+            await turn.Task.WaitAsync(MaxWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!turn.Task.IsCompleted)
                 return $"its {thread} thread has made no progress for {MaxWait.TotalSeconds} s";
         }
 

@@ -46,10 +46,10 @@ public sealed class LogSenderTests
 
     private sealed class ObservedWriter(Action written) : StringWriter
     {
-        public override Task WriteLineAsync(string? value)
+        public override Task WriteLineAsync(ReadOnlyMemory<char> value, CancellationToken cancel = default)
         {
             written();
-            return base.WriteLineAsync(value);
+            return base.WriteLineAsync(value, cancel);
         }
     }
 }

@@ -99,7 +99,7 @@ public sealed class LogPostTests
     private FakeAnswer Accept(FakeRequest request)
     {
         foreach (var line in request.Body.Split('\n'))
-            _messages.Writer.TryWrite(JsonDocument.Parse(line).RootElement.GetProperty("message").GetString()!);
+            _messages.Writer.TryWrite(JsonElement.Parse(line).GetProperty("message").GetString()!);
         return new FakeAnswer(202, "{}");
     }
 

@@ -205,7 +205,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit2.TestKit
         TakeRepeated().Ended.SetResult("exit 1");
         var retry = TakeRepeated();
 
-        Assert.Equal(isPrimary, !ReceiveWhile<object>(TimeSpan.FromMilliseconds(50), m => m).Any());
+        Assert.Equal(isPrimary, ReceiveWhile<object>(TimeSpan.FromMilliseconds(50), m => m).Count == 0);
         retry.Ended.SetResult(null);
         ExpectMsg<ApplicationActor.IsDown>();
     }

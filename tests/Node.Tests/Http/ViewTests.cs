@@ -180,6 +180,14 @@ public sealed class ViewTests : HttpTests
     }
 
     [Fact]
+    public async Task The_description_stays_in_the_OpenAPI_version_of_earlier_releases()
+    {
+        var document = await Document("/openapi/v1.json");
+
+        Assert.StartsWith("3.1.", document.GetProperty("openapi").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_interface_describes_itself()
     {
         var paths = (await Document("/openapi/v1.json")).GetProperty("paths");

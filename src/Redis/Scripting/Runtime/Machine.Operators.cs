@@ -142,10 +142,10 @@ internal sealed partial class Machine
     private LuaValue Join(Span<LuaValue> parts)
     {
         var length = 0L;
-        foreach (ref var part in parts)
+        for (var i = 0; i < parts.Length; i++)
         {
-            part = part.ToText();
-            length += part.AsString!.Length;
+            parts[i] = parts[i].ToText();
+            length += parts[i].AsString!.Length;
         }
 
         var joined = LuaString.Create(length, Budget, out var rest);
