@@ -47,7 +47,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
         using var map = new FailoverClient(formation.Nodes.Select(node => node.Http).ToArray());
         var key = $"lock:{system.Name}-singleton-akka://{system.Name}/user/{_name}";
         Assert.NotNull(await map.TryPutAsync(key, "another cluster has it", 0));
-        var started = new TaskCompletionSource();
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
         await cluster.JoinAsync(cluster.SelfAddress);
         system.ActorOf(

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Failover.EndToEnd;
 
 /// <summary>Skipped, with the reason, where <c>up --garnet</c> would first have to install Garnet: that is some 600 MB.</summary>
@@ -9,7 +11,11 @@ public sealed class GarnetFactAttribute : FactAttribute
         "failover"
     );
 
-    public GarnetFactAttribute()
+    public GarnetFactAttribute(
+        [CallerFilePath] string? sourceFilePath = null,
+        [CallerLineNumber] int sourceLineNumber = -1
+    )
+        : base(sourceFilePath, sourceLineNumber)
     {
         var isThere =
             Directory.Exists(Installed)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Failover.EndToEnd;
 
 /// <summary>A test with the Redis 8.8 that <c>.ci/full</c> installs. Skipped, with the reason, where it is missing.</summary>
@@ -9,7 +11,11 @@ public sealed class RecentRedisFactAttribute : FactAttribute
         "failover/redis-8.8/bin/redis-server"
     );
 
-    public RecentRedisFactAttribute()
+    public RecentRedisFactAttribute(
+        [CallerFilePath] string? sourceFilePath = null,
+        [CallerLineNumber] int sourceLineNumber = -1
+    )
+        : base(sourceFilePath, sourceLineNumber)
     {
         if (!File.Exists(Program))
             Skip = "NOT RUN: Redis 8.8 is not installed; run .ci/full install";

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace Failover.EndToEnd;
 
@@ -8,7 +9,11 @@ public sealed class StraceTheoryAttribute : TheoryAttribute
 {
     private static readonly string? WhyNot = FindOut();
 
-    public StraceTheoryAttribute() => Skip = WhyNot!;
+    public StraceTheoryAttribute(
+        [CallerFilePath] string? sourceFilePath = null,
+        [CallerLineNumber] int sourceLineNumber = -1
+    )
+        : base(sourceFilePath, sourceLineNumber) => Skip = WhyNot;
 
     private static string? FindOut()
     {

@@ -13,9 +13,9 @@ public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassF
     {
         public LocalFormation Formation { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Formation = await LocalFormation.Start("--logs");
+        public async ValueTask InitializeAsync() => Formation = await LocalFormation.Start("--logs");
 
-        public async Task DisposeAsync() => await Formation.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Formation.DisposeAsync();
     }
 
     [Fact]

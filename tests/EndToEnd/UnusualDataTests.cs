@@ -17,13 +17,13 @@ public sealed class UnusualDataTests : IAsyncLifetime
 
     private string Http => _formation.Node(Entry).Http;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _formation = await LocalFormation.Start("--empty");
         _connection = await ConnectionMultiplexer.ConnectAsync($"{_formation.Node(Entry).Redis},asyncTimeout=60000");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _connection.DisposeAsync();
         await _formation.DisposeAsync();

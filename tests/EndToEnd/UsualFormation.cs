@@ -14,9 +14,9 @@ public sealed class UsualFormation : IAsyncLifetime, ICollectionFixture<UsualFor
 
     private LocalFormation _formation = null!;
 
-    public async Task InitializeAsync() => _formation = await LocalFormation.Start();
+    public async ValueTask InitializeAsync() => _formation = await LocalFormation.Start();
 
-    public async Task DisposeAsync() => await _formation.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _formation.DisposeAsync();
 
     /// <summary>The formation with all nodes running and in sync, also after a test that broke it.</summary>
     public async Task<(LocalFormation Formation, JsonElement Cluster)> Whole() =>

@@ -91,9 +91,9 @@ public sealed class DatabaseFailoverTests : IAsyncLifetime
         Assert.Single(_rig.Losses.All);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _rig.DisposeAsync();
         _directory.Dispose();

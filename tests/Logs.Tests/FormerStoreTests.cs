@@ -36,9 +36,9 @@ public sealed class FormerStoreTests : Pipeline
         );
     }
 
-    public override Task InitializeAsync() => Task.CompletedTask;
+    public override ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         _logs.Dispose();

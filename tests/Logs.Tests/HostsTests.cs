@@ -31,9 +31,9 @@ public sealed class HostsTests(PostgresServer first) : IAsyncLifetime
         Assert.Empty((await store.Progress(default)).Positions);
     }
 
-    public Task InitializeAsync() => _second.InitializeAsync();
+    public async ValueTask InitializeAsync() => await _second.InitializeAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (PostgresServer.IsInstalled)
             await SetReadOnly(first, false);

@@ -74,9 +74,9 @@ public sealed class KafkaRetentionTests : IAsyncLifetime
         Assert.Equal(Posted - stored.Length, Assert.Single(_rig.Losses.All).Loss.Count);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _rig.DisposeAsync();
         _source.Dispose();

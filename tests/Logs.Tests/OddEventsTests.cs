@@ -65,9 +65,9 @@ public sealed class OddEventsTests(PostgresServer postgres) : Pipeline
         Assert.Equal(Records[0], (await SetAside())[0].Text);
     }
 
-    public override Task InitializeAsync() => Task.CompletedTask;
+    public override ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         _broker.Dispose();

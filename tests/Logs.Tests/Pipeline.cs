@@ -24,9 +24,9 @@ public abstract class Pipeline : IAsyncLifetime
         return connection;
     }
 
-    public abstract Task InitializeAsync();
+    public abstract ValueTask InitializeAsync();
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         if (_formation is not null)
             await _formation.DisposeAsync();

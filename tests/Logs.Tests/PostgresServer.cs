@@ -2,6 +2,7 @@ using System.Reflection;
 using Failover.Testing;
 using Npgsql;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Failover.Logs.Tests;
 
@@ -21,7 +22,7 @@ public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncL
 
     private string ConnectionString => $"Host=127.0.0.1;Port={_server.Port};Username=postgres;Database=";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (!IsInstalled)
             return;
@@ -55,7 +56,7 @@ public sealed class PostgresServer : ICollectionFixture<PostgresServer>, IAsyncL
     /// <summary>As a crash would: nothing is finished first.</summary>
     public Task Crash() => _server.Crash();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (IsInstalled)
             await Crash();
@@ -71,10 +72,15 @@ public sealed class InPostgresAttribute : DataAttribute
     public InPostgresAttribute(params string[] kinds)
     {
         Kinds = kinds is [] ? ["PostgreSQL"] : kinds;
-        Skip = PostgresServer.IsInstalled ? null! : "NOT RUN: this test needs PostgreSQL (apt-get install postgresql)";
+        Skip = PostgresServer.IsInstalled ? null : "NOT RUN: this test needs PostgreSQL (apt-get install postgresql)";
     }
 
     public string[] Kinds { get; }
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Kinds.Select(kind => new object[] { kind });
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod,
+        DisposalTracker disposalTracker
+    ) => new([.. Kinds.Select(kind => new TheoryDataRow(kind) { Skip = Skip })]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }

@@ -90,14 +90,14 @@ public sealed class SeveralMachinesTests(SeveralMachines pipeline)
 
 public sealed class OneMachine : Pipeline
 {
-    public override Task InitializeAsync() => Start([]);
+    public override async ValueTask InitializeAsync() => await Start([]);
 }
 
 public sealed class SeveralMachines(PostgresServer postgres) : Pipeline
 {
     public MockBroker Broker { get; } = new();
 
-    public override async Task InitializeAsync() =>
+    public override async ValueTask InitializeAsync() =>
         await Start([
             "failover.logs.source=kafka",
             $"failover.logs.kafka.brokers=\"{Broker.Address}\"",
@@ -119,7 +119,7 @@ public sealed class SeveralMachines(PostgresServer postgres) : Pipeline
         return new Finally(postgres.Go);
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         Broker.Dispose();

@@ -27,9 +27,9 @@ public sealed class SqliteStoreTests : IAsyncLifetime
     /// <summary>The name would end a connection string that is not quoted.</summary>
     private string Database => _directory["a;b.db"];
 
-    public Task InitializeAsync() => _store.Begin(1, "app1", default);
+    public async ValueTask InitializeAsync() => await _store.Begin(1, "app1", default);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _store.DisposeAsync();
         _directory.Dispose();

@@ -199,9 +199,9 @@ public sealed class StoreTests(PostgresServer postgres) : IAsyncLifetime
         Assert.Equal(["a"], await Stored());
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Store.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

@@ -16,9 +16,9 @@ public sealed class BalancerTests : IAsyncLifetime
     private FakeNode _balancer = null!;
     private bool _isIsolated;
 
-    public async Task InitializeAsync() => _balancer = await FakeNode.StartAsync(RespondAsync);
+    public async ValueTask InitializeAsync() => _balancer = await FakeNode.StartAsync(RespondAsync);
 
-    public async Task DisposeAsync() => await _balancer.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _balancer.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -8,7 +8,7 @@ using FsCheck.Fluent;
 
 namespace Failover.Messages.Tests;
 
-public sealed class WireSerializerTests : Akka.TestKit.Xunit2.TestKit
+public sealed class WireSerializerTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly WireSerializer _serializer;
 

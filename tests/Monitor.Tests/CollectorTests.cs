@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Monitor.Tests;
 
 /// <summary>The cluster's knowledge of other nodes becomes evidence.</summary>
-public sealed class CollectorTests : Akka.TestKit.Xunit2.TestKit
+public sealed class CollectorTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Monitor.Tests;
 
 /// <summary>A <see cref="MonitorActor"/> with a test's probes in place of its node's voter.</summary>
-public abstract class MonitorStories : Akka.TestKit.Xunit2.TestKit
+public abstract class MonitorStories : Akka.TestKit.Xunit.TestKit
 {
     private protected static readonly PartitionId P0 = new(0);
     private protected static readonly NodeId App1 = new("app1");

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Reflection;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Failover.Mutants.Tests;
 
@@ -21,9 +22,12 @@ internal sealed class UnitTest
             throw new ArgumentException($"{name} is not a synchronous test that runs.", nameof(name));
     }
 
-    private IEnumerable<object[]> Cases =>
+    private IEnumerable<object?[]> Cases =>
         _method.IsDefined(typeof(TheoryAttribute))
-            ? _method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(_method))
+            ? _method
+                .GetCustomAttributes<DataAttribute>()
+                .SelectMany(data => data.GetData(_method, new DisposalTracker()).AsTask().Result)
+                .Select(row => row.GetData())
             :
             [
                 [],
@@ -44,7 +48,7 @@ internal sealed class UnitTest
             .Select(arguments => Record.Exception(() => Run(arguments)))
             .FirstOrDefault(failure => failure is not null);
 
-    private void Run(object[] arguments)
+    private void Run(object?[] arguments)
     {
         const BindingFlags flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
         var instance = Activator.CreateInstance(_class, flags, binder: null, args: null, culture: null);

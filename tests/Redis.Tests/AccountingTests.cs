@@ -4,7 +4,6 @@ using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
-using Xunit.Abstractions;
 
 namespace Failover.Redis.Tests;
 

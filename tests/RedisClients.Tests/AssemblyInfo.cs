@@ -1,2 +1,2 @@
 // Formations that compete for CPU time fail over.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

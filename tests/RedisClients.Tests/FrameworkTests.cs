@@ -29,18 +29,18 @@ public sealed class FrameworkTests(FrameworkTests.Servers servers)
     private readonly LocalFormation _formation = servers.Formation;
     private ConnectionMultiplexer _redis = null!;
 
-    public async Task InitializeAsync() => _redis = await ConnectionMultiplexer.ConnectAsync(Options());
+    public async ValueTask InitializeAsync() => _redis = await ConnectionMultiplexer.ConnectAsync(Options());
 
-    public async Task DisposeAsync() => await _redis.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _redis.DisposeAsync();
 
     /// <summary>One formation for all tests: a start takes seconds.</summary>
     public sealed class Servers : IAsyncLifetime
     {
         public LocalFormation Formation { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Formation = await LocalFormation.Start();
+        public async ValueTask InitializeAsync() => Formation = await LocalFormation.Start();
 
-        public async Task DisposeAsync() => await Formation.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Formation.DisposeAsync();
     }
 
     [Fact]

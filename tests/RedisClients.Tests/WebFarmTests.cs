@@ -25,13 +25,13 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
     private string _primary = "";
     private string[] _nodes = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _primary = (await _formation.Whole(Patience)).Primary()!;
         _nodes = [.. _formation.Nodes.Where(node => node.Name != _primary).Select(node => node.Redis)];
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var each in _started)
             await each.DisposeAsync();

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Failover.Bench.SideBySide.Contestants;
 using Failover.Formation;
 
@@ -38,7 +39,11 @@ public sealed class DistanceTests
 
     private sealed class DelayedLinksFactAttribute : FactAttribute
     {
-        public DelayedLinksFactAttribute() =>
+        public DelayedLinksFactAttribute(
+            [CallerFilePath] string? sourceFilePath = null,
+            [CallerLineNumber] int sourceLineNumber = -1
+        )
+            : base(sourceFilePath, sourceLineNumber) =>
             Skip = HostNetwork.CanDelay ? null : "NOT RUN: this test needs root, iproute2 and /dev/net/tun";
     }
 }

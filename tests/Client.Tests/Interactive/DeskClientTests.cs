@@ -26,13 +26,13 @@ public sealed class DeskClientTests : IAsyncLifetime
     private readonly List<IWireMessage> _asked = [];
     private readonly Channel<FormationState> _states = Channel.CreateUnbounded<FormationState>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var cluster = Akka.Cluster.Cluster.Get(_cluster);
         await cluster.JoinAsync(cluster.SelfAddress);
     }
 
-    public Task DisposeAsync() => _cluster.Terminate();
+    public async ValueTask DisposeAsync() => await _cluster.Terminate();
 
     [Fact]
     public async Task A_lost_request_is_sent_again_and_says_that_it_may_be_of_any_age()

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Client.Tests.Local;
 
 /// <summary>Real processes, but shell scripts in the place of nodes, and the test's own answers over HTTP.</summary>
-public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
+public sealed class LocalFormationTests : IAsyncLifetime
 {
     private const string Obedient =
         "trap 'echo left in order; exit 0' TERM; touch \"$0\".$$; while :; do sleep 0.02; done";
@@ -25,17 +25,13 @@ public sealed class LocalFormationTests : IAsyncLifetime, IDisposable
 
     public LocalFormationTests() => _local = new(Path.Combine(_directory.Path, LocalFormation.DefaultDirectory));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // At once: some of these nodes will not leave when they are asked.
         if (_local.TryRead() is not null)
             await _local.EndAllAsync(new CancellationToken(canceled: true));
-    }
-
-    public void Dispose()
-    {
         _ports.Dispose();
         _directory.Dispose();
     }

@@ -1,17 +1,15 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Failover.Testing;
 
 namespace Failover.EndToEnd.Deployment;
 
 /// <summary>A Kubernetes API server with its own etcd. It validates and stores objects, but runs no pods.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes it.")]
 public sealed class ApiServer : IAsyncLifetime
 {
     private readonly TemporaryDirectory _folder = new();
     private readonly Stack<NodeProcess> _processes = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (!Directory.Exists(DeploymentTools.Bin))
             return;
@@ -50,7 +48,7 @@ public sealed class ApiServer : IAsyncLifetime
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var process in _processes)
             await process.DisposeAsync();

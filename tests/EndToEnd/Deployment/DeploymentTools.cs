@@ -29,7 +29,11 @@ internal static class DeploymentTools
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class DeploymentFactAttribute : FactAttribute
 {
-    public DeploymentFactAttribute()
+    public DeploymentFactAttribute(
+        [CallerFilePath] string? sourceFilePath = null,
+        [CallerLineNumber] int sourceLineNumber = -1
+    )
+        : base(sourceFilePath, sourceLineNumber)
     {
         if (!Directory.Exists(DeploymentTools.Bin))
             Skip = $"NOT RUN: there is no {DeploymentTools.Bin}; see install_tools in .ci/full";

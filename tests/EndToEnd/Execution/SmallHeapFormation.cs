@@ -18,7 +18,7 @@ public sealed class SmallHeapFormation : IAsyncLifetime, ICollectionFixture<Smal
 
     public LocalFormation Formation { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // It stays set for restarts. Collections run one at a time.
         Environment.SetEnvironmentVariable(HeapLimit, $"0x{384 << 20:x}");
@@ -30,7 +30,7 @@ public sealed class SmallHeapFormation : IAsyncLifetime, ICollectionFixture<Smal
         );
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Environment.SetEnvironmentVariable(HeapLimit, null);
         await Formation.DisposeAsync();

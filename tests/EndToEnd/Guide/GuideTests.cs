@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Xunit.Abstractions;
 
 namespace Failover.EndToEnd.Guide;
 
@@ -32,7 +31,7 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
     private string[] Runs =>
         Path.Combine(_common.FullName, "runs") is var file && File.Exists(file) ? File.ReadAllLines(file) : [];
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         _network.Make();
         _machines =
@@ -40,10 +39,10 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
             .. Enumerable.Range(0, Hosts).Select(i => new Machine($"node-{i}", _network.On(i), _common.FullName)),
         ];
         _members = [.. _machines[..3]];
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var machine in _machines)
             await machine.DisposeAsync();

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using Failover.Testing;
-using Xunit.Abstractions;
 
 namespace Failover.EndToEnd.Outages;
 

@@ -125,7 +125,7 @@ public sealed class FormationClientTests
             async (context, _) =>
             {
                 time.Advance(TimeSpan.FromSeconds(1));
-                var gone = new TaskCompletionSource();
+                var gone = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 await using var registration = context.RequestAborted.Register(gone.SetResult);
                 await gone.Task;
                 return new FakeAnswer(499);

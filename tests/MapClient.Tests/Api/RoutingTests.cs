@@ -15,7 +15,7 @@ public sealed class RoutingTests : IAsyncLifetime
     private string _formation = "ours";
     private bool _hasManyPartitions;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var name in (string[])["gateway", "app1", "app2"])
         {
@@ -24,7 +24,7 @@ public sealed class RoutingTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes.Values)
             await node.DisposeAsync();

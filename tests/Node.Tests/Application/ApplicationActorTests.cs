@@ -15,7 +15,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Node.Tests.Application;
 
 /// <summary>A node, app1, whose application's handler a test ends run by run; another one, app2, that a probe plays.</summary>
-public sealed class ApplicationActorTests : Akka.TestKit.Xunit2.TestKit
+public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");

@@ -1,4 +1,4 @@
-using Akka.TestKit.Xunit2;
+using Akka.TestKit.Xunit;
 using Failover.Core.Application;
 using Failover.Messages;
 using Failover.Node.Application;

@@ -10,7 +10,7 @@ using Failover.Node.Metrics;
 namespace Failover.Node.Tests.Application;
 
 /// <summary>An application whose checks a test answers one by one.</summary>
-public sealed class HealthActorTests : Akka.TestKit.Xunit2.TestKit
+public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly BlockingCollection<TaskCompletionSource<string?>> _checks = [];
     private readonly StatusBoard _board = new(1);

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Failover.Node.Tests.Desk;
 
 public sealed class GatewayActorTests()
-    : Akka.TestKit.Xunit2.TestKit(
+    : Akka.TestKit.Xunit.TestKit(
         """
         akka { actor.provider = cluster, loglevel = WARNING }
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }

@@ -10,14 +10,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Failover.Node.Tests.Dns;
 
 /// <summary>A client's library asks over a real socket. app1 is primary, app2 its standby.</summary>
-public sealed class DnsTests : IAsyncLifetime, IDisposable
+public sealed class DnsTests : IAsyncLifetime
 {
     private readonly IPEndPoint _address = FreeAddress();
     private readonly FakeService _node = new();
     private DnsListener _listener = null!;
     private LookupClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = SettingsTests.Read(
             $"failover.dns.port={_address.Port}",
@@ -28,9 +28,11 @@ public sealed class DnsTests : IAsyncLifetime, IDisposable
         _client = new LookupClient(new LookupClientOptions(_address) { UseCache = false, UseTcpFallback = false });
     }
 
-    public Task DisposeAsync() => _listener.StopAsync(CancellationToken.None);
-
-    public void Dispose() => _listener.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _listener.StopAsync(CancellationToken.None);
+        _listener.Dispose();
+    }
 
     [Theory]
     [InlineData("primary.orders.failover", "app1")]

@@ -148,7 +148,7 @@ public sealed class WatcherTests
     [Fact]
     public async Task A_thousand_watchers_share_their_listings()
     {
-        var ready = new TaskCompletionSource();
+        var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _map.Ready = ready.Task;
         for (var i = 0; i < 1000; i++)
             _map.Put($"{i}/k", i);

@@ -10,7 +10,7 @@ using Failover.Node.Heartbeats;
 namespace Failover.Node.Tests.Heartbeats;
 
 /// <summary>Both ends of the connection that heartbeats travel on, over real sockets.</summary>
-public sealed class ProbeTests : Akka.TestKit.Xunit2.TestKit
+public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly Incarnation First = new(1);

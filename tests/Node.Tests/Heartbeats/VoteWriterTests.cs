@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Heartbeats;
 
-public sealed class VoteWriterTests : Akka.TestKit.Xunit2.TestKit
+public sealed class VoteWriterTests : Akka.TestKit.Xunit.TestKit
 {
     private const int TooManyOpenFiles = 24;
     private const int InputOutputError = 5;

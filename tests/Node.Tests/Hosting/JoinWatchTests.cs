@@ -45,9 +45,9 @@ public sealed class JoinWatchTests : IAsyncLifetime
         );
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(_systems.Select(system => system.Terminate()));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_systems.Select(system => system.Terminate()));
 
     private static void Watch(ActorSystem system, int milliseconds, bool canBeSpared)
     {

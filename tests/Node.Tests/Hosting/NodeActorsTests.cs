@@ -29,9 +29,9 @@ public sealed class NodeActorsTests : IAsyncLifetime
         _system = ActorSystem.Create(ActorNames.System, _settings.Config);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _system.Terminate();
         _disk.Dispose();

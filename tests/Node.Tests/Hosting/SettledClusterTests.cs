@@ -7,7 +7,7 @@ using Failover.Node.Hosting;
 namespace Failover.Node.Tests.Hosting;
 
 public sealed class SettledClusterTests()
-    : Akka.TestKit.Xunit2.TestKit(
+    : Akka.TestKit.Xunit.TestKit(
         "akka { actor.provider = cluster, remote.dot-netty.tcp { hostname = \"127.0.0.1\", port = 0 } }"
     )
 {

@@ -3,7 +3,7 @@ using Failover.Node.Hosting;
 
 namespace Failover.Node.Tests.Hosting;
 
-public sealed class VitalActorsTests : Akka.TestKit.Xunit2.TestKit
+public sealed class VitalActorsTests : Akka.TestKit.Xunit.TestKit
 {
     [Fact]
     public async Task A_node_ends_with_the_first_actor_that_it_cannot_do_without()

@@ -2,7 +2,7 @@ using Failover.Node.Hosting;
 
 namespace Failover.Node.Tests.Hosting;
 
-public sealed class WarmUpTests : Akka.TestKit.Xunit2.TestKit
+public sealed class WarmUpTests : Akka.TestKit.Xunit.TestKit
 {
     [Fact]
     public void A_stand_in_replaces_the_primary_of_a_formation_with_recorded_members()

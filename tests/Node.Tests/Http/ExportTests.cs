@@ -10,14 +10,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Tests.Http;
 
-public sealed class ExportTests : IAsyncLifetime, IDisposable
+public sealed class ExportTests : IAsyncLifetime
 {
     private readonly FakeService _service = new();
     private readonly Failover.Formation.TemporaryDirectory _directory = new();
     private readonly NodeMemory _memory = new(new MemoryBudget(384 << 20));
     private WebApplication _app = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -32,9 +32,11 @@ public sealed class ExportTests : IAsyncLifetime, IDisposable
         await _app.StartAsync();
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _directory.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _directory.Dispose();
+    }
 
     [Fact]
     public async Task Partitions_that_do_not_fit_into_memory_together_are_exported_the_same()

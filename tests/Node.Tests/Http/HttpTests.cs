@@ -23,7 +23,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
 
     private protected FakeLogCollector Log => App.Services.GetFakeLogCollector();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder(
             new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
@@ -42,7 +42,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
         Client.BaseAddress = new Uri(App.Urls.Single());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Client.Dispose();
         await App.DisposeAsync();

@@ -31,7 +31,7 @@ public sealed class MemberTests : HttpTests
     public async Task A_member_is_taken_out_by_its_name(string how, string message)
     {
         var cluster = Cluster.Get(_system);
-        var removed = new TaskCompletionSource();
+        var removed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.RegisterOnMemberRemoved(removed.SetResult);
         await cluster.JoinAsync(cluster.SelfAddress);
         var self = Service.Current.Nodes[1] with { Address = $"{cluster.SelfAddress}" };

@@ -9,7 +9,7 @@ using Failover.Node.Membership;
 namespace Failover.Node.Tests.Membership;
 
 /// <summary>A node that meets others: a second actor system is the other node, where a test's probe answers.</summary>
-public sealed class DirectoryActorTests : Akka.TestKit.Xunit2.TestKit
+public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");

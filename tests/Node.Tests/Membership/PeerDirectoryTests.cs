@@ -3,7 +3,7 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Tests.Membership;
 
-public sealed class PeerDirectoryTests : Akka.TestKit.Xunit2.TestKit
+public sealed class PeerDirectoryTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private readonly PeerDirectory _directory;

@@ -115,7 +115,7 @@ public sealed class BlockingTests : IDisposable
         var client = _server.Connect();
         client.Send("LPOP", "q");
         await unsent.Reader.ReadAsync();
-        var disconnected = new TaskCompletionSource();
+        var disconnected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var watch = _server.Node.LastRequester!.Disconnected.Register(disconnected.SetResult);
         Assert.False(disconnected.Task.IsCompleted);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 
 namespace Failover.Node.Tests.Redis;
 
@@ -58,7 +59,11 @@ internal sealed class RealRedis : IDisposable
 /// <summary>A test that needs Redis itself.</summary>
 internal sealed class RealRedisTheoryAttribute : TheoryAttribute
 {
-    public RealRedisTheoryAttribute()
+    public RealRedisTheoryAttribute(
+        [CallerFilePath] string? sourceFilePath = null,
+        [CallerLineNumber] int sourceLineNumber = -1
+    )
+        : base(sourceFilePath, sourceLineNumber)
     {
         if (!RealRedis.IsInstalled)
             Skip = "Redis 7.2 is not installed: see docs/redis.md";

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Failover.Node.Tests.Redis;
 
 /// <summary>Redis itself, and a node's port for its clients.</summary>
-public sealed class RedisAndNode : IAsyncLifetime, IDisposable
+public sealed class RedisAndNode : IAsyncLifetime
 {
     private RealRedis? _redis;
     private TestServer? _node;
@@ -13,11 +13,11 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
 
     private EndPoint Node => _node!.EndPoint;
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         if (RealRedis.IsInstalled)
             (_redis, _node) = (new RealRedis(), new TestServer());
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     /// <returns>A new connection to each, both emptied.</returns>
@@ -30,11 +30,10 @@ public sealed class RedisAndNode : IAsyncLifetime, IDisposable
         return (redis, node);
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _node?.Dispose();
-        return Task.CompletedTask;
+        _redis?.Dispose();
+        return ValueTask.CompletedTask;
     }
-
-    public void Dispose() => _redis?.Dispose();
 }

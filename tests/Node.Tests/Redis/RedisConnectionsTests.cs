@@ -20,7 +20,7 @@ public sealed class PlainRedisTests() : RedisConnectionsTests(hasTls: false);
 public sealed class TlsRedisTests() : RedisConnectionsTests(hasTls: true);
 
 /// <summary>The exact bytes that clients send and receive over real connections.</summary>
-public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime, IDisposable
+public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
@@ -35,14 +35,7 @@ public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime, IDisp
             ValueTask.FromResult<IConnectionListener>(new LoopListener((IPEndPoint)endpoint, loop));
     }
 
-    public void Dispose()
-    {
-        _redis.Dispose();
-        _certificates.Dispose();
-        GC.SuppressFinalize(this);
-    }
-
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(new FakeLoggerProvider(_log)).SetMinimumLevel(LogLevel.Error);
@@ -52,7 +45,12 @@ public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime, IDisp
         await _server.StartAsync();
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _redis.Dispose();
+        _certificates.Dispose();
+    }
 
     [Theory]
     [InlineData("SET a 1~SET a 2~GET a~GET b~SET b 3~GET b~QUIT~", "+OK~+OK~$1~2~$-1~+OK~$1~3~+OK~")]

@@ -290,7 +290,7 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     public async Task Info_counts_as_that_of_Redis(string field, int more)
     {
         // No client of another test comes or goes here.
-        using var own = new RedisAndNode();
+        await using var own = new RedisAndNode();
         await own.InitializeAsync();
         var (redis, node) = await own.Both(_used);
         var before = (Redis: Read(redis), Node: Read(node));
@@ -298,7 +298,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         await own.Both(_used);
 
         Assert.Equal((more, more), (Read(redis) - before.Redis, Read(node) - before.Node));
-        await own.DisposeAsync();
 
         int Read(RedisConversation server) => int.Parse(server.Ask("INFO").Split($"\n{field}:")[1].Split('\r')[0]);
     }

@@ -18,7 +18,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Node.Tests.Replication;
 
 /// <summary>The replica on app1, in memory; probes stand for its node's voter and for the replica on app2.</summary>
-public sealed class DataActorTests : Akka.TestKit.Xunit2.TestKit
+public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 {
     private const string SupervisorOfANode = "akka.actor.guardian-supervisor-strategy";
     private const int EarlyWrites = 8;

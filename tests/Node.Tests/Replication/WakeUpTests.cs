@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Replication;
 
-public sealed class WakeUpTests : Akka.TestKit.Xunit2.TestKit
+public sealed class WakeUpTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly WakeUp _wakeUp;

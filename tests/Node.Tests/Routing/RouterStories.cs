@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.Node.Tests.Routing;
 
 /// <summary>A router in a system of its own, whose node is both "app1" and, by another name, "app2": a probe stands for both replicas.</summary>
-public abstract class RouterStories : Akka.TestKit.Xunit2.TestKit
+public abstract class RouterStories : Akka.TestKit.Xunit.TestKit
 {
     private protected static readonly PartitionId P0 = new(0);
     private protected static readonly NodeId App1 = new("app1");

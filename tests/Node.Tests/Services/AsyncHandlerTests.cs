@@ -6,7 +6,7 @@ using Failover.Node.Services;
 namespace Failover.Node.Tests.Services;
 
 /// <summary>A primary actor's run includes its asynchronous handlers. <see cref="ServiceTermsTests"/> cover a run that never ends.</summary>
-public sealed class AsyncHandlerTests : Akka.TestKit.Xunit2.TestKit
+public sealed class AsyncHandlerTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);

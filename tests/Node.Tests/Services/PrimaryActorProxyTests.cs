@@ -11,7 +11,7 @@ using Failover.Node.Services;
 namespace Failover.Node.Tests.Services;
 
 /// <summary>The proxy of app1. A probe stands for the one of app2.</summary>
-public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit2.TestKit
+public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");

@@ -146,7 +146,7 @@ public sealed class ActorLoopTests : IDisposable
     public async Task The_alarm_and_sockets_have_their_turn_while_work_never_ends()
     {
         using var socket = ReadableForever();
-        var (works, rings, reads) = (0, 0, 0);
+        var (works, rings, reads, isOver) = (0, 0, 0, false);
         _loop.Post(Work);
         _loop.Run(() =>
         {
@@ -156,7 +156,12 @@ public sealed class ActorLoopTests : IDisposable
 
         await Happened(6);
 
-        _loop.Run(() => _loop.Unwatch(socket));
+        _loop.Run(() =>
+        {
+            _loop.Unwatch(socket);
+            // A loop stops only once its queue is empty.
+            isOver = true;
+        });
         Assert.True(works > 0);
 
         void Ring() => _loop.Alarm(TimeSpan.FromMilliseconds(1), () =>
@@ -174,7 +179,8 @@ public sealed class ActorLoopTests : IDisposable
         void Work()
         {
             works++;
-            _loop.Post(Work);
+            if (!isOver)
+                _loop.Post(Work);
         }
     }
 

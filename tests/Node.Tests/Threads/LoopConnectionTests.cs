@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace Failover.Node.Tests.Threads;
 
-public sealed class LoopConnectionTests : Akka.TestKit.Xunit2.TestKit
+public sealed class LoopConnectionTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 

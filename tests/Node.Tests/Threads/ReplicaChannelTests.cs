@@ -27,7 +27,7 @@ public sealed class ReplicaChannelTests : IDisposable
     [Fact]
     public async Task A_message_takes_the_short_way_once_there_is_a_connection_and_all_members_know_it()
     {
-        var arrived = new TaskCompletionSource<ReplicaEnvelope>();
+        var arrived = new TaskCompletionSource<ReplicaEnvelope>(TaskCreationOptions.RunContinuationsAsynchronously);
         ReplicaChannel.Of(_other).Received = arrived.SetResult;
         var message = new ReplicaEnvelope(
             new(0),
