@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Failover.Client.Api;
 
-/// <summary>The type, permissions and owner of a file. .NET exposes neither owners nor devices and pipes.</summary>
+/// <summary>The type, permissions and owner of a file. .NET exposes no owners, and a type only after opening the file.</summary>
 internal sealed partial record FileStatus(bool IsRegular, UnixFileMode Mode, (uint User, uint Group)? Owner)
 {
     private const int WorkingDirectory = -100; // AT_FDCWD
