@@ -249,7 +249,7 @@ internal sealed partial class FormationClient : IDisposable
                 null,
                 isPlain
                     ? "no response; if the node uses TLS, its address must start with https"
-                    : (e.InnerException ?? e).Message,
+                    : RequestFailure.Reason(e),
                 isSent
             );
         }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using Failover.Client.Api;
 
 namespace Failover.Node.Sites;
 
@@ -124,7 +125,7 @@ internal sealed class OtherSite : IDisposable
             // .NET says the second when the connection was lost as soon as it was made.
             catch (Exception failed) when (failed is HttpRequestException or SocketException)
             {
-                failures.Add($"{node.Authority}: {(failed.InnerException ?? failed).Message}");
+                failures.Add($"{node.Authority}: {RequestFailure.Reason(failed)}");
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
