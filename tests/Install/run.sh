@@ -26,6 +26,14 @@ follow() {
     bash -exc "$commands"
 }
 
+# Runs a command while the project in the current directory targets .NET 10, which the packages also support.
+on_net10() {
+    sed -i 's/>net11.0</>net10.0</' ./*.csproj
+    grep -q '>net10.0<' ./*.csproj
+    "$@"
+    sed -i 's/>net10.0</>net11.0</' ./*.csproj
+}
+
 cd "$source"
 export NUGET_PACKAGES=$cache
 follow README.md 'dotnet (pack|tool install)'
@@ -43,8 +51,7 @@ dotnet new web -o "$home/billing" --no-restore
 cd "$home/billing"
 follow docs/service.md 'dotnet add package'
 cp "$source"/samples/billing/{Program.cs,node.conf} .
-# The packages also support .NET 10. This copy brings that runtime with it.
-dotnet publish -v quiet -o bin/net10 -p:TargetFramework=net10.0 --self-contained --use-current-runtime
+on_net10 dotnet publish -v quiet -o bin/net10 --self-contained --use-current-runtime
 dotnet build -v quiet -o bin/app
 
 dotnet new console -o "$home/client" --no-restore
@@ -52,7 +59,7 @@ cd "$home/client"
 follow docs/client.md 'dotnet add package'
 follow docs/akka-lease.md 'dotnet add package'
 cp "$here/Program.cs" .
-dotnet build -v quiet -o bin/net10 -p:TargetFramework=net10.0
+on_net10 dotnet build -v quiet -o bin/net10
 dotnet build -v quiet -o bin/app -warnaserror -p:AnalysisMode=Recommended -p:NuGetAudit=false
 
 dotnet new worker -o "$home/worker" --no-restore
