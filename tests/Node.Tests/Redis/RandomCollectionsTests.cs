@@ -31,8 +31,8 @@ public sealed class RandomCollectionsTests(RedisAndNode servers) : IClassFixture
         {
             var seeds = new TheoryData<string, int>();
             foreach (var type in CollectionRequests.ByType.Keys)
-            foreach (var seed in (IEnumerable<int>)RandomRequestsTests.Seeds)
-                seeds.Add(type, seed);
+            foreach (var seed in RandomRequestsTests.Seeds)
+                seeds.Add(type, seed.Data);
             return seeds;
         }
     }
