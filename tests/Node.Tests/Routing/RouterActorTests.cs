@@ -42,7 +42,7 @@ public sealed class RouterActorTests : RouterStories
         Replica.ExpectNoMsg(TimeSpan.Zero);
 
         Met(App2);
-        Time.Advance(TimeSpan.FromMilliseconds(100));
+        await Elapse(TimeSpan.FromMilliseconds(100));
 
         Answers(Replica.ExpectMsg<Request.Write>().Id, Done);
         await answer;
@@ -72,8 +72,7 @@ public sealed class RouterActorTests : RouterStories
         var first = Replica.ExpectMsg<Request.Write>();
 
         Answers(first.Id, RequestOutcome.NotPrimary.Instance);
-        await Settled();
-        Time.Advance(TimeSpan.FromMilliseconds(1));
+        await Elapse(TimeSpan.FromMilliseconds(1));
 
         Assert.Equal(first, Replica.ExpectMsg<Request.Write>());
         Answers(first.Id, Done);
@@ -87,7 +86,7 @@ public sealed class RouterActorTests : RouterStories
         var answer = Writes();
         var first = Replica.ExpectMsg<Request.Write>();
 
-        Time.Advance(TimeSpan.FromSeconds(1));
+        await Elapse(TimeSpan.FromSeconds(1));
 
         Assert.Equal(first, Replica.ExpectMsg<Request.Write>());
         Answers(first.Id, Done);
@@ -146,7 +145,7 @@ public sealed class RouterActorTests : RouterStories
         Replica.ExpectNoMsg(TimeSpan.Zero);
 
         Furthest = Pos(1, 41);
-        Time.Advance(TimeSpan.FromMilliseconds(100));
+        await Elapse(TimeSpan.FromMilliseconds(100));
 
         Assert.Equal(Pos(1, 41), Replica.ExpectMsg<Request.Write>().Session!.Since);
     }
@@ -157,9 +156,8 @@ public sealed class RouterActorTests : RouterStories
         Furthest = null;
         Led(App1, 1);
         _ = Writes();
-        await Settled();
 
-        Time.Advance(TimeSpan.FromSeconds(1));
+        await Elapse(TimeSpan.FromSeconds(1));
 
         Assert.Equal(Position.Zero, Replica.ExpectMsg<Request.Write>().Session!.Since);
     }
@@ -190,8 +188,7 @@ public sealed class RouterActorTests : RouterStories
     {
         var answer = Writes(TimeSpan.FromSeconds(2));
 
-        await Settled();
-        Time.Advance(TimeSpan.FromSeconds(2));
+        await Elapse(TimeSpan.FromSeconds(2));
 
         Assert.Equal(new RoutedAnswer.TimedOut("the formation state could not be read in time"), await answer);
     }
@@ -203,7 +200,7 @@ public sealed class RouterActorTests : RouterStories
         var answer = Writes(TimeSpan.FromMilliseconds(500));
         Replica.ExpectMsg<Request.Write>();
 
-        Time.Advance(TimeSpan.FromMilliseconds(500));
+        await Elapse(TimeSpan.FromMilliseconds(500));
 
         Assert.Equal(
             new RoutedAnswer.TimedOut("the primary of partition 0, app1 in epoch 4, did not respond in time"),
@@ -222,7 +219,7 @@ public sealed class RouterActorTests : RouterStories
         Led(App1, 2);
         await Settled();
         Replica.ExpectNoMsg(TimeSpan.Zero);
-        Time.Advance(TimeSpan.FromSeconds(1));
+        await Elapse(TimeSpan.FromSeconds(1));
 
         Assert.Equal(new RoutedAnswer.TimedOut("app2 did not respond in time"), await answer);
     }
@@ -280,7 +277,7 @@ public sealed class RouterActorTests : RouterStories
         var id = Replica.ExpectMsg<Request.Switchover>().Id;
         var write = Replica.ExpectMsg<Request.Write>();
 
-        Time.Advance(TimeSpan.FromSeconds(2));
+        await Elapse(TimeSpan.FromSeconds(2));
 
         // The write is sent again, the switchover before it is not.
         Assert.Equal(write, Replica.ExpectMsg<Request.Write>());
@@ -315,7 +312,7 @@ public sealed class RouterActorTests : RouterStories
         var first = Replica.ExpectMsg<Request.ReadMap>().Id;
         slow.Send(Router, Part(first, false, ("a", 1)));
         slow.ExpectMsg(new NextPart(first));
-        Time.Advance(TimeSpan.FromSeconds(1));
+        await Elapse(TimeSpan.FromSeconds(1));
         var second = Replica.ExpectMsg<Request.ReadMap>().Id;
 
         Replica.Send(Router, Part(second, false, ("a", 5), ("b", 5)));
@@ -341,6 +338,13 @@ public sealed class RouterActorTests : RouterStories
             .Parts.SelectMany(part => part)
             .Select(e => ($"{e.Key}", e.Value.Version))
             .Order();
+
+    /// <summary>The router reads the clock after it sends a message, so the clock must not move until it has finished.</summary>
+    private async Task Elapse(TimeSpan time)
+    {
+        await Settled();
+        Time.Advance(time);
+    }
 
     /// <summary>The router has done all that was sent to it before.</summary>
     private Task<ActorIdentity> Settled() => Router.Ask<ActorIdentity>(new Identify(0));
