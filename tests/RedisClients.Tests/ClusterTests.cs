@@ -40,15 +40,39 @@ public sealed class ClusterTests
             Patience
         );
         foreach (var key in keys)
+            await database.StringIncrementAsync(key);
+        // This client learns of a new owner from a redirected command, but cannot follow a redirection inside a transaction.
+        // A command that is forwarded while the slot map settles tells it nothing.
+        foreach (var key in keys)
+            await UntilRedirects(redis.GetServer($"{formation.Node("monitor1").Redis}"), key);
+        foreach (var key in keys)
         {
             var transaction = database.CreateTransaction();
             _ = transaction.StringIncrementAsync(key);
             await database.StringIncrementAsync(key);
             Assert.True(await transaction.ExecuteAsync());
-            Assert.Equal(2, (int)await database.ScriptEvaluateAsync("return redis.call('get', KEYS[1])", [key]));
+            Assert.Equal(3, (int)await database.ScriptEvaluateAsync("return redis.call('get', KEYS[1])", [key]));
         }
 
         var listed = redis.GetServers().Where(server => server.IsConnected).SelectMany(server => server.Keys());
         Assert.Equal(keys.Select(key => $"{key}").Order(), listed.Select(key => $"{key}").Order());
+    }
+
+    private static async Task UntilRedirects(IServer server, RedisKey key)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (true)
+        {
+            try
+            {
+                await server.ExecuteAsync(0, "GET", [key], CommandFlags.NoRedirect);
+            }
+            catch (RedisServerException moved) when (moved.Message.Contains("MOVED", StringComparison.Ordinal))
+            {
+                return;
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(20), patience.Token);
+        }
     }
 }
