@@ -14,7 +14,8 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccoun
     /// <summary>The length of all records read.</summary>
     public long Bytes { get; private set; }
 
-    public Recovered Result() => new(data, _replay.Committed, _replay.Entries, [], TailCut: null);
+    public Recovered Result() =>
+        new(data, _replay.Committed, LargeAllocation.Run(() => _replay.Entries), [], TailCut: null);
 
     /// <exception cref="CorruptFileException">The records do not continue the earlier ones.</exception>
     /// <exception cref="UnknownFormatException">A later release wrote them.</exception>

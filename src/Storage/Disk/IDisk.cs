@@ -82,11 +82,12 @@ internal static class DiskExtensions
         return file.Length;
     }
 
-    public static byte[] ReadAll(this IDisk disk, string path)
-    {
-        using var file = disk.OpenRead(path);
-        var bytes = GC.AllocateUninitializedArray<byte>(checked((int)file.Length));
-        file.ReadExactly(bytes);
-        return bytes;
-    }
+    public static byte[] ReadAll(this IDisk disk, string path) =>
+        LargeAllocation.Run(() =>
+        {
+            using var file = disk.OpenRead(path);
+            var bytes = GC.AllocateUninitializedArray<byte>(checked((int)file.Length));
+            file.ReadExactly(bytes);
+            return bytes;
+        });
 }
