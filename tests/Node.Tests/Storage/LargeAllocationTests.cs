@@ -29,15 +29,21 @@ public sealed class LargeAllocationTests : ReplicaStoreStories
     }
 
     [Fact]
-    public void A_heap_that_is_really_full_fails_the_read()
+    public void A_heap_that_is_really_full_fails_the_read_after_one_retry()
     {
         Open();
         Store.Append(StorageSamples.Entries(1, 1, 3), committed: 3);
         PersistedUntil(StorageSamples.At(1, 3));
-        Disk.Read = _ => throw new InsufficientMemoryException();
+        var attempts = 0;
+        Disk.Read = _ =>
+        {
+            attempts++;
+            throw new InsufficientMemoryException();
+        };
 
         Assert.Throws<InsufficientMemoryException>(() =>
             Disk.ReadAll(Disk.List("/data/store", LogSegment.Extension).First())
         );
+        Assert.Equal(2, attempts);
     }
 }
