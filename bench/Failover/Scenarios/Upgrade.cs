@@ -12,8 +12,8 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <remarks>Beside each step the two releases lead each other: what one writes, the other must be able to read.</remarks>
 internal sealed class Upgrade
 {
-    /// <summary>Release 0.3.0: format 6, level 3.</summary>
-    public const string PreviousRelease = "72c2bce";
+    /// <summary>Release 0.4.0: format 7, level 4.</summary>
+    public const string PreviousRelease = "a3b0a7f";
     private const string KeepsTheWayBack = "failover.upgrade=manual";
 
     /// <summary>How many rounds through all kinds of writes each pair of releases must get through.</summary>

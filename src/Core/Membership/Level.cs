@@ -21,7 +21,10 @@ public readonly record struct Level(int Value) : IComparable<Level>
     /// <summary>A successor is chosen while the lease of an exited primary runs out, and waits for that before it serves.</summary>
     internal static readonly Level Overlapped = new(4);
 
-    public static readonly Level Newest = Overlapped;
+    /// <summary>Messages, register fields and log entries that release 0.4.0 cannot read.</summary>
+    internal static readonly Level SafeDefaults = new(5);
+
+    public static readonly Level Newest = SafeDefaults;
 
     public int CompareTo(Level other) => Value.CompareTo(other.Value);
 

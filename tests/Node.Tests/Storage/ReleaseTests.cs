@@ -87,6 +87,7 @@ public sealed class ReleaseTests : IDisposable
     [Theory]
     [MemberData(nameof(Releases))]
     [InlineData("72c2bce")]
+    [InlineData("a3b0a7f")]
     public void A_voter_remembers_its_formation_and_its_votes(string release)
     {
         ReleaseData.Unpack(release, _directory.Path);
