@@ -80,7 +80,7 @@ public readonly record struct Position(Epoch Epoch, long Sequence) : IComparable
     public static readonly Position Zero;
 
     /// <summary>
-    /// The version of what the entry writes. After a restore the epoch is added to the sequence, so versions jump while the
+    /// The version of what the entry writes. After a restore or a loss of writes, the epoch is added to the sequence, so versions jump while the
     /// log stays contiguous. Both grow along a log, and so does their sum.
     /// </summary>
     internal long Version =>
@@ -103,5 +103,5 @@ public readonly record struct Position(Epoch Epoch, long Sequence) : IComparable
     public override string ToString() => $"{Epoch}:{Sequence}";
 }
 
-/// <summary>Wall-clock time in Unix milliseconds. For the history and for restores only: no failover compares two of them.</summary>
+/// <summary>Wall-clock time in Unix milliseconds. For the history and for raising epochs only: no failover compares two of them.</summary>
 public readonly record struct WallTime(long UnixMilliseconds);

@@ -22,6 +22,10 @@ internal static class Mutant
     private static bool Is(string _) => false;
 #endif
 
+    public static bool EvictEligible => Is("evict-eligible");
+    public static bool DropEligible => Is("drop-eligible");
+    public static bool BlameStandbys => Is("blame-standbys");
+    public static bool ReissueVersions => Is("reissue-versions");
     public static bool NoFencing => Is("no-fencing");
     public static bool OwnStopTimeout => Is("own-stop-timeout");
     public static bool TrustCommitMark => Is("trust-commit-mark");

@@ -197,6 +197,8 @@ public static class ProbeCodec
         var wire = new LatencyPb { PausedTicks = report.Paused.Ticks };
         if (report.Sync is { } sync)
             wire.SyncTicks = sync.Ticks;
+        if (report.AddedDelay is { } added)
+            wire.AddedDelayTicks = added.Ticks;
         foreach (var (follower, mean) in report.Acks)
             wire.AckTicks[follower.Value] = mean.Ticks;
         return wire;
@@ -207,7 +209,10 @@ public static class ProbeCodec
             wire.HasSyncTicks ? new TimeSpan(wire.SyncTicks) : null,
             new TimeSpan(wire.PausedTicks),
             wire.AckTicks.Count == 0 ? [] : [.. wire.AckTicks.Select(ack => new AckDelay(new(ack.Key), new(ack.Value)))]
-        );
+        )
+        {
+            AddedDelay = wire.HasAddedDelayTicks ? new TimeSpan(wire.AddedDelayTicks) : null,
+        };
 
     private static NodeReportPb ToWire(NodeReport report, bool hasShares)
     {
@@ -227,10 +232,13 @@ public static class ProbeCodec
             DataLimit = report.DataLimit,
             Profile = MemberCodec.ToWire(report.Profile),
             InCluster = report.HasCluster,
+            RequestsLinkCheck = report.RequestsLinkCheck,
         };
         // Most heartbeats have none of these, and enumerating them would allocate.
         if (!report.Settings.IsEmpty)
             wire.Settings.Add(report.Settings);
+        foreach (var peer in report.WorkingLinks)
+            wire.WorkingLinks.Add(peer.Value);
         foreach (var alarm in report.Alarms)
             wire.Alarms.Add(alarm);
         foreach (var warning in report.Warnings)
@@ -282,6 +290,8 @@ public static class ProbeCodec
             DataLimit = wire.DataLimit,
             Profile = MemberCodec.FromWire(wire.Profile),
             HasCluster = wire.InCluster,
+            RequestsLinkCheck = wire.RequestsLinkCheck,
+            WorkingLinks = wire.WorkingLinks.Count == 0 ? [] : [.. wire.WorkingLinks.Select(peer => new NodeId(peer))],
             Settings =
                 wire.Settings.Count == 0
                     ? ImmutableSortedDictionary<string, string>.Empty

@@ -166,6 +166,7 @@ public static class StateCodec
             InSync = { view.InSync.Select(CommandCodec.ToWire) },
             Follows = view.Follows,
             Floor = view.Floor.Value,
+            WritableFrom = view.WritableFrom.Value,
             Placement = { view.Placement.Select(n => n.Value) },
             PlacedAt = view.PlacedAt,
             PrimaryRun = view.PrimaryRun.Value,
@@ -177,6 +178,7 @@ public static class StateCodec
         {
             Follows = view.Follows,
             Floor = new(view.Floor),
+            WritableFrom = new(view.WritableFrom),
             Placement = [.. view.Placement.Select(n => new NodeId(n))],
             PlacedAt = view.PlacedAt,
             PrimaryRun = new(view.PrimaryRun),

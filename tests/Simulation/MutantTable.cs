@@ -58,6 +58,28 @@ internal static class MutantTable
             "Catching up never stalls commits",
             "Core.Replication.SlowFollowerTests.Commits_do_not_wait_for_a_replica_that_has_timed_out_until_it_keeps_up"),
 
+        // Three copies
+        new("evict-eligible", Promise: "1",
+            "a primary evicts a standby although fewer than min-in-sync replicas remain",
+            "A replica that holds every acknowledged write stays eligible",
+            "Core.Replication.EligibilityTests.The_last_standby_that_the_minimum_needs_is_not_evicted")
+            { Scenario = (nameof(DataLinkScenarios.All_data_links_break_and_the_primary_is_lost), DataLinkScenarios.NeedsNoOperator) },
+        new("drop-eligible", Promise: "1",
+            "a failover drops the old primary although fewer than min-in-sync replicas remain",
+            "A replica that holds every acknowledged write stays eligible",
+            "Core.Views.LossOfCopiesTests.A_failover_retains_the_old_primary_if_the_minimum_needs_it")
+            { Scenario = (nameof(DataLinkScenarios.A_successor_is_lost_before_it_has_a_standby), DataLinkScenarios.NeedsNoOperator) },
+        new("blame-standbys", Promise: "progress",
+            "a primary whose own data links are broken keeps its role",
+            "A node that loses all its peers is the suspect",
+            "Core.Replication.EligibilityTests.An_isolated_primary_steps_down")
+            { Scenario = (nameof(DataLinkScenarios.The_data_links_of_the_primary_break), DataLinkScenarios.HandsOver) },
+        new("reissue-versions", Promise: "13",
+            "a promotion that loses writes continues with their versions",
+            "Fencing tokens never go back",
+            "Core.Views.LossOfCopiesTests.A_promotion_that_may_lose_writes_raises_the_epoch_to_the_clock")
+            { Scenario = (nameof(RecoveryScenarios.An_operator_accepts_the_loss_of_many_writes), PartitionLedger.VersionRule) },
+
         // The register
         new("forget-promise", Promise: "2",
             "a restarted voter forgets what it promised and accepted",

@@ -17,6 +17,9 @@ internal sealed partial class World
     private TimeSpan _longestTransit;
     private TimeSpan _hangs;
 
+    /// <summary>What a wall clock shows that is wrong by <paramref name="error"/>. A run begins in October 2027.</summary>
+    public WallTime WallAt(TimeSpan error) => new((long)(TimeSpan.FromDays(21_100) + Now + error).TotalMilliseconds);
+
     /// <summary>By 10 ms to four months, in either direction, or back to the true time.</summary>
     private void SetWallClock() =>
         SetWallClock(

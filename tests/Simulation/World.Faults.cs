@@ -64,6 +64,16 @@ internal sealed partial class World
             case FaultKind.CutOff or FaultKind.CutOneWay or FaultKind.CutPair:
                 CutThenHeal(machine, fault.Kind, until);
                 break;
+            case FaultKind.CutData:
+                After(until, CutData(machine, [.. Others(machine)]));
+                break;
+            case FaultKind.CutDataPair:
+                After(until, CutData(machine, Random.Pick([.. Others(machine)])));
+                break;
+            case FaultKind.CongestedUplink:
+                CongestedUplinks[machine] = TimeSpan.FromMilliseconds(Random.Pick([30, 60, 150]));
+                After(until, () => CongestedUplinks.Remove(machine));
+                break;
             case FaultKind.Resets when _refusing.Contains(machine):
                 return "its connections are being reset already";
             case FaultKind.Resets:
@@ -145,7 +155,7 @@ internal sealed partial class World
             case FaultKind.Restore when !Machines.Any(m => m is { Process: not null, Paused: false }):
                 return "no node runs";
             case FaultKind.Restore:
-                Ask(new Change.RaiseEpochs(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds)));
+                Ask(new Change.RaiseEpochs(RestoredEpochs.At(WallAt(TimeSpan.Zero))));
                 break;
             case FaultKind.PauseFormation:
                 acting?.Propose(new Change.SetPaused(true), TimeSpan.FromSeconds(2), _ => { });

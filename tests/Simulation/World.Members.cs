@@ -55,7 +55,7 @@ internal sealed partial class World
                 After(fault.For, () => ChangeMembers(machine, null));
                 break;
             case FaultKind.ChangeCopies:
-                Copies = Random.Pick([0, Scenario.MinInSync, 2, 3]);
+                Copies = Random.Pick([0, Math.Max(1, Scenario.MinInSync), 2, 3]);
                 foreach (var each in Machines.Where(m => m.HasData))
                     After(fault.For * Random.Unit(), () =>
                         CrashThenStart(each, TimeSpan.FromMilliseconds(20), wipe: false)
@@ -200,7 +200,9 @@ internal sealed partial class World
                         IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
                     )
                 )
-            && state.Views.Values.All(v => v.InSync.Count(r => IsLeft(r.Node)) >= Scenario.MinInSync);
+            && state.Views.Values.All(v =>
+                v.InSync.Count(r => IsLeft(r.Node)) >= InSyncMinimum.Of(Scenario.MinInSync, state.CopyCount)
+            );
     }
 
     /// <summary>The committed state, and those that may follow it because they are accepted somewhere or being proposed.</summary>

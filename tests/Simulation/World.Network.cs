@@ -7,6 +7,9 @@ internal sealed partial class World
 {
     private readonly SeededRandom _network;
     private readonly bool[,] _cut;
+
+    /// <summary>How many faults block each data connection, while heartbeats and votes pass.</summary>
+    private readonly int[,] _dataCut;
     private readonly TimeSpan[,] _lastDelivery;
     private bool _healed;
 
@@ -21,6 +24,28 @@ internal sealed partial class World
     public void Cut(Machine from, Machine to, bool cut) => _cut[from.Index, to.Index] = cut;
 
     public bool Connected(Machine one, Machine other) => !IsCut(one, other) && !IsCut(other, one);
+
+    /// <summary>Blocks the data connections of a machine in both directions, to the given peers.</summary>
+    /// <returns>Restores them.</returns>
+    public Action CutData(Machine machine, params Machine[] peers)
+    {
+        Block(1);
+        return () => Block(-1);
+
+        void Block(int change)
+        {
+            foreach (var peer in peers)
+                _dataCut[machine.Index, peer.Index] = _dataCut[peer.Index, machine.Index] += change;
+        }
+    }
+
+    /// <summary>Sends on the data connection, which carries everything but heartbeats and the register's messages.</summary>
+    /// <inheritdoc cref="Send" path="/param"/>
+    public void SendData(Machine from, Machine to, Action<Process> deliver, long run = 0)
+    {
+        if (_healed || _dataCut[from.Index, to.Index] == 0)
+            Send(from, to, deliver, run);
+    }
 
     /// <param name="run">Only this run of the receiver: the message travels on a connection that ends with it. 0: any.</param>
     public void Send(Machine from, Machine to, Action<Process> deliver, long run = 0)
@@ -79,7 +104,7 @@ internal sealed partial class World
 
     private TimeSpan Delay(Machine from, Machine to)
     {
-        var delay = Latency(from, to) + RandomDelay();
+        var delay = Latency(from, to) + RandomDelay() + CongestedUplinks.GetValueOrDefault(from);
         if (!Scenario.Ordered)
             return delay;
         var arrives = Now + delay;

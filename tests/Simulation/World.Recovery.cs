@@ -27,7 +27,7 @@ internal sealed partial class World
 
         foreach (var machine in Machines)
             CrashThenStart(machine, machine == survivor ? TimeSpan.FromMilliseconds(10) : othersDownFor, wipe: false);
-        var wall = new WallTime((RestoredEpochs.First.Value / 1_000) + (long)Now.TotalMilliseconds + 10);
+        var wall = WallAt(TimeSpan.FromMilliseconds(10));
         survivor.Acceptor = Recovery.Rebuild(
             known,
             new FormationId(Random.Guid()),

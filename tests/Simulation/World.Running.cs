@@ -138,6 +138,13 @@ internal sealed partial class World
     /// <summary>A node that the others can do without: nobody's only in-sync replica lives on it, and enough others remember.</summary>
     private Machine? Expendable()
     {
+        if (Scenario.LosesAnyNode)
+        {
+            var primary = Ledgers[0].NewestView?.Primary.Node;
+            var victim = primary is { } node && Random.Below(3) > 0 ? MachineOf(node) : Random.Pick(Machines);
+            return Register.Newest?.CopyCount == Scenario.DataNodes && Remember(victim) ? victim : null;
+        }
+
         var candidates = Machines.Where(m =>
             Remember(m)
             && Ledgers.All(l => l.NewestView is { } view && view.InSync.Any(r => r.Node != m.Name && Survives(r, l)))
@@ -194,6 +201,7 @@ internal sealed partial class World
         // A promotion that was under way may have left the dead node the only one in sync: then it is needed after all.
         if (
             _dead is { } dead
+            && !Scenario.LosesAnyNode
             && Ledgers.Any(l => l.NewestView is { } v && v.InSync.All(r => r.Node == dead.Name || !Survives(r, l)))
         )
         {

@@ -10,6 +10,9 @@ internal sealed partial class World
     /// <summary>The time that each sync of a machine takes in addition.</summary>
     public Dictionary<Machine, TimeSpan> DegradedDisks { get; } = [];
 
+    /// <summary>The time that everything a machine sends waits in a queue.</summary>
+    public Dictionary<Machine, TimeSpan> CongestedUplinks { get; } = [];
+
     public TimeSpan SlowDisk(Machine machine) =>
         Scenario.SyncTime
         + DegradedDisks.GetValueOrDefault(machine)
@@ -28,6 +31,7 @@ internal sealed partial class World
     {
         _slowDisks.Clear();
         DegradedDisks.Clear();
+        CongestedUplinks.Clear();
 
         // A link that has become much slower than the others keeps its standby out of the in-sync set. Here the new latency is
         // permanent, so the nodes are told to accept it, as they do when a peer restarts.

@@ -74,6 +74,7 @@ internal sealed partial class World
         _everyone = [.. Machines, .. Outsiders];
         _byName = Machines.ToDictionary(m => m.Name);
         _cut = new bool[_everyone.Length, _everyone.Length];
+        _dataCut = new int[_everyone.Length, _everyone.Length];
         _lastDelivery = new TimeSpan[_everyone.Length, _everyone.Length];
     }
 

@@ -4,7 +4,14 @@ namespace Failover.Core.Detection;
 /// <param name="Sync">The mean duration of its log's syncs; null if none completed.</param>
 /// <param name="Paused">How much of each second its process could not run.</param>
 /// <param name="Acks">As a primary: each follower's mean acknowledgement delay, less the usual round trip to it.</param>
-internal sealed record LatencyReport(TimeSpan? Sync, TimeSpan Paused, ImmutableArray<AckDelay> Acks);
+internal sealed record LatencyReport(TimeSpan? Sync, TimeSpan Paused, ImmutableArray<AckDelay> Acks)
+{
+    /// <summary>
+    /// How much longer than usual a round trip takes on the least affected of its links; null if none is measured. A congested
+    /// uplink delays all links of one node, and only one of each other node.
+    /// </summary>
+    public TimeSpan? AddedDelay { get; init; }
+}
 
 internal readonly record struct AckDelay(NodeId Follower, TimeSpan Mean);
 

@@ -26,6 +26,9 @@ internal sealed class RoundTrips
     /// <summary>The lowest <see cref="Median"/> so far: the round trip of the network when nothing is slow.</summary>
     public TimeSpan? Lowest { get; private set; }
 
+    /// <summary>How much longer than usual a round trip takes.</summary>
+    public TimeSpan? Added => Median - Lowest;
+
     /// <summary>The time that a timeout adds for each round trip to this peer.</summary>
     public TimeSpan Allowance => Median > Lan ? Median.Value.AtMost(Longest) - Lan : TimeSpan.Zero;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Failover.Core.Detection;
 
 /// <summary>
-/// Finds a data node that is much slower than all its peers, by sync time, scheduling pauses or acknowledgement delay. Every node
-/// runs one on the same reports, so the verdict survives a failover and needs no Monitor. Safety never depends on it.
+/// Finds a data node that is much slower than all its peers, by sync time, scheduling pauses, network delay or acknowledgement
+/// delay. Every node runs one on the same reports, so the verdict survives a failover and needs no Monitor. Safety never depends on it.
 /// </summary>
 /// <remarks>
 /// Like TiKV's slow-store eviction, it handles one slow node. Comparing with the slowest peer instead of the median keeps the
@@ -39,6 +39,7 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
     {
         Sync,
         Pauses,
+        Network,
         Acks,
 
         /// <summary>The sync time against <see cref="SyncTimes.Slow"/>, whatever the peers do.</summary>
@@ -62,6 +63,8 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
         }
 
         CompareWithPeers(Signal.Pauses, reporter, report.Paused, now);
+        if (report.AddedDelay is { } added)
+            CompareWithPeers(Signal.Network, reporter, added, now);
         foreach (var (follower, delay) in report.Acks)
         {
             var others = report.Acks.Where(ack => ack.Follower != follower).Max(ack => (TimeSpan?)ack.Mean);
@@ -133,6 +136,7 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
         {
             Signal.Sync => $"a disk sync takes {Ms(value)}; its peers need at most {others}",
             Signal.Pauses => $"its process is paused for {Ms(value)} of each second; its peers for at most {others}",
+            Signal.Network => $"its network adds {Ms(value)} to every round trip; its peers' at most {others}",
             _ => $"it delays writes from {reporter} by {Ms(value)}; its peers by at most {others}",
         };
         var longest = probation * (1 << MostDoublings);

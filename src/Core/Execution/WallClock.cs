@@ -4,4 +4,7 @@ namespace Failover.Core.Execution;
 /// <param name="Own">By this node's clock.</param>
 /// <param name="Low">A bound that one wrong clock cannot raise.</param>
 /// <param name="High">A bound that one wrong clock cannot lower.</param>
-internal readonly record struct WallClock(long Own, long Low, long High);
+internal readonly record struct WallClock(long Own, long Low, long High)
+{
+    public WallTime EarliestAt(Instant now) => new((Low + now.SinceStart.Ticks) / TimeSpan.TicksPerMillisecond);
+}

@@ -10,6 +10,7 @@ public sealed class SiteStation(SiteKeeper keeper, StatusBoard board, ISiteHost 
 
     protected override void Step(SiteInput input, List<SiteEffect> effects)
     {
+        keeper.Wall = board.Wall?.EarliestAt(host.Now) ?? host.WallNow;
         // A deadline is judged by how things stand then.
         if (input is SiteInput.DeadlineReached && host.Report() is { } own)
             keeper.Step(new SiteInput.Observed(own), host.Now, effects);

@@ -67,6 +67,23 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>It is gone or has timed out. Nothing is expected of it until it responds again.</summary>
     public bool GivenUp { get; set; }
 
+    /// <summary>Why it was last given up.</summary>
+    public string Failure { get; set; } = "";
+
+    /// <summary>It was last given up for a timeout, which a broken link at either end can cause.</summary>
+    public bool HasTimedOut { get; set; }
+
+    public bool IsUnresponsive => GivenUp || StuckAt is not null;
+
+    /// <summary>It is unresponsive, but stays in the in-sync set. Nothing commits meanwhile, so it remains eligible for promotion.</summary>
+    public bool IsRetained => InSync && !Removing && IsUnresponsive;
+
+    /// <summary>Where its log diverged from this one in an unclean epoch; null if it did not.</summary>
+    public long? DivergedAt { get; set; }
+
+    /// <summary>It may hold committed entries that the primary lacks. It then responds only once it has left the in-sync set.</summary>
+    public bool MayContradict => DivergedAt >= Match;
+
     public Progress Progress { get; set; }
 
     /// <summary>The register may list it as in sync, so only a committed removal takes it out.</summary>

@@ -13,7 +13,35 @@ internal sealed class FollowerSet(ReplicaContext context)
     /// <summary>The nodes that have timed out, and have not stored entries in time since. It outlasts their followers.</summary>
     private readonly HashSet<NodeId> _timedOut = [];
 
+    /// <summary>A link check has not found this primary to be isolated since its last standby timed out.</summary>
+    private bool _areLinksCleared;
+
     public IEnumerable<Follower> All => _followers.Values;
+
+    /// <summary>The number of in-sync replicas that respond, including the primary.</summary>
+    public int Responsive
+    {
+        get
+        {
+            var count = context.View.InSync.Length;
+            foreach (var follower in this)
+                count -= follower is { InSync: true, IsUnresponsive: true } ? 1 : 0;
+            return count;
+        }
+    }
+
+    public LinkCheck LinkCheck
+    {
+        get
+        {
+            var hasTimeout = false;
+            foreach (var follower in this)
+                hasTimeout |= follower is { HasTimedOut: true, IsRetained: true };
+            return !hasTimeout || !context.ChecksLinks || Responsive > 1 ? LinkCheck.None
+                : _areLinksCleared ? LinkCheck.Repeated
+                : LinkCheck.Awaited;
+        }
+    }
 
     public Dictionary<ReplicaId, Follower>.ValueCollection.Enumerator GetEnumerator() =>
         _followers.Values.GetEnumerator();
@@ -91,6 +119,35 @@ internal sealed class FollowerSet(ReplicaContext context)
 
         foreach (var obsolete in All.Where(IsObsolete).ToArray())
             Forget(obsolete);
+        EvictRetained();
+    }
+
+    public void OnLinksCleared()
+    {
+        _areLinksCleared = true;
+        EvictRetained();
+    }
+
+    /// <summary>Removes the unresponsive replicas that the in-sync set can now do without.</summary>
+    public void EvictRetained()
+    {
+        foreach (var follower in this)
+        {
+            if (follower.IsRetained && MayEvict(follower))
+                Remove(follower, follower.Failure);
+        }
+    }
+
+    /// <summary>
+    /// The set keeps <c>min-in-sync</c> replicas, so that one of them can be promoted when the primary is lost (as with the
+    /// eligible leader replicas of Kafka's KIP-966).
+    /// </summary>
+    public bool MayEvict(Follower follower)
+    {
+        if (!follower.InSync || HasNoCopy(follower) || Mutant.EvictEligible)
+            return true;
+        var remaining = 1 + All.Count(f => f != follower && f is { InSync: true, Removing: false });
+        return remaining >= context.MinInSync && LinkCheck != LinkCheck.Awaited;
     }
 
     /// <summary>
@@ -101,7 +158,7 @@ internal sealed class FollowerSet(ReplicaContext context)
     {
         if (follower.Registered || follower.Progress == Progress.Superseded || follower.GivenUp || !IsPlaced(follower))
             return;
-        if (context.Role is not (ReplicaRole.Primary or ReplicaRole.Draining))
+        if (context.Role == ReplicaRole.Promoting && !MayCompletePromotion(follower))
             return;
         if (follower.Admission == Admission.None && context.IsSlow(follower.Id.Node) && !IsNeeded(follower))
             return;
@@ -129,8 +186,12 @@ internal sealed class FollowerSet(ReplicaContext context)
             return;
         var healthy = context.IsSlow(context.Options.Self.Node) ? 0 : 1;
         foreach (var follower in this)
-            healthy += follower is { InSync: true, Removing: false } && !context.IsSlow(follower.Id.Node) ? 1 : 0;
-        if (healthy < Math.Max(FewestCopies, context.Options.MinInSync) && !Mutant.EvictLastSpare)
+            healthy +=
+                follower is { InSync: true, Removing: false, IsUnresponsive: false }
+                && !context.IsSlow(follower.Id.Node)
+                    ? 1
+                    : 0;
+        if (healthy < Math.Max(FewestCopies, context.MinInSync) && !Mutant.EvictLastSpare)
             return;
         foreach (var follower in this)
         {
@@ -155,22 +216,36 @@ internal sealed class FollowerSet(ReplicaContext context)
     {
         if (!Mutant.AwaitTimedOut)
             _timedOut.Add(follower.Id.Node);
-        GiveUp(follower, reason);
+        GiveUp(follower, reason, isTimeout: true);
     }
 
-    /// <summary>Stops sending to the follower until it responds again, and removes it from the in-sync set.</summary>
-    public void GiveUp(Follower follower, string reason)
+    /// <summary>Stops sending to the follower until it responds again, and removes it from the in-sync set if that is allowed.</summary>
+    public void GiveUp(Follower follower, string reason, bool isTimeout = false)
     {
+        if (follower is { InSync: true, GivenUp: false })
+            _areLinksCleared = false;
+        (follower.Failure, follower.HasTimedOut) = (reason, isTimeout);
         follower.Snapshot = null;
         if (follower.Progress != Progress.Superseded)
             follower.Progress = Progress.Idle;
         follower.GivenUp = true;
         if (follower.Admission == Admission.Awaited)
             follower.Admission = Admission.None;
-        if (follower.Registered)
+        if (!follower.Registered)
+        {
+            if (follower.StuckAt is null)
+                Forget(follower);
+        }
+        else if (follower.Removing || MayEvict(follower))
+        {
             Remove(follower, reason);
-        else if (follower.StuckAt is null)
-            Forget(follower);
+        }
+        else
+        {
+            // A replica that was kept out for being slow can replace it.
+            foreach (var other in this)
+                TryAdmit(other);
+        }
     }
 
     /// <returns>Whether the proposal was about a follower of this epoch.</returns>
@@ -199,8 +274,19 @@ internal sealed class FollowerSet(ReplicaContext context)
 
     /// <summary>Whether a slow follower must be in sync all the same. One that times out would only stall writes and leave again.</summary>
     private bool IsNeeded(Follower follower) =>
-        context.View.InSync.Length < context.Options.MinInSync
+        Responsive < context.MinInSync
         || (context.View.InSync.Length < FewestCopies && !_timedOut.Contains(follower.Id.Node));
+
+    /// <summary>
+    /// A barrier that waits for a retained replica commits only once another has replaced it. The predecessor may have
+    /// acknowledged any entry of the log, so the replacement needs them all.
+    /// </summary>
+    private bool MayCompletePromotion(Follower follower) =>
+        Responsive < context.MinInSync && follower.Match == context.Log.Last.Sequence;
+
+    /// <summary>Retaining such a replica would protect nothing, and it cannot catch up while it is in sync.</summary>
+    private static bool HasNoCopy(Follower follower) =>
+        follower.Progress == Progress.Superseded || follower.MayContradict;
 
     /// <summary>Whether waiting for the follower costs a commit no more than it would if the follower were in sync.</summary>
     private bool IsOneMessageBehind(Follower follower)
@@ -228,7 +314,12 @@ internal sealed class FollowerSet(ReplicaContext context)
         follower.Removing = true;
         if (Mutant.ShrinkBeforeCommit)
             follower.InSync = false;
-        context.Propose(new Change.RemoveInSync(context.Options.Partition, context.Epoch, follower.Id, reason));
+        context.Propose(
+            new Change.RemoveInSync(context.Options.Partition, context.Epoch, follower.Id, reason)
+            {
+                MinInSync = HasNoCopy(follower) || Mutant.EvictEligible ? 1 : context.MinInSync,
+            }
+        );
     }
 
     /// <summary>

@@ -29,7 +29,9 @@ internal sealed class Handover(ReplicaContext context)
     {
         var to = request.To;
         var target = primary
-            .Followers.All.Where(f => f.InSync && !f.Removing && (to is null || f.Id.Node == to))
+            .Followers.All.Where(f =>
+                f is { InSync: true, Removing: false, IsUnresponsive: false } && (to is null || f.Id.Node == to)
+            )
             .MaxBy(f => (!context.IsSlow(f.Id.Node), f.Match));
         var refusal =
             context.Role != ReplicaRole.Primary ? "the primary is already changing"
@@ -55,7 +57,7 @@ internal sealed class Handover(ReplicaContext context)
     {
         if (_attempt is not { Deadline: not null } attempt || !context.Data.IsAllCommitted)
             return;
-        if (primary.Followers.Find(attempt.Target) is not { InSync: true } target)
+        if (primary.Followers.Find(attempt.Target) is not { InSync: true, IsRetained: false } target)
         {
             Cancel($"{attempt.Target.Node} fell out of sync", primary);
             return;

@@ -53,8 +53,11 @@ internal sealed class PrimaryState
 
     public bool HoldsLease => _context.Now < _leaseUntil;
 
-    /// <summary>The set may have shrunk since a write was admitted. The write then commits, but is not acknowledged.</summary>
-    public bool HasEnoughInSync => _context.View.InSync.Length >= _context.Options.MinInSync;
+    /// <summary>A replica may have lost its data since a write was admitted. The write then commits, but is not acknowledged.</summary>
+    public bool HasEnoughInSync => _context.View.InSync.Length >= _context.MinInSync;
+
+    /// <summary>Whether a new write can be acknowledged without waiting for a replica to return or catch up.</summary>
+    public bool HasEnoughResponsive => _context.MinInSync == 1 || Followers.Responsive >= _context.MinInSync;
 
     /// <summary>Whether a request waits only for the lease, so that this replica must be woken for the next one.</summary>
     public bool WaitsForLease =>
@@ -72,8 +75,9 @@ internal sealed class PrimaryState
         && _context.Site is not { IsActive: false };
 
     public Obstacle Obstacle =>
-        _context.Role != ReplicaRole.Primary || _context.View.Follows ? Obstacle.None
-        : !HasEnoughInSync ? Obstacle.TooFewInSync
+        _context.Role == ReplicaRole.Draining || _context.View.Follows ? Obstacle.None
+        : !HasEnoughResponsive ? Obstacle.TooFewInSync
+        : _context.Role == ReplicaRole.Promoting ? Obstacle.None
         : _context.Memory.Capacity.IsFull ? Obstacle.Full
         : Obstacle.None;
 
@@ -248,7 +252,8 @@ internal sealed class PrimaryState
 
     public void TrackStall()
     {
-        if (_data.IsAllCommitted)
+        // The lack of replicas is reported as such.
+        if (_data.IsAllCommitted || Obstacle == Obstacle.TooFewInSync)
             _stall = null;
         else if (_stall?.Commit != _data.Commit)
             _stall = (_data.Commit, _context.Now);

@@ -135,14 +135,13 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
 
     private void Admit(ReplicaInput.Write write)
     {
-        var options = context.Options;
-        if (context.Role != ReplicaRole.Primary)
+        if (context.Role != ReplicaRole.Primary || context.Epoch < context.View.WritableFrom)
         {
             _requests.Parked.Enqueue(write);
         }
-        else if (!primary.HasEnoughInSync)
+        else if (!primary.HasEnoughResponsive)
         {
-            var reason = $"{context.View.InSync.Length} replicas are in sync, min-in-sync is {options.MinInSync}";
+            var reason = $"{primary.Followers.Responsive} replicas are in sync, min-in-sync is {context.MinInSync}";
             context.Refuse(write.Token, RefusalKind.NotEnoughReplicas, reason);
         }
         else if (!context.LogsEffects && write.Command.AddsData && context.Memory.Capacity is { IsFull: true } full)

@@ -155,7 +155,8 @@ public sealed class Replica
         {
             IsUnconfirmed = IsUnconfirmed,
             Size = Size,
-            Obstacle = Primary?.Obstacle ?? Obstacle.None,
+            Obstacle = Primary?.Obstacle ?? (_roles.IsIsolated ? Obstacle.Isolated : Obstacle.None),
+            LinkCheck = Primary?.Followers.LinkCheck ?? LinkCheck.None,
             StallsAt = Primary?.StallsAt,
         };
 
@@ -231,6 +232,9 @@ public sealed class Replica
                 break;
             case ReplicaInput.ProcessGone gone:
                 Primary?.OnProcessGone(gone);
+                break;
+            case ReplicaInput.LinksChecked result:
+                _roles.OnLinksChecked(result);
                 break;
             case ReplicaInput.Switchover switchover:
                 OnSwitchover(switchover);
@@ -336,10 +340,7 @@ public sealed class Replica
         // its proposer does not learn that. 2. The view arrives from elsewhere; the replica returns and is proposed again.
         // 3. The removal ends successfully. Removing the replica now would be wrong.
         if (IsLeading && ended.Outcome is ProposalOutcome.Done { State: { } state })
-        {
-            var view = state.Views[_context.Options.Partition];
-            _roles.OnViewCommitted(new(view, state.Version, state.Site) { Executes = state.Executes });
-        }
+            _roles.OnViewCommitted(ReplicaInput.ViewCommitted.Of(state, state.Views[_context.Options.Partition]));
 
         if (Primary is not { } primary)
             return;

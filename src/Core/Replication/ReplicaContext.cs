@@ -53,6 +53,15 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, L
     /// <summary>Whether the log holds the effects of commands. Otherwise it holds the commands, and every replica executes them.</summary>
     public bool LogsEffects => MayExecute || data.Entries.Time > 0 || Mutant.ExecuteEarly;
 
+    /// <inheritdoc cref="FormationState.CopyCount"/>
+    public int Copies { get; set; }
+
+    /// <summary>How many replicas must hold a write before it is acknowledged.</summary>
+    public int MinInSync => InSyncMinimum.Of(options.MinInSync, Copies);
+
+    /// <inheritdoc cref="ReplicaInput.ViewCommitted.ChecksLinks"/>
+    public bool ChecksLinks { get; set; }
+
     public ReplicaRole Role { get; private set; } = ReplicaRole.Starting;
 
     /// <inheritdoc cref="Replica.Released"/>

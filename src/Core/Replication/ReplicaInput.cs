@@ -22,7 +22,30 @@ public abstract record ReplicaInput
     {
         /// <inheritdoc cref="FormationState.Executes"/>
         internal bool Executes { get; init; }
+
+        /// <inheritdoc cref="FormationState.CopyCount"/>
+        internal int Copies { get; init; }
+
+        /// <summary>All nodes take part in a <see cref="LinkCheck"/>.</summary>
+        internal bool ChecksLinks { get; init; }
+
+        internal static ViewCommitted Of(FormationState state, View view) =>
+            new(view, state.Version, state.Site)
+            {
+                Executes = state.Executes,
+                Copies = state.CopyCount,
+                ChecksLinks = state.Level >= Membership.Level.SafeDefaults,
+            };
+
+        /// <summary>Whether the states differ in something besides the views that a replica acts on.</summary>
+        internal static bool ConcernsAll(FormationState before, FormationState after) =>
+            (before.Site, before.Executes, before.Level, before.CopyCount)
+            != (after.Site, after.Executes, after.Level, after.CopyCount);
     }
+
+    /// <summary>The result of a <see cref="LinkCheck"/>.</summary>
+    /// <param name="Isolation">The evidence that this primary's own data links are the broken ones; null if there is none.</param>
+    internal sealed record LinksChecked(Epoch Epoch, string? Isolation) : ReplicaInput;
 
     /// <summary>The view places the partition elsewhere, and this replica is not in sync.</summary>
     internal sealed record Retire(View View) : ReplicaInput;

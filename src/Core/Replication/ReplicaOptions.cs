@@ -30,7 +30,7 @@ public sealed record ReplicaOptions
     public long LinkBytesPerSecond { get; init; } = 4L << 20;
 
     /// <summary>How many replicas must hold an entry at least, the primary among them (<c>failover.replication.min-in-sync</c>).</summary>
-    /// <value>Default 1. With fewer in sync, writes are refused, and those admitted before wait for their answers.</value>
+    /// <value>Default 1, or <see cref="Views.InSyncMinimum.Auto"/>. While fewer respond, new writes are refused and admitted ones wait.</value>
     public int MinInSync { get; init; } = 1;
 
     /// <summary>How long a switchover may take before it is called off.</summary>

@@ -5,7 +5,7 @@ public enum ReplicaRole
     /// <summary>Has not yet heard the formation's state from a majority.</summary>
     Starting,
 
-    /// <summary>Named primary by a view from before this process started: it must be promoted anew before it serves.</summary>
+    /// <summary>The view names it as primary, but it has restarted or stepped down since. It must be promoted again before it serves.</summary>
     Candidate,
 
     /// <summary>Catching up with the primary.</summary>

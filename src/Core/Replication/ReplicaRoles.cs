@@ -30,6 +30,9 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
     /// <summary>Why the replica has failed; null if it has not.</summary>
     public string? Trouble { get; private set; }
 
+    /// <summary>It was the primary of this epoch, and stepped down because its data links were broken.</summary>
+    public bool IsIsolated { get; private set; }
+
     private ReplicaRole Role => context.Role;
 
     private Epoch Epoch => context.Epoch;
@@ -61,7 +64,8 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
             return;
         var isNewEpoch = !context.HasView || Epoch < committed.View.Epoch;
         (context.View, _version, context.Site) = (committed.View, committed.Version, committed.Site);
-        context.MayExecute = committed.Executes;
+        (context.MayExecute, context.Copies) = (committed.Executes, committed.Copies);
+        context.ChecksLinks = committed.ChecksLinks;
         if (isNewEpoch)
         {
             EnterEpoch(committed.View);
@@ -80,6 +84,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
     private void EnterEpoch(View view)
     {
         Invariant.Holds(view.Epoch > _bootEpoch);
+        IsIsolated = false;
         StepDown();
         handover.OnNewEpoch();
         sites.OnNewEpoch();
@@ -176,6 +181,24 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
 
         StepDown();
         context.Become(ReplicaRole.Joining);
+    }
+
+    /// <summary>An isolated primary cannot drain for a switchover. It stops claiming its lease, and the Monitor promotes a standby.</summary>
+    public void OnLinksChecked(ReplicaInput.LinksChecked result)
+    {
+        if (result.Epoch != Epoch || Primary is not { Followers.LinkCheck: not LinkCheck.None } primary)
+            return;
+        if (result.Isolation is not { } isolation || Mutant.BlameStandbys)
+        {
+            primary.Followers.OnLinksCleared();
+            return;
+        }
+
+        IsIsolated = true;
+        StepDown();
+        handover.Abort(isolation);
+        context.Note($"steps down: {isolation}");
+        context.Become(ReplicaRole.Candidate);
     }
 
     public void OnStorageFailed(string reason)

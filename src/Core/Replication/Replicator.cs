@@ -107,6 +107,8 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             return;
         var shared = _log.SharedWith(attach.Epochs, attach.Last);
         follower.OnAttach(attach.Run, shared.Sequence, Now);
+        var mayContradict = attach.Last != shared && context.View.MayBeUnclean(shared.Epoch, context.Epoch);
+        follower.DivergedAt = mayContradict ? shared.Sequence : null;
 
         // What it lacks may still be in flight.
         if (follower.Progress == Progress.Replicating && attach.Last == shared && follower.Next == shared.Sequence + 1)
@@ -156,6 +158,8 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             if (IsTimed(follower))
                 CheckTimeouts(follower);
         }
+
+        followers.EvictRetained();
     }
 
     private static bool IsTimed(Follower follower) => !follower.Removing && follower.Progress != Progress.Superseded;
@@ -164,7 +168,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
     private Instant NextProbe(Follower follower) =>
         follower.SentAt
         + (
-            !follower.IsAwaited ? _timeouts.KeepAlive
+            !follower.IsAwaited || follower is { IsRetained: true, GivenUp: true } ? _timeouts.KeepAlive
             : follower.Progress == Progress.Snapshot ? _timeouts.Reply + follower.TransferTime
             : _timeouts.Reply
         );
@@ -172,7 +176,11 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
     private void CheckTimeouts(Follower follower)
     {
         var (node, timeout) = (follower.Id.Node, _timeouts.For(follower));
-        if (follower.IsAwaited && Now - follower.SilentSince >= timeout)
+        if (follower is { IsRetained: true, GivenUp: true })
+        {
+            ProbeIfDue(follower);
+        }
+        else if (follower.IsAwaited && Now - follower.SilentSince >= timeout)
         {
             followers.OnTimeout(follower, $"{node} did not respond for {timeout.TotalMilliseconds:0} ms");
         }
@@ -181,16 +189,24 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             // It responds, but cannot read the entries or keeps asking for the same ones.
             follower.StuckAt = follower.Match;
             var reason = $"{node} is not accepting entries after {follower.Match}";
-            context.Note($"{reason}: writes continue without it");
+            if (followers.MayEvict(follower))
+                context.Note($"{reason}: writes continue without it");
             followers.OnTimeout(follower, reason);
         }
-        else if (Now >= NextProbe(follower))
+        else
         {
-            if (follower.IsAwaited)
-                Probe(follower);
-            else
-                SendNext(follower, confirm: true);
+            ProbeIfDue(follower);
         }
+    }
+
+    private void ProbeIfDue(Follower follower)
+    {
+        if (Now < NextProbe(follower))
+            return;
+        if (follower.IsAwaited)
+            Probe(follower);
+        else
+            SendNext(follower, confirm: true);
     }
 
     /// <summary>

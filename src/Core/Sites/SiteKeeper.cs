@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Failover.Core.Leases;
+using Failover.Core.Membership;
 using Failover.Core.Views;
 
 namespace Failover.Core.Sites;
@@ -16,6 +17,9 @@ namespace Failover.Core.Sites;
 /// </remarks>
 public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 {
+    /// <summary>The reason for a term that the active site begins by itself.</summary>
+    internal const string EpochsRaised = "an import or a loss of writes has raised the epochs";
+
     private readonly Instant _startedAt = startedAt;
     private readonly HoldTimer _registerHolds = new();
     private readonly HoldTimer _witnessHolds = new();
@@ -53,6 +57,9 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 
     /// <summary>When it last answered.</summary>
     public Instant? OtherHeardAt => _otherAt;
+
+    /// <summary>The wall time, which the owner sets before each step. Null if it has no clock.</summary>
+    internal WallTime? Wall { get; set; }
 
     private SiteState? State => _own?.State;
 
@@ -252,16 +259,26 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 
     private long After(long term) =>
         SiteState.TermAfter(
-            Math.Max(term, _own!.TermFloor),
+            AboveLostWrites(Math.Max(term, _own!.TermFloor)),
             odd: State is { } state && !Mutant.TrustFirst ? state.HasOddTerms : options.IsFirst
         );
+
+    /// <summary>Without a handover, the other site may have issued versions that this one has never seen.</summary>
+    private long AboveLostWrites(long term)
+    {
+        var mayLoseWrites = State is { IsActive: false } ? !MaySucceed : IsOrdered;
+        var mayRaise = _own!.Level >= Level.Measured && State is not { AwaitsUpgrade: true };
+        return mayLoseWrites && mayRaise && Wall is { } now && !Mutant.ReissueVersions
+            ? SiteState.TermOf(RestoredEpochs.Above(SiteState.FirstEpochOf(term + 1), now))
+            : term;
+    }
 
     /// <summary>The other site has ended its work for this one to go on: nothing need be waited for.</summary>
     private bool MaySucceed => _other is { } other && _own!.MaySucceed(other);
 
     private string Why =>
         MaySucceed ? $"site {_other!.Name} has handed over"
-        : _own!.NeedsTerm && State!.IsActive ? "a backup is being imported"
+        : _own!.NeedsTerm && State!.IsActive ? EpochsRaised
         : IsOrdered ? "an operator requested the takeover"
         : $"site {_own!.State!.Active} is unreachable from both this site and the witness";
 

@@ -48,7 +48,9 @@ public sealed record SiteState(string Name, long Term, string Active, FormationI
     /// Every term has epochs of its own. So a position names one entry at both sites, and a copy can be compared with its
     /// original as two replicas are.
     /// </summary>
-    public Epoch FirstEpoch => new((Term * EpochsPerTerm) + 1);
+    public Epoch FirstEpoch => FirstEpochOf(Term);
+
+    internal static Epoch FirstEpochOf(long term) => new((term * EpochsPerTerm) + 1);
 
     /// <returns>0 for what was written before there was a pair.</returns>
     public static long TermOf(Epoch epoch) => epoch.Value / EpochsPerTerm;

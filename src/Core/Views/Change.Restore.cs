@@ -18,7 +18,10 @@ public abstract partial record Change
                 return new ChangeResult.Refused($"the clock of {signature.By} is not between 2025 and 2112: set it");
             if (state.Views.Values.All(view => view.Floor >= Floor))
                 return new ChangeResult.Unchanged(state);
-            var views = state.Views.ToImmutableSortedDictionary(v => v.Key, v => v.Value with { Floor = Floor });
+            var views = state.Views.ToImmutableSortedDictionary(
+                v => v.Key,
+                v => v.Value.Floor < Floor ? v.Value with { Floor = Floor } : v.Value
+            );
             return new ChangeResult.Next(
                 (state with { Views = views }).Next(
                     signature,

@@ -170,6 +170,15 @@ public abstract partial record Change
         /// </summary>
         internal ImmutableArray<ReplicaId>? UnconfirmedAmong { get; init; }
 
+        /// <summary>The target is in sync, but nothing proves that its disk has kept every acknowledged write.</summary>
+        internal bool MayLackWrites { get; init; }
+
+        /// <summary>The target's <c>min-in-sync</c> setting.</summary>
+        internal int MinInSync { get; init; } = 1;
+
+        /// <summary>Those of <see cref="Lost"/> that may return with their data. They stay as far as the minimum needs them.</summary>
+        internal ImmutableArray<ReplicaId> Retainable { get; init; } = [];
+
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature)
         {
             // The node that decided this had not heard of the pause yet. The operator was told that the pause holds.
@@ -193,11 +202,35 @@ public abstract partial record Change
             )
                 return new ChangeResult.Refused("another replica has since joined the in-sync set");
             // A replica that was not in sync shares no history with the others: they must all resynchronize.
-            var survivors = inSync ? view.InSync.Where(r => r == Target || !Lost.Contains(r)) : [Target];
-            var next = state.After(view, Target, [.. survivors]) with { PrimaryRun = TargetRun };
+            var survivors = inSync ? Survivors(state, view) : [Target];
+            var former =
+                !inSync || MayLackWrites ? AboveLostVersions(state, view, signature.Earliest ?? signature.At) : view;
+            var next = state.After(former, Target, survivors) with { PrimaryRun = TargetRun };
             if ((!inSync || UnconfirmedAmong is not null) && !Mutant.TrustCommitMark)
                 next = next.AsUnclean();
             return Committed(state, next, signature, Kind, view.Primary.Node, Target.Node, Reason, Evidence);
+        }
+
+        /// <summary>
+        /// A retained replica stays eligible, but the new primary cannot commit its barrier until that replica returns or another
+        /// replaces it. So a partition without a spare copy retains none, and serves reads.
+        /// </summary>
+        private ImmutableArray<ReplicaId> Survivors(FormationState state, View view)
+        {
+            var leaving = view.InSync.Where(r => r != Target && Lost.Contains(r)).ToArray();
+            var (copies, remaining) = (state.CopyCount, view.InSync.Length - leaving.Length);
+            var minimum = InSyncMinimum.Of(MinInSync, copies);
+            var needed = copies > minimum && !Mutant.DropEligible ? minimum - remaining : 0;
+            return view.InSync.RemoveRange(leaving.Except(leaving.Where(Retainable.Contains).Take(needed)));
+        }
+
+        /// <summary>A following site issues no versions. Below <see cref="Level.Measured"/>, nodes would disagree on raised ones.</summary>
+        private static View AboveLostVersions(FormationState state, View view, WallTime now)
+        {
+            if (state.Level < Level.Measured || state.Site is { IsActive: false } || Mutant.ReissueVersions)
+                return view;
+            var floor = RestoredEpochs.Above(view.IsBelowFloor ? view.Floor : view.Epoch, now);
+            return view with { Floor = floor, WritableFrom = floor };
         }
 
         /// <summary>Whether the other one would have the same effect; what they say of their reasons does not matter.</summary>
@@ -212,7 +245,9 @@ public abstract partial record Change
             var own = state.History.Where(entry => entry.Partition == Partition && entry.Epoch > Epoch).ToArray();
             // After a decision about many partitions the history may not list this one. Then the view shows the outcome.
             return own.All(entry => !IsPromotion(entry.Kind)) && state.Views.Count > HistoryFolding.MostAlike
-                ? view.Epoch == Epoch.Next && view.Primary == Target && view.PrimaryRun == TargetRun
+                ? (view.Epoch == Epoch.Next || view.Epoch == view.WritableFrom)
+                    && view.Primary == Target
+                    && view.PrimaryRun == TargetRun
                 : own.Any(entry =>
                     (entry.Kind, entry.To, entry.At, entry.By) == (Kind, Target.Node, signature.At, signature.By)
                 );
@@ -245,10 +280,15 @@ public abstract partial record Change
     public sealed record RemoveInSync(PartitionId Partition, Epoch Epoch, ReplicaId Replica, string Reason)
         : OfView(Partition, Epoch)
     {
+        /// <summary>How many replicas must remain. The set may have shrunk since the primary last saw it.</summary>
+        internal int MinInSync { get; init; } = 1;
+
         private protected override ChangeResult Apply(FormationState state, View view, Signature signature)
         {
             if (view.Primary == Replica)
                 return new ChangeResult.Refused("a primary cannot leave its own in-sync set");
+            if (view.Contains(Replica) && view.InSync.Length <= MinInSync)
+                return new ChangeResult.Refused($"fewer than {MinInSync} replicas would be in sync");
             return view.Contains(Replica)
                 ? Committed(
                     state,
@@ -329,7 +369,11 @@ public abstract partial record Change
 
 /// <param name="At">The proposer's wall clock.</param>
 /// <param name="By">The proposing node.</param>
-public sealed record Signature(WallTime At, NodeId By);
+public sealed record Signature(WallTime At, NodeId By)
+{
+    /// <summary>A lower bound of the time that one wrong clock cannot raise; null if the proposer has none.</summary>
+    internal WallTime? Earliest { get; init; }
+}
 
 /// <summary>The result of a change.</summary>
 public abstract record ChangeResult

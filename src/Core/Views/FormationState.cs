@@ -59,6 +59,10 @@ public sealed record FormationState(
     /// <summary>On how many data nodes each partition is kept; 0 for all.</summary>
     internal int Copies { get; init; }
 
+    /// <summary>How many copies each partition has once the members' changes are complete, including those on nodes that are down.</summary>
+    internal int CopyCount =>
+        Math.Min(Copies == 0 ? int.MaxValue : Copies, Members.Count(m => m.Value is { Stays: true, HasData: true }));
+
     internal MemberStage? StageOf(NodeId node) => Members.GetValueOrDefault(node)?.Stage;
 
     /// <summary>Whether a data node is to keep a replica. A joining one waits until it is placed, so that it is filled gradually.</summary>
@@ -109,6 +113,7 @@ public sealed record FormationState(
             Follows = Site is { IsActive: false },
             Unclean = former.Unclean,
             Floor = former.Floor,
+            WritableFrom = former.WritableFrom,
             Placement = former.Placement,
             PlacedAt = former.PlacedAt,
         };

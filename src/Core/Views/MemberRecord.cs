@@ -27,6 +27,7 @@ internal sealed record NodeProfile(string Zone, bool HasData, bool MayMonitor)
     /// <summary>The copies that it asks for: 0 for all data nodes, null to follow the formation.</summary>
     public int? Copies { get; init; }
 
+    /// <summary>The setting, which may be <see cref="InSyncMinimum.Auto"/>.</summary>
     public int MinInSync { get; init; } = 1;
 
     /// <summary>It becomes a member only when an operator adds it. Other nodes do as soon as they run.</summary>

@@ -51,11 +51,13 @@ internal static class Recovery
         var ballot = new Ballot(1, self, default);
         return new AcceptorState(ballot, ballot, state);
 
+        Epoch Next(Epoch epoch) => Mutant.RecoverOldEpochs ? epoch.Next : RestoredEpochs.Above(epoch, signature.At);
+
         View Rebuild(PartitionId partition, View view)
         {
             var (data, last) = replicaOf(partition);
             var replica = new ReplicaId(self, data);
-            var epoch = new[] { floor, view.Floor, view.Epoch.Next, last.Next }.Max();
+            var epoch = new[] { floor, view.Floor, Next(view.Epoch), Next(last) }.Max();
             return new View(epoch, replica, [replica])
             {
                 Floor = floor,

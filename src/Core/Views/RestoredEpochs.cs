@@ -1,8 +1,8 @@
 namespace Failover.Core.Views;
 
 /// <summary>
-/// A restored formation must issue larger fencing tokens than its predecessors, and no backup says how far those got. Only time
-/// orders them, so a restore raises the epochs to the Unix time in microseconds, which grows faster than any log.
+/// After a restore or a loss of writes, fencing tokens must exceed all earlier ones, and nothing records how far those got. Only
+/// time orders them, so the epochs are raised to the Unix time in microseconds, which grows faster than any log.
 /// </summary>
 internal static class RestoredEpochs
 {
@@ -12,5 +12,14 @@ internal static class RestoredEpochs
     /// <summary>In 2112. It leaves half of the integers that a JSON number holds exactly.</summary>
     public static readonly Epoch Last = new(1L << 52);
 
+    /// <summary>The number of lost entries that a jump covers if the clock is behind the epochs.</summary>
+    private const long BlindJump = 10_000_000;
+
     public static Epoch At(WallTime time) => new(time.UnixMilliseconds * 1_000);
+
+    /// <summary>An epoch whose versions exceed all that <paramref name="former"/> can have issued.</summary>
+    public static Epoch Above(Epoch former, WallTime now) =>
+        At(now) is var clock && clock > former && clock >= First && clock <= Last ? clock
+        : former < First ? First
+        : new(former.Value + BlindJump);
 }

@@ -24,10 +24,13 @@ public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Replica
         Unclean.Any(epoch => epoch > after && epoch <= through)
         || (Unclean.Length == UncleanKept && after < Unclean[0]);
 
-    /// <summary>The lowest epoch that the last restore allows.</summary>
+    /// <summary>The lowest epoch that the last restore or loss of writes allows.</summary>
     internal Epoch Floor { get; init; }
 
     internal bool IsBelowFloor => Epoch < Floor;
+
+    /// <summary>Writes may have been lost, and an earlier epoch would reissue their versions. Only a site can be below it, until its next term.</summary>
+    internal Epoch WritableFrom { get; init; }
 
     /// <summary>The nodes that keep a replica, in order. Empty: every data node.</summary>
     internal ImmutableArray<NodeId> Placement { get; init; } = [];

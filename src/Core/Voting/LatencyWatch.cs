@@ -15,8 +15,13 @@ internal sealed class LatencyWatch(VoterOptions options, StatusBoard board, Inst
     public bool IsReportDue(Instant now) => now >= _reportAt;
 
     /// <param name="peers">Each peer, and the usual round trip to it, if that is known.</param>
+    /// <param name="addedDelay">See <see cref="LatencyReport.AddedDelay"/>.</param>
     /// <returns>Null if this node has no replica.</returns>
-    public LatencyReport? TakeReport(IEnumerable<(NodeId Node, TimeSpan? RoundTrip)> peers, Instant now)
+    public LatencyReport? TakeReport(
+        IEnumerable<(NodeId Node, TimeSpan? RoundTrip)> peers,
+        TimeSpan? addedDelay,
+        Instant now
+    )
     {
         _reportAt = now + SlowNodeDetector.ReportEvery;
         var paused = _pauses.Take(now);
@@ -31,7 +36,7 @@ internal sealed class LatencyWatch(VoterOptions options, StatusBoard board, Inst
                 acks.Add(new(node, delay.AtLeast(TimeSpan.Zero)));
         }
 
-        var report = new LatencyReport(board.Latencies.Syncs.TakeMean(), paused, [.. acks]);
+        var report = new LatencyReport(board.Latencies.Syncs.TakeMean(), paused, [.. acks]) { AddedDelay = addedDelay };
         Detector.Observe(options.Self, report, now);
         return report;
     }

@@ -51,6 +51,12 @@ public sealed record NodeReport(
     /// <summary>The soft limit of all its replicas together, in bytes. Zero from a release that does not send it.</summary>
     internal long DataLimit { get; init; }
 
+    /// <summary>One of its primaries has lost all standbys, and every node is to check its data links.</summary>
+    internal bool RequestsLinkCheck { get; init; }
+
+    /// <summary>The peers that reply to it on their data connections. Empty unless a check is in progress.</summary>
+    internal ImmutableArray<NodeId> WorkingLinks { get; init; } = [];
+
     /// <summary>The settings that operators compare between nodes, by name. No decision depends on them.</summary>
     internal ImmutableSortedDictionary<string, string> Settings { get; init; } =
         ImmutableSortedDictionary<string, string>.Empty;
@@ -110,7 +116,7 @@ internal enum Obstacle
     /// <summary>No majority of the voters grants its lease: reads and writes wait.</summary>
     NoLease,
 
-    /// <summary>Fewer replicas are in sync than <c>min-in-sync</c>: writes are refused.</summary>
+    /// <summary>Fewer in-sync replicas respond than <c>min-in-sync</c> requires: writes are refused.</summary>
     TooFewInSync,
 
     /// <summary>Entries in its log do not commit: writes wait.</summary>
@@ -118,6 +124,9 @@ internal enum Obstacle
 
     /// <summary>The store is full: writes that add data are refused.</summary>
     Full,
+
+    /// <summary>It has stepped down, because only its own data links are broken. Since level 5.</summary>
+    Isolated,
 }
 
 /// <summary>A node's counts since its start. People look at them, and no decision depends on them.</summary>

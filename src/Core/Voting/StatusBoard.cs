@@ -25,6 +25,8 @@ public sealed record ReplicaStatus(
 
     internal Obstacle Obstacle { get; init; }
 
+    internal LinkCheck LinkCheck { get; init; }
+
     /// <inheritdoc cref="ReplicaReport.Size"/>
     internal long Size { get; init; }
 

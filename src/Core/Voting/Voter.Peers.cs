@@ -115,6 +115,18 @@ public sealed partial class Voter
 
     private Slowness? SlownessOf(NodeId node) => _board.SlowNodes.GetValueOrDefault(node);
 
+    private NodeReport[] LivePeerReports() =>
+        [
+            .. _peers
+                .Values.Where(peer => peer.ToldVerdict == Verdict.Alive)
+                .Select(peer => peer.Report)
+                .OfType<NodeReport>(),
+        ];
+
+    /// <inheritdoc cref="LatencyReport.AddedDelay"/>
+    private TimeSpan? AddedDelay() =>
+        _peers.Values.Where(peer => peer.ToldVerdict == Verdict.Alive).Min(peer => peer.Health.RoundTrips.Added);
+
     private Peer PeerOf(NodeId node) =>
         _peers.TryGetValue(node, out var peer) ? peer : _peers[node] = new Peer(node, _options.Detection);
 
@@ -125,6 +137,7 @@ public sealed partial class Voter
         peer.Link = link;
         ShowToAcceptor(peer, heartbeat.Report, heartbeat.Terms, heartbeat.SentAt);
         Echo(peer, heartbeat, link);
+        _dataLinks.OnHeartbeat(heartbeat.Report, _now);
         if (heartbeat.Latency is { } latency)
             _latency.Detector.Observe(peer.Health.Node, latency, _now);
         Judge(peer);

@@ -190,7 +190,14 @@ public sealed partial class Voter
     }
 
     private void Propose(ProposalId id, Change change, WallTime at, TimeSpan patience) =>
-        StepProposer(new ProposerInput.Propose(id, change, new Signature(at, _options.Self), patience));
+        StepProposer(
+            new ProposerInput.Propose(
+                id,
+                change,
+                new Signature(at, _options.Self) { Earliest = _board.Wall?.EarliestAt(_now) },
+                patience
+            )
+        );
 
     private void StepProposer(ProposerInput input)
     {

@@ -32,7 +32,7 @@ public sealed partial class Voter
     /// <summary>Only replicas for which something has changed are notified.</summary>
     private void TellOfViews(FormationState? before, FormationState state)
     {
-        var concernsAll = before is null || before.Site != state.Site || before.Executes != state.Executes;
+        var concernsAll = before is null || ReplicaInput.ViewCommitted.ConcernsAll(before, state);
         foreach (var partition in _board.Partitions)
         {
             if (concernsAll || before!.ViewOf(partition) != state.ViewOf(partition))
@@ -43,10 +43,7 @@ public sealed partial class Voter
     private void TellOfView(PartitionId partition, FormationState state)
     {
         if (state.ViewOf(partition) is { } view)
-            TellReplica(
-                partition,
-                new ReplicaInput.ViewCommitted(view, state.Version, state.Site) { Executes = state.Executes }
-            );
+            TellReplica(partition, ReplicaInput.ViewCommitted.Of(state, view));
     }
 
     /// <summary>

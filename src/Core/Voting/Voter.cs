@@ -57,6 +57,7 @@ public sealed partial class Voter
     private readonly Acceptor _acceptor;
     private readonly Proposer _proposer;
     private readonly LatencyWatch _latency;
+    private readonly DataLinkWatch _dataLinks;
     private readonly HeartbeatSchedule _schedule;
     private FormationId? _formation;
     private Electorate _voters;
@@ -82,6 +83,7 @@ public sealed partial class Voter
         _voters = recovered.State?.Electorate ?? options.Voters;
         _schedule = new HeartbeatSchedule(options, now);
         _latency = new LatencyWatch(options, board, now);
+        _dataLinks = new DataLinkWatch(options.Self, board, LivePeerReports);
         _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
         _itself = new Peer(options.Self, options.Detection);
         // Even an empty memory may be one that was lost just after a lease was granted.
@@ -137,6 +139,9 @@ public sealed partial class Voter
                 break;
             case VoterInput.LinkChanged changed:
                 OnLinkChanged(changed);
+                break;
+            case VoterInput.DataLinkReplied reply:
+                _dataLinks.OnReply(reply.Node, reply.SentAt);
                 break;
             case VoterInput.NodeMet met:
                 PeerOf(met.Node).Incarnation = met.Incarnation;
@@ -213,6 +218,7 @@ public sealed partial class Voter
         AdaptToNetwork();
         AgreeOnWallTime();
         NoteSlowDisk();
+        _dataLinks.Review(_state, _now, _effects);
         var report = Report();
         var leads = Array.Exists(ClaimsOf(_itself, report), claim => !claim.Released);
         var before = _itself.Report;
@@ -226,7 +232,11 @@ public sealed partial class Voter
             _settingsSentAt = _now;
         var reportsLatency = _latency.IsReportDue(_now);
         var latency = reportsLatency
-            ? _latency.TakeReport(_peers.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)), _now)
+            ? _latency.TakeReport(
+                _peers.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)),
+                AddedDelay(),
+                _now
+            )
             : null;
         _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, sentAt) { Terms = _terms, Latency = latency }));
         ShowToAcceptor(_itself, report, _terms, _now);
@@ -253,6 +263,8 @@ public sealed partial class Voter
             Settings = _options.Settings,
             Profile = _options.Profile,
             HasCluster = _board.HasCluster,
+            RequestsLinkCheck = _dataLinks.RequestsCheck,
+            WorkingLinks = _dataLinks.Working,
             Alarms = _board.Alarms,
             Warnings = _warnings,
         };

@@ -56,6 +56,9 @@ public abstract record VoterInput
     /// <param name="Incarnation">The process that it led to.</param>
     public sealed record LinkChanged(NodeId Node, Incarnation Incarnation, ProbeState State) : VoterInput;
 
+    /// <summary>The reply to <see cref="VoterEffect.ProbeDataLink"/>.</summary>
+    internal sealed record DataLinkReplied(NodeId Node, Instant SentAt) : VoterInput;
+
     /// <summary>There is such a node, and this process is it: no other is heard under its name.</summary>
     public sealed record NodeMet(NodeId Node, Incarnation Incarnation) : VoterInput;
 
@@ -120,6 +123,9 @@ public abstract record VoterEffect
     /// <summary>Answer a heartbeat on the connection that it came on.</summary>
     /// <param name="To">The process that asked.</param>
     public sealed record Vote(object Link, ProcessId To, Votes Votes) : VoterEffect;
+
+    /// <summary>Send a ping on the data connection; report its reply with <see cref="VoterInput.DataLinkReplied"/>.</summary>
+    internal sealed record ProbeDataLink(NodeId To, Instant SentAt) : VoterEffect;
 
     /// <summary>Create a replica; answer with <see cref="VoterInput.ReplicaStarted"/>.</summary>
     internal sealed record StartReplica(PartitionId Partition, int Partitions) : VoterEffect;

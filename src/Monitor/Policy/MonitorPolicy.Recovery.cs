@@ -1,6 +1,7 @@
 using System.Globalization;
 using Failover.Core;
 using Failover.Core.Nodes;
+using Failover.Core.Replication;
 using Failover.Core.Views;
 using Failover.Core.Voting;
 
@@ -11,10 +12,11 @@ public sealed partial class MonitorPolicy
 {
     private readonly Dictionary<PartitionId, (Epoch Epoch, Instant Since)> _recoveryWaits = [];
 
-    /// <summary>Confirmed replicas first, because each has every acknowledged write, and of those the ones that are not slow. Then the longest log.</summary>
+    /// <summary>Confirmed replicas first, because each has every acknowledged write, and of those the ones that are not isolated or slow. Then the longest log.</summary>
     private IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
         replicas
             .OrderBy(r => ReportOf(partition, r)!.IsUnconfirmed)
+            .ThenBy(r => ReportOf(partition, r)!.Obstacle == Obstacle.Isolated)
             .ThenBy(r => ReportOf(partition, r) is { IsUnconfirmed: false } && _context.WhySlow(r.Node) is not null)
             .ThenByDescending(r => Mutant.AnyLogWins ? default : ReportOf(partition, r)!.Last);
 
@@ -51,11 +53,18 @@ public sealed partial class MonitorPolicy
     private Change.Promote WithRecovery(Change.Promote change, View view)
     {
         var skipped = MayHaveMore(change.Partition, view, change.Target);
+        var node = _context.ReportOf(change.Target.Node)!;
+        var isUnconfirmed = ReportOf(change.Partition, change.Target)!.IsUnconfirmed;
+        var minInSync = node.Profile?.MinInSync ?? 1;
+        ImmutableArray<ReplicaId> lost = [.. change.Lost.Union(skipped)];
         return change with
         {
-            TargetRun = _context.ReportOf(change.Target.Node)!.Incarnation,
-            UnconfirmedAmong = ReportOf(change.Partition, change.Target)!.IsUnconfirmed ? view.InSync : null,
-            Lost = [.. change.Lost.Union(skipped)],
+            TargetRun = node.Incarnation,
+            UnconfirmedAmong = isUnconfirmed ? view.InSync : null,
+            MayLackWrites = isUnconfirmed && (!skipped.IsEmpty || !(node.WasStopped || HasSecondLog(change, view))),
+            Lost = lost,
+            MinInSync = minInSync,
+            Retainable = minInSync == 1 ? [] : lost.RemoveAll(r => HasLostData(change.Partition, r)),
             Evidence = skipped.IsEmpty
                 ? change.Evidence
                 : change.Evidence.Add(
@@ -63,6 +72,17 @@ public sealed partial class MonitorPolicy
                 ),
         };
     }
+
+    /// <summary>Whether another in-sync replica has reported a log that the target's could be compared with.</summary>
+    private bool HasSecondLog(Change.Promote change, View view) =>
+        view.InSync.Any(r =>
+            r != change.Target
+            && _context.IsUp(r.Node)
+            && ReportOf(change.Partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
+        );
+
+    private bool HasLostData(PartitionId partition, ReplicaId replica) =>
+        _context.ReportOf(replica.Node)?.Of(partition) is { } report && report.Replica != replica;
 
     private static string Names(ImmutableArray<ReplicaId> replicas) => string.Join(", ", replicas.Select(r => r.Node));
 }

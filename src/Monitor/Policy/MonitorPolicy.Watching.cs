@@ -139,6 +139,13 @@ public sealed partial class MonitorPolicy
                 assessment.Since,
                 true
             );
+        if (replica.Epoch == view.Epoch && replica is { Role: ReplicaRole.Candidate, Obstacle: Obstacle.Isolated })
+            return new Down(
+                $"the data connections of {node} are broken",
+                [$"{node} has stepped down: it reaches no other replica, while the other nodes reach each other"],
+                assessment.Since,
+                ProcessIsGone: false
+            );
         if (replica.Epoch == view.Epoch && replica.Role == ReplicaRole.Candidate)
             return new Down(
                 observed.Report.WasStopped ? $"{node} was stopped and started again" : $"{node} was restarted",
@@ -268,6 +275,6 @@ public sealed partial class MonitorPolicy
 
     private bool IsCandidate(PartitionId partition, ReplicaId replica, View view) =>
         _context.IsUp(replica.Node)
-        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate } report
+        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate, Obstacle: not Obstacle.Isolated } report
         && report.Epoch == view.Epoch;
 }

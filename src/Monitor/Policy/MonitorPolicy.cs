@@ -170,7 +170,11 @@ public sealed partial class MonitorPolicy : IDecider
             return;
         var detected = pending.LastSign is { } sign ? (pending.SuspectedAt - sign).TotalMilliseconds : 0;
         var decided = (now - pending.SuspectedAt).TotalMilliseconds;
-        _recoveries[promote.Partition] = new Recovery(promote.Target.Node, promote.Epoch.Next, detected, decided, now);
+        var epoch =
+            _state?.ViewOf(promote.Partition) is { IsBelowFloor: false } view && view.WritableFrom > promote.Epoch
+                ? view.WritableFrom
+                : promote.Epoch.Next;
+        _recoveries[promote.Partition] = new Recovery(promote.Target.Node, epoch, detected, decided, now);
     }
 
     private static bool TryEnd(

@@ -20,7 +20,10 @@ internal sealed class Roster(FormationState state, Func<NodeId, NodeReport?> rep
 
     /// <summary>A live replica is dropped only if this many others are in sync.</summary>
     public int FewestCopies =>
-        DataNodes.Select(node => reportOf(node)?.Profile?.MinInSync ?? 1).Append(Math.Max(1, state.Copies)).Max();
+        DataNodes
+            .Select(node => InSyncMinimum.Of(reportOf(node)?.Profile?.MinInSync ?? 1, state.CopyCount))
+            .Append(Math.Max(1, state.Copies))
+            .Max();
 
     public bool IsUp(NodeId node) => reportOf(node) is { IsStopping: false };
 

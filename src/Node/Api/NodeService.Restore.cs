@@ -1,5 +1,4 @@
 using Failover.Core.Membership;
-using Failover.Core.Sites;
 using Failover.Core.Views;
 using Failover.Node.Routing;
 
@@ -44,17 +43,6 @@ internal sealed partial class NodeService
         var raised = await Propose(new Change.RaiseEpochs(floor) { By = by }, message, timeout).ConfigureAwait(false);
         if (raised.Value is not { } done)
             return raised;
-        // failover.site was removed, so no keeper begins the term.
-        if (state.Site is { } site && Sites is null && !parts.Directory.Nodes.Values.Any(n => n.HasSite))
-            await ProposeChange(
-                    new Change.TakeSite(
-                        site.OwnTermAfter(SiteState.TermOf(floor)),
-                        site.Grants,
-                        "a backup is being imported"
-                    ),
-                    timeout
-                )
-                .ConfigureAwait(false);
         if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
             return new Refusal(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
         // A site's term begins up to two seconds ahead of the clock. The next restore must find the clock beyond it.

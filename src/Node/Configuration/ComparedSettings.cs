@@ -30,7 +30,11 @@ internal static class ComparedSettings
             values["replication.durability"] = settings.Replication.Durable ? "disk" : "memory";
             if (settings.Profile.Copies is { } copies)
                 values["replication.copies"] = copies == 0 ? "all" : copies;
-            values["replication.min-in-sync"] = settings.Replication.MinInSync;
+            values["replication.min-in-sync"] = settings.Replication.MinInSync
+                is var least
+                    and not Core.Views.InSyncMinimum.Auto
+                ? least
+                : "auto";
             values["replication.replica-timeout"] = settings.Replication.ReplicaTimeout;
             values["service.stop-timeout"] = settings.ServiceStopTimeout;
             values["application.wait"] = (object?)settings.Handler?.Wait ?? "no handler";

@@ -109,7 +109,7 @@ internal sealed record NodeSettings
             )
             {
                 Copies = ReadCopies(failover),
-                MinInSync = failover.Int("replication.min-in-sync", 1, 9),
+                MinInSync = ReadMinInSync(failover),
                 AwaitsAdd = join is not null,
             },
             RebuildAfter = failover.Duration("replication.rebuild-after", "1 s", "365 d"),
@@ -127,7 +127,7 @@ internal sealed record NodeSettings
             },
             Replication = new ReplicationSettings(
                 Durable: failover.OneOf("replication.durability", "disk", "memory") == "disk",
-                MinInSync: failover.Int("replication.min-in-sync", 1, 9),
+                MinInSync: ReadMinInSync(failover),
                 ReplicaTimeout: failover.Duration("replication.replica-timeout"),
                 SnapshotAfter: new(
                     failover.Text("replication.snapshot-after") == "auto"
@@ -219,6 +219,11 @@ internal sealed record NodeSettings
         );
         return new MemoryBudget(total);
     }
+
+    private static int ReadMinInSync(SettingsReader failover) =>
+        failover.Text("replication.min-in-sync") == "auto"
+            ? Core.Views.InSyncMinimum.Auto
+            : failover.Int("replication.min-in-sync", 1, 9);
 
     private static int? ReadCopies(SettingsReader failover) =>
         failover.Text("replication.copies") switch

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Event;
@@ -49,6 +50,7 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         Receive<VoterInput>(_voter.Tell);
         Receive<RegisterEnvelope>(m => _voter.Tell(new VoterInput.Received(m.From, m.Message)));
         Receive<ProposeChange>(m => _voter.Tell(new VoterInput.Propose(Sender, m.Change, WallNow, m.Patience)));
+        Receive<ActorIdentity>(OnPingReply);
         Receive<AddDecider>(OnAddDecider);
         Receive<ReadFormation>(_ => OnReadFormation());
         Receive<ObserveNodes>(_ => OnObserve());
@@ -129,6 +131,11 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
             case VoterEffect.Send send:
                 Send(send.To, send.Message);
                 break;
+            case VoterEffect.ProbeDataLink probe:
+                // Akka.NET replies to Identify itself, on the connections that also carry the log.
+                var id = string.Create(CultureInfo.InvariantCulture, $"{probe.To} {probe.SentAt.SinceStart.Ticks}");
+                _setup.Directory.Actor(probe.To, ActorNames.Voter)?.Tell(new Identify(id), _self);
+                break;
             case VoterEffect.SaveVotes save:
                 _writer.Save(save.State);
                 break;
@@ -200,6 +207,12 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         }
 
         _setup.Directory.Actor(to, ActorNames.Voter)?.Tell(envelope);
+    }
+
+    private void OnPingReply(ActorIdentity reply)
+    {
+        if (reply.MessageId is string id && id.Split(' ') is [var node, var sent] && long.TryParse(sent, out var ticks))
+            _voter.Tell(new VoterInput.DataLinkReplied(new(node), new Instant(new TimeSpan(ticks))));
     }
 
     /// <summary>Somebody who connects again and again with the same is mentioned now and then.</summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Failover.Core.Sites;
 using Failover.Core.Views;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
@@ -28,8 +29,11 @@ internal sealed class MissingSiteWatch : ReceiveActor
         Receive<ChangeEnded>(ended =>
         {
             _isProposing = false;
-            if (ended.Outcome is not ProposalOutcome.Done)
-                Check(_state);
+            Check(
+                ended.Outcome is ProposalOutcome.Done { State: { } done } && !(_state?.Version > done.Version)
+                    ? done
+                    : _state
+            );
         });
     }
 
@@ -53,16 +57,26 @@ internal sealed class MissingSiteWatch : ReceiveActor
             _log.Warning("{0}", ailment);
         _board.SiteAilment = ailment;
         _board.SiteHeldUntil = ailment is null ? Instant.Never : null;
-        if (ailment is null && state is { Site.AwaitsUpgrade: true })
-            FinishUpgrade(state);
-    }
-
-    /// <summary>A dissolved pair has no site to wait for. A replica that has not been met may still have the setting.</summary>
-    private void FinishUpgrade(FormationState state)
-    {
-        if (_isProposing || state.Views.Values.SelectMany(v => v.InSync).Any(r => _directory.Find(r.Node) is null))
+        if (ailment is not null || _isProposing || state is null || NextChange(state) is not { } change)
             return;
         _isProposing = true;
-        _voter.Tell(new ProposeChange(new Change.FinishSiteUpgrade(), TimeSpan.FromSeconds(5)));
+        _voter.Tell(new ProposeChange(change, TimeSpan.FromSeconds(5)));
+    }
+
+    /// <summary>A dissolved pair has no site to wait for, and no <see cref="SiteKeeper"/> to begin the term that raised epochs need.</summary>
+    private Change? NextChange(FormationState state)
+    {
+        // A replica that has not been met may still have the setting.
+        if (
+            state.Site is not { } site
+            || state.Views.Values.SelectMany(v => v.InSync).Any(r => _directory.Find(r.Node) is null)
+        )
+            return null;
+        if (site.AwaitsUpgrade)
+            return new Change.FinishSiteUpgrade();
+        var report = SiteReport.Of(site.Name, state, (_, _) => null);
+        return site.IsActive && report.NeedsTerm
+            ? new Change.TakeSite(site.OwnTermAfter(report.TermFloor), site.Grants, SiteKeeper.EpochsRaised)
+            : null;
     }
 }

@@ -64,8 +64,9 @@ internal sealed class SiteService(
     }
 
     private bool IsBelowMinInSync(View view) =>
-        view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
-        < parts.LiveReport(view.Primary.Node)?.Profile?.MinInSync;
+        parts.LiveReport(view.Primary.Node)?.Profile is { } primary
+        && view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
+            < InSyncMinimum.Of(primary.MinInSync, parts.Knowledge.State?.CopyCount ?? 0);
 
     public IEnumerable<string> Notices =>
         parts.Knowledge.State?.Site is { AwaitsUpgrade: true }

@@ -117,6 +117,8 @@ internal sealed record Evidence(
             null => Live(view.Primary.Node) is null ? "is unreachable" : "is not running a replica",
             _ when primary.Replica != view.Primary => "has lost its data",
             { Role: ReplicaRole.Starting } => "has restarted",
+            { Role: ReplicaRole.Candidate, Obstacle: Obstacle.Isolated } when primary.Epoch == view.Epoch =>
+                "has stepped down, because its data connections are broken",
             { Role: ReplicaRole.Candidate } when primary.Epoch == view.Epoch => "has restarted",
             { Role: ReplicaRole.Failed } => $"has failed{Trouble(primary)}",
             _ when primary.Idle >= Live(view.Primary.Node)!.Timing?.HungAfter => $"hangs{Trouble(primary)}",
@@ -200,6 +202,12 @@ internal sealed record Evidence(
     private Diagnosis? OfPrimary(View view, ReplicaReport primary)
     {
         var node = view.Primary.Node;
+        if (primary is { Role: ReplicaRole.Promoting, Obstacle: Obstacle.TooFewInSync } && primary.Epoch == view.Epoch)
+            return new(
+                OutageCause.Promoting,
+                $"{node} cannot complete its promotion because too few replicas respond for min-in-sync",
+                HowToAddReplica(view)
+            );
         if (primary.Role != ReplicaRole.Primary || primary.Epoch != view.Epoch)
             return NotCommitting(
                 OutageCause.Promoting,
@@ -220,7 +228,9 @@ internal sealed record Evidence(
             ),
             Obstacle.TooFewInSync => new(
                 OutageCause.MinInSync,
-                $"writes are rejected because only {Are([.. view.InSync.Select(r => r.Node)])} in sync and min-in-sync requires more",
+                LiveInSync(view) is [_, _, ..] live
+                    ? $"writes are rejected because too few of {List(live)} respond to {node} and min-in-sync requires more"
+                    : $"writes are rejected because only {node} is in sync and min-in-sync requires more",
                 HowToAddReplica(view)
             ),
             Obstacle.Full => new(
@@ -244,6 +254,9 @@ internal sealed record Evidence(
             ? $"check the disk of {only.Node}"
             : $"check the disks of {List(view.InSync.Select(r => r.Node))}, and the connections between their data ports";
 
+    private NodeId[] LiveInSync(View view) =>
+        [.. view.InSync.Select(r => r.Node).Where(node => Live(node) is not null)];
+
     private string HowToAddReplica(View view)
     {
         // A voter that has never reported may hold data.
@@ -254,7 +267,8 @@ internal sealed record Evidence(
                 .Where(node => view.On(node) is null && Sights.GetValueOrDefault(node)?.Report is not { Replicas: [] })
                 .Order(),
         ];
-        return Unreachable(others) is [_, ..] down ? $"start {List(down)}"
+        return Unreachable(others.Concat(view.InSync.Select(r => r.Node))) is [_, ..] down ? $"start {List(down)}"
+            : view.InSync.Length > 1 ? CheckReplication(view)
             : others is [] ? "add a data node, or lower failover.replication.min-in-sync"
             : $"{List(others)} must catch up";
     }

@@ -26,7 +26,10 @@ public sealed class SettingsTests
             (settings.BackOffMin, settings.BackOffMax)
         );
         Assert.Equal((null, TimeSpan.FromSeconds(10)), (settings.Health, settings.HealthBackOff));
-        Assert.Equal((true, 1), (settings.Replication.Durable, settings.Replication.MinInSync));
+        Assert.Equal(
+            (true, Core.Views.InSyncMinimum.Auto),
+            (settings.Replication.Durable, settings.Replication.MinInSync)
+        );
         Assert.True(settings is { HasData: true, MayMonitor: false });
     }
 

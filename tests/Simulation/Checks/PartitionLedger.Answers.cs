@@ -86,13 +86,14 @@ internal sealed partial class PartitionLedger
         if (applied.Sequence > (shell.Replica.HasUnappliedBatch ? shell.Replica.Last.Sequence : shell.Replica.Commit))
             throw new Violation("acknowledged means committed", $"{shell.Self} acknowledged {write.Command} too soon");
         // What waited for the lease is answered before a new view is taken, in the same step.
-        if (Math.Max(shell.InSyncBefore, shell.Replica.View!.InSync.Length) < shell.Settings.MinInSync)
+        if (!shell.HadEnoughInSync)
             throw new Violation(
                 "enough hold what is acknowledged",
                 $"{shell.Self} acknowledged with {shell.Replica.View}"
             );
         _acknowledged.TryAdd(write.Session!, applied.Sequence);
         _lastAcknowledged = Math.Max(_lastAcknowledged, applied.Sequence);
+        _highestVersion = Math.Max(_highestVersion, _committed[(int)applied.Sequence - 1].Position.Version);
     }
 
     /// <summary>The replies after a pipeline's last change are not logged.</summary>

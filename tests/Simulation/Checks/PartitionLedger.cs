@@ -10,6 +10,8 @@ namespace Failover.Simulation.Checks;
 /// </summary>
 internal sealed partial class PartitionLedger(World world, PartitionId partition)
 {
+    public const string VersionRule = "versions never go back";
+
     private readonly List<LogEntry> _committed = [];
     private readonly Reference _reference = new(world.Scenario.SessionCapacity);
 
@@ -25,6 +27,9 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     private Epoch _newestAcknowledged;
     private Epoch _newestServing;
     private long _lastAcknowledged;
+
+    /// <summary>Of all acknowledged writes, including lost ones.</summary>
+    private long _highestVersion;
 
     /// <summary>An operator accepted data loss, and the replica he chose has not led yet: its log says what was lost.</summary>
     private Epoch _forced;
@@ -56,6 +61,9 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             )
         )
         {
+            // Releases from before that level cannot raise versions.
+            if (!(world.Register.Newest?.Level >= Core.Membership.Level.Measured))
+                _highestVersion = 0;
             _forced = view.Epoch;
             _reconciled = false;
         }
@@ -155,6 +163,11 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             && entry.Position.Version <= view.Floor.Value
         )
             throw new Violation("a restore raises versions", $"{entry.Position} has version {entry.Position.Version}");
+        if (entry.Position.Epoch == shell.Replica.Epoch && entry.Position.Version <= _highestVersion)
+            throw new Violation(
+                VersionRule,
+                $"{entry.Position} has version {entry.Position.Version}, after {_highestVersion}"
+            );
         if (StampOf(entry) is { } stamp)
             OnStamp(stamp);
         _committed.Add(entry);

@@ -13,18 +13,24 @@ internal sealed partial class Process
     public bool HasLookedDead { get; set; }
 
     /// <summary>To whoever was met under that name. It is heard if the receiver has met this process, too.</summary>
-    public void Send(NodeId to, Action<Process> deliver)
+    /// <param name="isData">False for the heartbeat connection.</param>
+    public void Send(NodeId to, Action<Process> deliver, bool isData = true)
     {
         if (to == _machine.Name)
             _world.Send(_machine, _machine, deliver);
         if (!_guests.TryGetValue(to, out var other))
             return;
         Sender? sender = _machine.Speaks.Newest < Level.Named ? null : new Sender(_id, _door.Door.Guests.Formation);
-        _world.Send(_machine, other, p =>
+        if (isData)
+            _world.SendData(_machine, other, Receive);
+        else
+            _world.Send(_machine, other, Receive);
+
+        void Receive(Process p)
         {
             if (sender is { } named ? p._door.Door.Guests.Hears(named) : p._door.Door.Guests.HearsUnnamed)
                 deliver(p);
-        });
+        }
     }
 
     public void Perform(DoorEffect effect)
@@ -32,7 +38,7 @@ internal sealed partial class Process
         switch (effect)
         {
             case DoorEffect.Greet greet:
-                _world.Send(_machine, _world.At(greet.Address), p => p.Tell(new DoorInput.Greeted(greet.Greeting)));
+                _world.SendData(_machine, _world.At(greet.Address), p => p.Tell(new DoorInput.Greeted(greet.Greeting)));
                 break;
             case DoorEffect.Met met:
                 OnMet(met.Guest);

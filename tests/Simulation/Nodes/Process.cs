@@ -120,8 +120,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
 
     public TimeSpan Patience { get; } = TimeSpan.FromSeconds(2);
 
-    public WallTime WallNow =>
-        new((long)(TimeSpan.FromDays(20_000) + _world.Now + _machine.WallError).TotalMilliseconds);
+    public WallTime WallNow => _world.WallAt(_machine.WallError);
 
     public void Start()
     {
@@ -195,7 +194,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                 _world.Send(_machine, asked.From, p => p.Tell(new VoterInput.VotesReceived(vote.Votes)), asked.Run);
                 break;
             case VoterEffect.Send send:
-                Send(send.To, p => p.Tell(new VoterInput.Received(_machine.Name, send.Message)));
+                Send(send.To, p => p.Tell(new VoterInput.Received(_machine.Name, send.Message)), isData: false);
+                break;
+            case VoterEffect.ProbeDataLink probe:
+                var (reply, run) = (new VoterInput.DataLinkReplied(probe.To, probe.SentAt), _machine.Run);
+                Send(probe.To, p => _world.SendData(p._machine, _machine, _ => Tell(reply), run));
                 break;
             case VoterEffect.SaveVotes save:
                 Save(save.State);
@@ -246,20 +249,20 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                     _world.Ledgers[promote.Partition.Value].PromotionDecided(promote, Replaced);
                 break;
             case PolicyEffect.SwitchOver healthy:
-                _world.Send(_machine, _world.MachineOf(healthy.Primary), p =>
+                _world.SendData(_machine, _world.MachineOf(healthy.Primary), p =>
                     p.SwitchOver(healthy.Partition, to: null)
                 );
                 break;
             case PolicyEffect.MoveAway move:
                 var run = _machine.Run;
                 void Answer(Process from, RequestOutcome outcome) =>
-                    _world.Send(
+                    _world.SendData(
                         from._machine,
                         _machine,
                         _ => Tell(decider, PolicyInput.MoveEnded.With(move, outcome)),
                         run
                     );
-                _world.Send(_machine, _world.MachineOf(move.Primary), p =>
+                _world.SendData(_machine, _world.MachineOf(move.Primary), p =>
                     p.Ask(move.Partition, move.Request, outcome => Answer(p, outcome))
                 );
                 break;
@@ -278,7 +281,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                 var (id, run, request) = (errand.Id, _machine.Run, errand.NextAttempt());
                 Send(ask.Node, p =>
                     p.Ask(errand.Partition, request, outcome =>
-                        _world.Send(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
+                        _world.SendData(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
                     )
                 );
                 break;

@@ -26,6 +26,10 @@ internal sealed class ReplicaDriver : IReplicaHost
     private (TimeSpan Took, Instant EndedAt) _lastSync;
     private long _lastToken;
 
+    /// <summary>The number of copies in the newest state that the replica was given.</summary>
+    private int _copies;
+    private long _copiesVersion;
+
     /// <summary>The end of the log after the previous step.</summary>
     private long _logged;
 
@@ -94,9 +98,9 @@ internal sealed class ReplicaDriver : IReplicaHost
     /// <summary>Up to where it had applied the log when its last step began.</summary>
     public long CommitBefore { get; private set; }
 
-    /// <summary>How many replicas were in sync, for all that it knew when its last step began.</summary>
-    public int InSyncBefore { get; private set; }
-    private int _inSync;
+    /// <summary>Whether its view had <c>min-in-sync</c> replicas at the start or the end of its last step.</summary>
+    public bool HadEnoughInSync { get; private set; }
+    private bool _hasEnoughInSync;
 
     public Instant Now => _process.Now;
 
@@ -163,6 +167,15 @@ internal sealed class ReplicaDriver : IReplicaHost
     private void Step(ReplicaInput input)
     {
         _executions.Delivered(input);
+        var (version, copies) = input switch
+        {
+            ReplicaInput.ViewCommitted view => (view.Version, view.Copies),
+            ReplicaInput.ProposalEnded { Outcome: ProposalOutcome.Done { State: { } state } } when Replica.IsLeading =>
+                (state.Version, state.CopyCount),
+            _ => default,
+        };
+        if (version > _copiesVersion)
+            (_copiesVersion, _copies) = (version, copies);
         _station.Tell(input);
     }
 
@@ -194,7 +207,8 @@ internal sealed class ReplicaDriver : IReplicaHost
         _appended.Clear();
         Changes.EndStep();
         CommitBefore = Replica.Commit - Replica.Data.AppliedInStep.Count;
-        (InSyncBefore, _inSync) = (_inSync, Replica.View?.InSync.Length ?? 0);
+        var hasEnough = Replica.View?.InSync.Length >= InSyncMinimum.Of(Settings.MinInSync, _copies);
+        (HadEnoughInSync, _hasEnoughInSync) = (_hasEnoughInSync || hasEnough, hasEnough);
         Replica.Data.AppliedInStep.Clear();
     }
 

@@ -137,6 +137,15 @@ internal enum FaultKind
 
     /// <summary>All other nodes are down, or only the monitors, so that writes commit but the lease may lapse.</summary>
     Outage,
+
+    /// <summary>A node's data connections to all others stall, while heartbeats pass.</summary>
+    CutData,
+
+    /// <summary>The same between two nodes.</summary>
+    CutDataPair,
+
+    /// <summary>Everything that a node sends is delayed.</summary>
+    CongestedUplink,
 }
 
 /// <summary>The target of a fault is chosen when it happens: aiming at the primary of that moment finds more than aiming at a name.</summary>

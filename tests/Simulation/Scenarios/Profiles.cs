@@ -13,6 +13,7 @@ internal static class Profiles
         new("mixed", "Random combinations of faults and conditions from all areas", Mixed) { Weight = 14 },
         new("crashes", "Processes crash, freeze and hang, disks fail, and the Monitor moves", Crashes) { Weight = 2 },
         new("network", "Partitions, flapping links, message loss, forged resets and link latency", Network) { Weight = 2 },
+        new("any-one-node", "With three copies and the default settings, data links break, and then any node is lost", AnyOneNode) { Weight = 3 },
         new("deposed-primary", "A primary is replaced while it runs, with messages or a slow script in flight", DeposedPrimary) { Weight = 2 },
         new("voter-changes", "Changes of the voters that conflict, are chained, or outrun a lease", VoterChanges) { Weight = 2 },
         new("wiped-voters", "A minority of the voters lose their disks", WipedVoters),
@@ -43,11 +44,15 @@ internal static class Profiles
         if (b.OneIn(6))
             b.Faults(3, Ailment);
         if (b.OneIn(5))
-            b.Faults(2, DegradedDisk, Throttled);
+            b.Faults(2, DegradedDisk, Throttled, CongestedUplink);
         if (b.OneIn(4))
             b.Set(s => s with { Workers = 2 });
         if (b.OneIn(6))
+        {
+            b.Set(s => s with { MinInSync = Math.Max(1, s.MinInSync) });
             b.Faults(2, DelayedMessages, DelayedMessages, LoneAcknowledgement);
+        }
+
         if (b.Scenario.Durable && b.OneIn(3))
             b.DiskDamage(3);
 
@@ -104,10 +109,30 @@ internal static class Profiles
 
     private static void Network(ScenarioBuilder b)
     {
-        b.Faults(8, CutOff, CutOneWay, CutPair, Flapping, Storm, ForcedFailover);
+        b.Faults(8, CutOff, CutOneWay, CutPair, CutData, CutDataPair, Flapping, Storm, ForcedFailover);
         b.ConnectionResets();
         if (b.OneIn(2))
             b.SlowFormation(b.AnyLatency(), mixesSettings: false);
+    }
+
+    /// <summary>No fault destroys data, so the final loss is the only one.</summary>
+    private static void AnyOneNode(ScenarioBuilder b)
+    {
+        b.Nodes(b.Random.Pick([3, 3, 5]), monitors: 0);
+        b.Set(s =>
+            s with
+            {
+                DataNodes = 3,
+                MonitorNodes = s.Nodes - 3,
+                Durable = true,
+                MinInSync = InSyncMinimum.Auto,
+            }
+        );
+        b.Set(s => s with { OneStaysDead = true, LosesAnyNode = true });
+        var lasting = Ms(b.Random.Between(100, 2_000)).AtMost(b.Scenario.FaultsFor - Ms(1_000));
+        var kind = b.Random.Pick([CutData, CutData, CutDataPair, Crash, CutOff]);
+        b.Add(new Fault(b.Scenario.FaultsFor - lasting, kind, b.Random.Pick([Aim.Primary, Aim.Standby]), 0, lasting));
+        b.Faults(6, CutData, CutDataPair, CongestedUplink, Crash, CrashAll, Pause, Hang, CutOff, CutPair, Switchover);
     }
 
     /// <summary>A late message of the old primary needs a third data node to receive it.</summary>
@@ -192,7 +217,10 @@ internal static class Profiles
     {
         b.Set(s => s with { Durable = true, FaultsFor = Ms(7_000), Workers = b.Random.Below(2) });
         b.Set(s => s with { DiskLatency = s.DiskLatency.AtMost(Ms(5)) });
-        var (kind, aim) = (b.Random.Pick([DegradedDisk, Throttled]), b.Random.Pick([Aim.Primary, Aim.Standby]));
+        var (kind, aim) = (
+            b.Random.Pick([DegradedDisk, Throttled, CongestedUplink]),
+            b.Random.Pick([Aim.Primary, Aim.Standby])
+        );
         b.Add(new Fault(Ms(b.Random.Between(800, 1_500)), kind, aim, 0, Ms(b.Random.Between(2_500, 6_000))));
         if (b.OneIn(2))
             b.Faults(3, Crash, CutOff, Switchover, MonitorMoves, DegradedDisk, Throttled);
@@ -219,6 +247,8 @@ internal static class Profiles
             return;
         }
 
+        // Some of these faults need a primary that acknowledges alone.
+        b.Set(s => s with { MinInSync = Math.Max(1, s.MinInSync) });
         b.ReliableNetwork();
         b.Repeat(Ms(2_000), b.Random.Pick([DamagedSuccessor, DamagedDuringFailover, DamagedDuringRejoin]));
     }

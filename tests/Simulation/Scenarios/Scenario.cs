@@ -34,6 +34,8 @@ internal sealed record Scenario
     public required int RetainedEntries { get; init; }
     public required int BatchEntries { get; init; }
     public required TimeSpan DiskLatency { get; init; }
+
+    /// <summary>The setting, which may be <see cref="InSyncMinimum.Auto"/>.</summary>
     public required int MinInSync { get; init; }
 
     /// <summary>A primary relies on its lease for two intervals: the longer they are, the more can happen meanwhile.</summary>
@@ -44,6 +46,11 @@ internal sealed record Scenario
 
     /// <summary>One node stays dead when everything else is healed: the others must do without it.</summary>
     public required bool OneStaysDead { get; init; }
+
+    /// <summary>
+    /// When the faults stop, a node is lost permanently, whatever it holds at that moment. No operator forces a failover afterwards.
+    /// </summary>
+    public bool LosesAnyNode { get; init; }
     public required IReadOnlyList<Fault> Faults { get; init; }
 
     public IReadOnlyList<Outsider> Outsiders { get; init; } = [];

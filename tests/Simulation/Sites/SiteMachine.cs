@@ -67,7 +67,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     public TimeSpan Patience { get; } = TimeSpan.FromSeconds(5);
 
-    public WallTime WallNow => new((long)world.Now.TotalMilliseconds);
+    public WallTime WallNow => new((long)(TimeSpan.FromDays(21_100) + world.Now).TotalMilliseconds);
 
     /// <summary>Whether an acknowledgement may leave this site now.</summary>
     public bool MayAcknowledge =>

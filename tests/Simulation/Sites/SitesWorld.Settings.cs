@@ -64,9 +64,7 @@ internal sealed partial class SitesWorld
     private void PlanRestartsAndRestores()
     {
         Plan("NodeRestart", Scenario.NodeRestarts, site => site.RestartSecondNode());
-        Plan("Restore", Scenario.Restores, site =>
-            site.Restore(new Epoch(RestoredEpochs.First.Value + (long)Now.TotalMicroseconds))
-        );
+        Plan("Restore", Scenario.Restores, site => site.Restore(RestoredEpochs.At(site.WallNow)));
 
         void Plan(string kind, int count, Action<SiteMachine> happens)
         {

@@ -19,6 +19,7 @@ internal sealed partial class SitesWorld
     private readonly Action<string>? _log;
     private readonly Dictionary<string, (long Version, SessionStamp Session)> _acknowledged = [];
     private long _newestTerm;
+    private long _highestVersion;
     private long _order;
     private long _writes;
 
@@ -264,6 +265,14 @@ internal sealed partial class SitesWorld
             throw new Violation("an older term is silent", $"{site.Name} in term {term} after {_newestTerm}");
         if (long.IsOddInteger(term) != (site == _a))
             throw new Violation("each site has terms of its own", $"{site.Name} in term {term}");
+        if (term > _newestTerm && stored.Version <= _highestVersion)
+            throw new Violation(
+                PartitionLedger.VersionRule,
+                $"{site.Name} issued {stored.Version} after {_highestVersion}"
+            );
+        // Releases from before that level cannot raise versions.
+        if (Sites.All(s => s.State?.Executes == true))
+            _highestVersion = Math.Max(_highestVersion, stored.Version);
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
     }

@@ -6,6 +6,18 @@ namespace Failover.Simulation.Scripted.Scenarios;
 /// <summary>Nodes that restart with less than they had stored, and promotions that lose writes.</summary>
 internal static class RecoveryScenarios
 {
+    public static ScriptedScenario An_operator_accepts_the_loss_of_many_writes => new(ThreeNodes, c =>
+        {
+            c.CrashStandby(c.B);
+            for (var i = 0; i < 10; i++)
+                c.Write();
+            c.Crash(c.A);
+            c.Restart(c.B);
+            c.UntilMonitorMisses(c.A);
+            c.ForceFailover(acceptDataLoss: true);
+            c.Write();
+        });
+
     /// <summary>The promotion was decided on the log of the earlier process.</summary>
     public static ScriptedScenario The_target_of_a_switchover_restarts_with_a_shorter_log => new(ThreeNodes, c =>
         {

@@ -51,7 +51,10 @@ internal static class ReplicationScenarios
         {
             var entries = c.Messages.Hold(m => m.To == c.B && m.Body is ReplicaMessage.Replicate);
             var write = c.BeginWrite(c.A);
-            c.Until(() => !c.IsInSync(c.B));
+            c.Crash(c.B);
+            c.World.Wipe(c.B);
+            c.World.StartProcess(c.B);
+            c.Until(() => c.View.InSync.Length == 1);
             c.Settle();
             Expect(write.Outcome is null, "enough hold what is acknowledged");
 

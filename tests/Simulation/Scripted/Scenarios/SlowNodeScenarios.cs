@@ -32,6 +32,9 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario The_primary_is_throttled =>
         new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.Throttle(c.A, Ms(80), c.World.Now + Ms(8_000))));
 
+    public static ScriptedScenario The_uplink_of_the_primary_is_congested =>
+        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.CongestedUplinks[c.A] = Ms(60)));
+
     public static ScriptedScenario A_standby_acknowledges_late => new(FiveNodes, c =>
         {
             var end = c.World.Now + Ms(8_000);
@@ -79,6 +82,7 @@ internal static class SlowNodeScenarios
         Expect(IsRecorded(c, DecisionKind.NodeSlow, slow), "a slow node is in the history");
 
         c.World.DegradedDisks.Clear();
+        c.World.CongestedUplinks.Clear();
         Expect(SlowestWrite(c, Ms(1_000)) < Ms(20) && !c.IsInSync(slow), "a slow node returns slowly");
         WriteUntil(c, Ms(3_000), () => c.IsInSync(slow) && IsRecorded(c, DecisionKind.NodeSlowCleared, slow));
     }
