@@ -27,6 +27,9 @@ internal sealed record ChaosOptions(
 
     public bool Tls { get; init; }
 
+    /// <summary>The number of data nodes.</summary>
+    public int Copies { get; init; } = 2;
+
     public static string Usage =>
         $"""
             usage: {Command} [options]
@@ -34,6 +37,7 @@ internal sealed record ChaosOptions(
               --duration SECONDS  how long to inject faults; each one runs at least once [default: 60]
               --faults A,B        the faults to inject [default: all]
               --partitions N      1 to {MaxPartitions}, or to 1024 for fill alone [default: 1]
+              --copies N          2 or 3 data nodes, besides the monitor [default: 2]
               --heap MIB          each node's heap limit [default: {DefaultHeap}]
               --types A,B         what fill stores: {string.Join(
                 ", ",
@@ -48,7 +52,7 @@ internal sealed record ChaosOptions(
     public string ReplayCommand =>
         $"{Command} --seed {Seed} --duration {Duration.TotalSeconds:0} --partitions {Partitions}"
         + $" --faults {string.Join(',', Faults.Select(fault => fault.Name))}"
-        + $" --heap {Heap}"
+        + $" --copies {Copies} --heap {Heap}"
         + (Tls ? " --tls on" : "")
         + (Types.IsEmpty ? "" : $" --types {string.Join(',', Types.Select(type => type.Name))}")
         + string.Concat(Settings.Select(setting => $" --set '{setting}'"));
@@ -65,6 +69,7 @@ internal sealed record ChaosOptions(
                 "--duration" => options with { Duration = TimeSpan.FromSeconds(Number(pair, 0, int.MaxValue)) },
                 "--faults" => options with { Faults = [.. Value(pair).Split(',').Select(FaultNamed)] },
                 "--partitions" => options with { Partitions = Number(pair, 1, 1024) },
+                "--copies" => options with { Copies = Number(pair, 2, 3) },
                 "--heap" => options with { Heap = Number(pair, 128, 1 << 20) },
                 "--types" => options with { Types = [.. Value(pair).Split(',').Select(TypeNamed)] },
                 "--tls" when Value(pair) is "on" or "off" => options with { Tls = pair[1] == "on" },

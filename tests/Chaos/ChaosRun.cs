@@ -76,7 +76,11 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
                     throw new InvalidOperationException("interrupted before every fault had run");
                 if (_faults > 0 && _round is [])
                     await ForgetSlowNodes(formation);
-                await (fault.Inject is { } inject ? Inject(formation, fault, inject) : InjectFill(formation));
+                await (
+                    fault.Inject is { } inject ? Inject(formation, fault, inject)
+                    : fault.Name == LostWrites.Name ? LoseWrites(formation)
+                    : InjectFill(formation)
+                );
                 if (HasFailed)
                     return;
                 _resources.Sample(formation);
@@ -95,6 +99,14 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
             return;
         (await formation.Run("down")).Succeeded();
         await formation.Up(Incident.UpOptions(options));
+    }
+
+    private async Task LoseWrites(LocalFormation formation)
+    {
+        _faults++;
+        output.WriteLine($"{_clock.Elapsed.TotalSeconds, 7:0.0} s  {LostWrites.Name}");
+        await new LostWrites(formation, options, _findings).Run();
+        await CheckReplicas(formation);
     }
 
     /// <summary>A full store would fail the other workloads. Their earlier writes must survive it.</summary>

@@ -13,7 +13,7 @@ internal enum Victim
     All,
 }
 
-/// <param name="Inject">Causes the fault and repairs it, while the workloads run. Null for <see cref="Fill"/>, which has its own.</param>
+/// <param name="Inject">Causes the fault and repairs it, while the workloads run. Null for the faults that have their own clients.</param>
 internal sealed record Fault(string Name, string Description, Victim Victim, Func<Incident, Task>? Inject)
 {
     /// <summary>Long enough for the formation to act on a slow node.</summary>
@@ -29,11 +29,30 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
         new("kill-standby", "SIGKILL of the standby", Victim.Standby, KillAndRestart),
         new("kill-monitor", "SIGKILL of the Monitor's node", Victim.Monitor, KillAndRestart),
         new("freeze-primary", "SIGSTOP of the primary until its successor serves", Victim.Primary, Freeze),
-        new("freeze-standby", "SIGSTOP of the standby until the primary serves alone", Victim.Standby, Freeze),
+        new("freeze-standby", "SIGSTOP of a standby until the primary serves without it", Victim.Standby, Freeze),
         new("switchover", "a planned change of the primary", Victim.None, SwitchOver),
         new("leave", "the primary leaves the cluster, exits and is started again", Victim.Primary, Leave),
         new("blackout", "SIGKILL of all nodes at once", Victim.All, Blackout),
         new("wipe-primary", "the primary is killed and restarts with an empty disk", Victim.Primary, Wipe),
+        new(
+            "cut-data-primary",
+            "the primary's data connections stall while its heartbeats pass",
+            Victim.Primary,
+            CutData
+        ),
+        new(
+            "cut-data-standby",
+            "a standby's data connections stall while its heartbeats pass",
+            Victim.Standby,
+            CutData
+        ),
+        new(
+            "lose-cut-primary",
+            "the primary's data connections stall, and then its machine is lost",
+            Victim.Primary,
+            CutDataAndWipe
+        ),
+        new(LostWrites.Name, "the only copies of some writes are lost, and an operator accepts that", Victim.All, null),
         new("slow-disk-primary", "every sync of the primary takes 200 ms", Victim.Primary, SlowDisk),
         new("slow-disk-standby", "every sync of the standby takes 200 ms", Victim.Standby, SlowDisk),
         new("throttle-primary", "the primary runs for 10 ms in every 100", Victim.Primary, Throttle),
@@ -124,6 +143,22 @@ internal sealed record Fault(string Name, string Description, Victim Victim, Fun
         await incident.ServeWithoutVictim();
         Directory.Delete(Path.Combine(incident.Formation.Directory, node), recursive: true);
         await incident.Formation.StartNode(node);
+    }
+
+    private static async Task CutData(Incident incident)
+    {
+        using (DataLinks.Cut(incident.Formation, incident.Victims.Single()))
+            await incident.ServeWithoutVictim();
+    }
+
+    /// <summary>The loss falls before, between or after the standbys' timeouts.</summary>
+    private static async Task CutDataAndWipe(Incident incident)
+    {
+        using (DataLinks.Cut(incident.Formation, incident.Victims.Single()))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(new Random(incident.Seed).Next(1_500)));
+            await Wipe(incident);
+        }
     }
 
     private static Task SlowDisk(Incident incident) => SlowDown(incident, Shortage.DiskSpeed);

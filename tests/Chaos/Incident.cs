@@ -11,8 +11,7 @@ internal sealed partial class Incident
     /// <summary>The limit for every step of a recovery. It is generous: this test checks liveness, not speed.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private const string Monitor = "monitor1";
-    private const int Copies = 2;
+    public const string Monitor = "monitor1";
 
     private readonly ChaosOptions _options;
     private readonly Findings _findings;
@@ -34,11 +33,12 @@ internal sealed partial class Incident
     {
         (Formation, _options, _findings, _before, Partition) = (formation, options, findings, before, partition);
         _primary = before.Primary(partition)!;
+        Seed = seed;
         var nodes = formation.Nodes;
         Victims = victim switch
         {
             Victim.Primary => [_primary],
-            Victim.Standby => [before.InSync(partition).Single(node => node != _primary)],
+            Victim.Standby => [before.InSync(partition).First(node => node != _primary)],
             Victim.Monitor => [Monitor],
             Victim.AllButPrimary => [.. nodes.Select(node => node.Name).Where(node => node != _primary)],
             Victim.All => [.. nodes.Select(node => node.Name)],
@@ -53,6 +53,8 @@ internal sealed partial class Incident
     /// <summary>The partition whose primary and standby the fault refers to.</summary>
     public int Partition { get; }
 
+    public int Seed { get; }
+
     public string[] Victims { get; }
 
     /// <summary>A node that the fault spares, if there is one.</summary>
@@ -64,6 +66,8 @@ internal sealed partial class Incident
         [
             "--partitions",
             $"{options.Partitions}",
+            "--nodes",
+            $"{options.Copies}",
             .. FormationTls.Current?.UpOptions ?? [],
             .. options.Settings.SelectMany(setting => new[] { "--set", setting }),
         ];
@@ -74,7 +78,7 @@ internal sealed partial class Incident
             Monitor,
             cluster =>
                 cluster.AllAreMembers()
-                && cluster.AllServe(Copies)
+                && cluster.AllServe(formation.Nodes.Count(node => node.Roles.Contains("data")))
                 && cluster.Problems() is []
                 && Enumerable
                     .Range(0, partitions)

@@ -4,7 +4,7 @@ using Failover.Core.Store;
 namespace Failover.Chaos;
 
 /// <summary>One HTTP client per node that writes new keys and never retries.</summary>
-/// <remarks>No write may fail at a node that the fault spares, except in an outage, and no write may be acknowledged in an outdated epoch.</remarks>
+/// <remarks>No write may fail at a node that the fault spares, except in an outage, and no write may be acknowledged with an outdated epoch or version.</remarks>
 internal sealed class WriterWorkload(IReadOnlyList<RunningNode> nodes, string[] victims, int partitions) : IWorkload
 {
     private const int Writes = 20;
@@ -52,8 +52,8 @@ internal sealed class WriterWorkload(IReadOnlyList<RunningNode> nodes, string[] 
             {
                 findings.Add(
                     from write in partition
-                    where write.SentAt > first.At && write.Epoch < first.Epoch
-                    select $"{write.Key} was acknowledged in epoch {write.Epoch}, although it was sent after a reply of epoch {first.Epoch}"
+                    where write.SentAt > first.At && (write.Epoch < first.Epoch || write.Version <= first.Version)
+                    select $"{write.Key} was acknowledged in epoch {write.Epoch} with version {write.Version}, although it was sent after a reply of epoch {first.Epoch} with version {first.Version}"
                 );
             }
         }

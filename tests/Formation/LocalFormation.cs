@@ -13,7 +13,8 @@ public sealed record RunningNode(
     string Http,
     int? Pid,
     string Redis,
-    string? Garnet = null
+    string? Garnet = null,
+    int RemotePort = 0
 );
 
 /// <summary>A formation of real processes in a directory of its own, started through the command line and gone when disposed.</summary>

@@ -9,7 +9,10 @@ namespace Failover.Formation;
 /// <summary>An acknowledged write.</summary>
 /// <param name="SentAt"><see cref="Stopwatch.GetTimestamp"/> before it was sent.</param>
 /// <param name="At"><see cref="Stopwatch.GetTimestamp"/> when its answer had arrived.</param>
-public readonly record struct Acknowledged(string Key, int Value, long Epoch, long SentAt, long At);
+public readonly record struct Acknowledged(string Key, int Value, long Epoch, long SentAt, long At)
+{
+    public long Version { get; init; }
+}
 
 /// <summary>Writes one new key after the other through one node, without pause, and remembers what was acknowledged.</summary>
 public sealed class SteadyWriter : IAsyncDisposable
@@ -105,7 +108,10 @@ public sealed class SteadyWriter : IAsyncDisposable
                     body.GetProperty("epoch").GetInt64(),
                     sentAt,
                     Stopwatch.GetTimestamp()
-                );
+                )
+                {
+                    Version = body.GetProperty("version").GetInt64(),
+                };
                 _acknowledged.Enqueue(write);
                 _firsts.TryAdd(write.Epoch, write);
                 _changed.Set();
