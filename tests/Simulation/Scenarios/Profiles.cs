@@ -21,7 +21,7 @@ internal static class Profiles
         new("long-lease", "The voters restart or are replaced while the primary holds a long lease", LongLease),
         new("mixed-settings", "Each process starts with its own settings, and runs a primary service", MixedSettings),
         new("slow-disks", "Every sync takes 60 to 500 ms, also after the faults stop", SlowDisks),
-        new("slow-node", "One node has a slow disk or is throttled, also while others fail", SlowNode) { Weight = 2 },
+        new("slow-node", "One node has a slow disk or uplink, or is throttled, also while others fail", SlowNode) { Weight = 2 },
         new("outages", "Queue workers time out and give up during outages that outlast their requests", Outages) { Weight = 2 },
         new("damaged-disk", "One disk loses synced entries, also during a promotion", DamagedDisk) { Weight = 2 },
         new("data-loss", "An operator accepts the loss of acknowledged writes, and their only copy returns", DataLoss),
