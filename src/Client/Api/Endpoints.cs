@@ -75,13 +75,7 @@ internal static class Endpoints
         formation.ValueOf(TokenSetting)
         ?? (
             formation.ValueOf(TokenFileSetting) is { } file && File.Exists(file)
-                ? File.ReadLines(file)
-                    .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-                    .FirstOrDefault(words =>
-                        words is [[not '#', ..], var role, _, ..]
-                        && role.Equals("admin", StringComparison.OrdinalIgnoreCase)
-                    )
-                    ?[2]
+                ? AdminToken.In(File.ReadLines(file))
                 : null
         );
 

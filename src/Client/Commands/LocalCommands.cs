@@ -4,7 +4,7 @@ using Failover.Client.Local;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Commands for the processes of a formation on this machine.</summary>
+/// <summary>Commands for the files and processes of a formation on this machine.</summary>
 internal static class LocalCommands
 {
     public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
@@ -13,6 +13,7 @@ internal static class LocalCommands
         var node = remote.Node("name of a node in the local formation");
         return
         [
+            InitCommand.Create(surroundings),
             UpCommand.Create(surroundings, remote),
             Local("down", "Stop a detached formation gracefully", async (local, _, cancel) =>
                 await local.EndAllAsync(cancel) is [_, ..] stopped
