@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Failover.Client.Api;
+using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
@@ -94,6 +95,8 @@ internal static class Garnet
     {
         var (from, to) = (Path.Combine(AppContext.BaseDirectory, "handlers"), Handlers(directory));
         Directory.CreateDirectory(Path.Combine(to, "redis"));
+        // The servers create their data files with the user's umask.
+        PrivateFiles.Restrict(Path.Combine(directory, "garnet"));
         foreach (var file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
             File.Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)), overwrite: true);
         var ports = formation

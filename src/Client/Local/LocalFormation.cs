@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Failover.Client.Api;
 using Failover.Client.Output;
+using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
@@ -263,7 +264,10 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         var command = program.Command(formation, node, DataOf(node));
         if (node.Garnet is not null)
             command = Garnet.Beside(formation.Garnet!, directory, node, command);
-        return node with { Pid = NodeProcess.Start(LogOf(node), command) };
+        return node with
+        {
+            Pid = NodeProcess.Start(LogOf(node), command, new PrivateSettings(formation.Settings).Variables),
+        };
     }
 
     private async Task EndAsync(LocalNode node, TimeSpan limit, CancellationToken cancel)
@@ -282,13 +286,12 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             $"no node '{name}' in this formation; it has {string.Join(", ", formation.Nodes.Select(node => node.Name))}"
         );
 
-    // Renaming is atomic, so a reader sees the old file or the new one.
+    // Renaming is atomic, so a reader sees the old file or the new one. The settings in it may include credentials.
     private void Write(FormationDocument formation)
     {
-        File.WriteAllText(
-            FullName + ".new",
-            JsonSerializer.Serialize(formation, FormationContext.Default.FormationDocument)
-        );
+        File.Delete(FullName + ".new");
+        using (var file = PrivateFiles.Open(FullName + ".new", FileMode.CreateNew, FileShare.None))
+            JsonSerializer.Serialize(file, formation, FormationContext.Default.FormationDocument);
         File.Move(FullName + ".new", FullName, overwrite: true);
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
@@ -51,11 +52,14 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
 
     private bool WritesLog => Paths.Real(Log) is { } log && log == Paths.Real($"/proc/{Pid}/fd/1");
 
-    public static int Start(string log, IReadOnlyList<string> command)
+    public static int Start(string log, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
         // The shell opens the log a moment later, and it may be read before.
-        File.AppendAllText(log, "");
-        using var process = Process.Start("/bin/sh", ["-c", Script, "sh", log, .. command]);
+        PrivateFiles.Open(log, FileMode.OpenOrCreate, FileShare.ReadWrite).Dispose();
+        var start = new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", log, .. command]);
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        using var process = Process.Start(start)!;
         return process.Id;
     }
 

@@ -49,7 +49,7 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
             $"failover.partitions={formation.Partitions}",
             .. node.Site is null ? [] : OfSite(formation, node, dataDirectory),
             .. node.Garnet is null ? [] : Garnet.Settings(Path.GetDirectoryName(dataDirectory)!),
-            .. formation.Settings,
+            .. new PrivateSettings(formation.Settings).Arguments,
         ];
         var hocon = Path.Combine(
             Path.GetDirectoryName(Assembly)!,

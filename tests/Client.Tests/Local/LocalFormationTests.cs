@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Runtime.Versioning;
 using System.Text.Json;
 using Failover.Client.Api;
 using Failover.Client.Local;
@@ -50,6 +51,26 @@ public sealed class LocalFormationTests : IAsyncLifetime
         Assert.Equal(
             ["name", "roles", "http", "pid"],
             file.RootElement.GetProperty("nodes")[0].EnumerateObject().Select(property => property.Name).Take(4)
+        );
+    }
+
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Credentials_reach_the_nodes_in_their_environment_and_only_the_owner_can_read_the_files()
+    {
+        var program = Program($"echo \"$* | $FAILOVER_SETTING_1\"; {Obedient}");
+        var request = new UpRequest(HttpPort: 0, Settings: ["failover.zone=a", "failover.http.auth-token=sesame"]);
+
+        var node = (await _local.StartAllAsync(request, fresh: false, _ports, program, default)).Nodes[0];
+        await ListensAsync(node);
+
+        Assert.EndsWith(
+            "--set failover.zone=a --set failover.http.auth-token=${FAILOVER_SETTING_1} | sesame",
+            File.ReadLines(_local.LogOf(node)).Last(),
+            StringComparison.Ordinal
+        );
+        Assert.All([_local.LogOf(node), Path.Combine(_local.Directory, "formation.json")], file =>
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file))
         );
     }
 
