@@ -12,7 +12,7 @@ public sealed partial class FailoverClient
         [EnumeratorCancellation] CancellationToken cancellation = default
     )
     {
-        var watch = new Watch(_http, new(Checked(key), IsPrefix: false), _time) { Known = new(key) };
+        var watch = new Watch(_http, new(KeyText.Checked(key), IsPrefix: false), _time) { Known = new(key) };
         await foreach (var change in watch.ReadAsync(cancellation).ConfigureAwait(false))
             yield return Entry<T>(change);
     }
@@ -25,7 +25,7 @@ public sealed partial class FailoverClient
         [EnumeratorCancellation] CancellationToken cancellation = default
     )
     {
-        var watch = new Watch(_http, new(prefix, IsPrefix: true), _time) { Known = new() };
+        var watch = new Watch(_http, new(KeyText.CheckedPrefix(prefix), IsPrefix: true), _time) { Known = new() };
         await foreach (var change in watch.ReadAsync(cancellation).ConfigureAwait(false))
             yield return new(change.Key!, Entry<T>(change));
     }
@@ -38,7 +38,7 @@ public sealed partial class FailoverClient
         [EnumeratorCancellation] CancellationToken cancellation = default
     )
     {
-        var watch = new Watch(_http, new(prefix, IsPrefix: true), _time, after);
+        var watch = new Watch(_http, new(KeyText.CheckedPrefix(prefix), IsPrefix: true), _time, after);
         await foreach (var change in watch.ReadAsync(cancellation).ConfigureAwait(false))
             yield return new()
             {

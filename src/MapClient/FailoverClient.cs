@@ -107,7 +107,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         // Nothing to set is nothing to wait for.
         if (entries.Count == 0)
             return;
-        var members = entries.Select(entry => $"{Text(entry.Key)}:{Text(entry.Value)}");
+        var members = entries.Select(entry => $"{Text(KeyText.Checked(entry.Key))}:{Text(entry.Value)}");
         var json = $"{{{string.Join(',', members)}}}";
         var request = new ApiRequest(HttpMethod.Patch, "/state", json) { Key = entries.Keys.First() };
         Check(await WriteAsync(request, cancellation).ConfigureAwait(false));
@@ -146,10 +146,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
     }
 
     private static ApiRequest About(string key, HttpMethod method, string? json = null) =>
-        new(method, ApiRequest.PathOf(Checked(key)), json) { Key = key };
-
-    private static string Checked(string key) =>
-        key.Length > 0 ? key : throw new MapException("bad-key", "the key is empty");
+        new(method, ApiRequest.PathOf(KeyText.Checked(key)), json) { Key = key };
 
     private string Text<T>(T value) => Encoding.UTF8.GetString(_json.Write(value));
 

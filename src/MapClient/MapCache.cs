@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Failover.Node;
@@ -171,7 +170,7 @@ public sealed class MapCache(IReplicatedMap map, string prefix = "cache:", TimeP
         try
         {
             // UTF-8 cannot represent unpaired surrogates, so such keys would collide.
-            if (!key.StartsWith(Reserved) && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(key)) == key)
+            if (!key.StartsWith(Reserved) && KeyText.IsWellFormed(key))
                 return (prefix + key, await map.GetAsync<T>(prefix + key, token).ConfigureAwait(false));
         }
         catch (MapException refused) when (refused.Reason is "limit" or "bad-key")

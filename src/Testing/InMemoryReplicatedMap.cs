@@ -147,9 +147,7 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
 
     private static void CheckKey(string key)
     {
-        if (key.Length == 0)
-            throw new MapException("bad-key", "the key is empty");
-        if (Encoding.UTF8.GetByteCount(key) > MaxKeyBytes)
+        if (Encoding.UTF8.GetByteCount(KeyText.Checked(key)) > MaxKeyBytes)
             throw new MapException("limit", $"the key is longer than {MaxKeyBytes} bytes");
     }
 

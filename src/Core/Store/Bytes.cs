@@ -17,9 +17,15 @@ public readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable<B
 {
     private const string Named = "\u001fbase64 ";
 
+    private static readonly UTF8Encoding Strict = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
+
     /// <param name="text">Itself, or the name of what is no text.</param>
+    /// <exception cref="ArgumentException">It has an unpaired surrogate. Replacing that would make different keys equal.</exception>
     public Bytes(string text)
-        : this(FromName(text) ?? Encoding.UTF8.GetBytes(text)) { }
+        : this(FromName(text) ?? Strict.GetBytes(text)) { }
 
     public ReadOnlySpan<byte> Span => Memory.Span;
 
