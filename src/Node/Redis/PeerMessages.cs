@@ -61,18 +61,19 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
             var view = parts.Knowledge.State?.ViewOf(new PartitionId(partition));
             Tell(Others().Where(node => view?.On(node) is null), Pack(words));
         };
-        pubSub.Others = () =>
-            Others()
-                .Where(node =>
-                    parts.Sights.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive }
-                )
-                .Select<NodeId, AskPeer>(node => question => Ask(ActorOf(node), Pack(question)));
+        pubSub.Others = () => Others().Where(IsAlive).Select(Asking);
+        pubSub.Silent = () => Others().Where(node => !IsAlive(node)).Select(Asking);
         return Props.Create(() => new PeerMessages(pubSub));
 
         IEnumerable<NodeId> Others() =>
             from other in parts.Directory.Nodes.Values
             where other.Node != parts.Self && other.Redis.Length > 0
             select other.Node;
+
+        bool IsAlive(NodeId node) =>
+            parts.Sights.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive };
+
+        AskPeer Asking(NodeId node) => question => Ask(ActorOf(node), Pack(question));
 
         IActorRef ActorOf(NodeId node) => parts.Directory.Actor(node, Name) ?? ActorRefs.Nobody;
 

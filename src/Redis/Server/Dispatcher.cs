@@ -63,6 +63,8 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             return redirection;
         }
 
+        if (spec.Has(Traits.AfterCommit | Traits.Blocks))
+            RequestWidth.Check(server.Options.Limits, request.Length);
         if (spec.Has(Traits.RunsScript) && !_transaction.IsBroken)
             request = server.Scripts.Prepare(spec, request, _transaction);
         if (_transaction.IsOpen)
@@ -101,8 +103,10 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         var partition = server.Router.PartitionOf(client.Database, spec, request) ?? 0;
         foreach (var key in spec.Has(Traits.Splits) ? request[2..] : [])
         {
-            if (server.Router.PartitionOf(client.Database, key) != partition)
-                return Split(Words.Wrap(Copy(request)));
+            if (server.Router.PartitionOf(client.Database, key) == partition)
+                continue;
+            RequestWidth.Check(server.Options.Limits, request.Length);
+            return Split(Words.Wrap(Copy(request)));
         }
 
         var start = pipeline.Units.Length;
@@ -202,7 +206,10 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         if (_subscribing is not { Count: < MaxSubscribing } requests || !pipeline.EndsWithTransparentTask)
         {
             _subscribing = requests = [];
-            pipeline.Add(() => server.PubSub.Subscribe(requests, client), isTransparent: true);
+            pipeline.Add(
+                () => server.PubSub.Subscribe(requests, client, server.Options.Limits.ClientBytes),
+                isTransparent: true
+            );
         }
 
         requests.Add(request);

@@ -7,7 +7,7 @@ namespace Failover.Redis.Server;
 /// A closed connection is the only signal that every client library acts on. So the node closes all connections, and any new one that
 /// asks for more than the node's state.
 /// </remarks>
-internal sealed class Isolation(ClientRegistry clients, string node, bool isCluster)
+internal sealed class Isolation(ClientRegistry clients, ScriptCommands scripts, string node, bool isCluster)
 {
     private volatile bool _isActive;
 
@@ -28,6 +28,8 @@ internal sealed class Isolation(ClientRegistry clients, string node, bool isClus
         if (_isActive == isActive)
             return;
         _isActive = isActive;
+        // An isolated node cannot hear of a SCRIPT FLUSH.
+        scripts.Clear();
         foreach (var connection in clients.All.ToArray())
             connection.Close();
     }

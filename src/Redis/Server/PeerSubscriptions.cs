@@ -112,6 +112,7 @@ internal sealed class PeerSubscriptions(Func<IEnumerable<AskPeer>> others, TimeP
                 [.. _changed.Select(t => KeyValuePair.Create(t, _own.GetValueOrDefault(t)))]
             );
             _changed.Clear();
+            _changed.TrimExcess();
         }
 
         var from = _version++;

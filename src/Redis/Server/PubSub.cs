@@ -3,11 +3,17 @@ namespace Failover.Redis.Server;
 /// <summary>The subscriptions at this node, and the messages that are published here or at another one. Thread-safe.</summary>
 internal sealed class PubSub
 {
+    /// <summary>Release 0.4.0 takes this question for one about patterns, and replies without any effect.</summary>
+    private const string FlushScripts = "FLUSHSCRIPTS";
+
     private readonly Lock _gate = new();
     private readonly Subscriptions<HashSet<RedisClient>> _subscribers = new();
 
     public PubSub(TimeProvider? time = null) =>
         (Peers, KeyspaceEvents) = (new(() => Others(), time ?? TimeProvider.System), new(this));
+
+    /// <summary>Another node has executed <c>SCRIPT FLUSH</c>.</summary>
+    public event Action? ScriptsFlushed;
 
     /// <summary>Forwards a message to the other nodes. It may be lost with their connection, as in Redis Cluster.</summary>
     public Action<byte[], byte[]>? TellOthers { get; set; }
@@ -20,7 +26,19 @@ internal sealed class PubSub
     /// <summary>The other nodes that are reachable. Each replies with its <see cref="Answer"/>.</summary>
     public Func<IEnumerable<AskPeer>> Others { get; set; } = () => [];
 
+    /// <summary>The nodes that are suspected to be down. One that is only frozen reads a question when it resumes.</summary>
+    public Func<IEnumerable<AskPeer>> Silent { get; set; } = () => [];
+
     public PeerSubscriptions Peers { get; }
+
+    /// <returns>Whether all reachable nodes have emptied their script caches.</returns>
+    public async Task<bool> FlushScriptsElsewhere()
+    {
+        byte[][] question = [Encoding.ASCII.GetBytes(FlushScripts), []];
+        var replies = Task.WhenAll(Others().Select(ask => ask(question)));
+        await Task.WhenAll(Silent().Select(ask => ask(question)));
+        return Array.TrueForAll(await replies, reply => reply is not null);
+    }
 
     /// <summary>The subscriptions on all nodes that match a channel.</summary>
     public int Count(Bytes channel)
@@ -42,6 +60,12 @@ internal sealed class PubSub
         var (name, args) = (Words.ToWord(question[0]), Words.Wrap(question[1..]));
         if (name == PeerSubscriptions.Update)
             return Peers.Receive(question);
+        if (name == FlushScripts)
+        {
+            ScriptsFlushed?.Invoke();
+            return [];
+        }
+
         lock (_gate)
         {
             var topics = _subscribers.Of(isPattern: name is not ("CHANNELS" or "NUMSUB"));
@@ -123,9 +147,15 @@ internal sealed class PubSub
     }
 
     /// <summary>Executes consecutive <c>SUBSCRIBE</c> requests and their relatives.</summary>
+    /// <param name="maxBytes">For all of the client's subscriptions. A request that would exceed it is refused as a whole.</param>
     /// <param name="isInTransaction">The replies become elements of <c>EXEC</c>'s, so they must not include messages.</param>
     /// <returns>Their replies, once a <c>PUBLISH</c> on any node counts the result.</returns>
-    public async Task<Reply> Subscribe(IEnumerable<byte[][]> requests, RedisClient client, bool isInTransaction = false)
+    public async Task<Reply> Subscribe(
+        IEnumerable<byte[][]> requests,
+        RedisClient client,
+        long maxBytes,
+        bool isInTransaction = false
+    )
     {
         var replies = new List<Reply>();
         foreach (var request in requests)
@@ -136,6 +166,12 @@ internal sealed class PubSub
                 request.Length > 1
                     ? [.. Words.Wrap(request[1..]).Select(channel => new Topic(channel, isPattern))]
                     : [.. client.Topics.Where(topic => topic.IsPattern == isPattern)];
+            if (subscribes && RequestWidth.Refuse(client, topics, maxBytes) is { } refusal)
+            {
+                replies.Add(refusal);
+                continue;
+            }
+
             foreach (var topic in topics)
             {
                 Change(client, topic, subscribes);
@@ -164,7 +200,11 @@ internal sealed class PubSub
             else
                 topics.Remove(topic.Name);
             client.Topics = isSubscribed ? client.Topics.Add(topic) : client.Topics.Remove(topic);
-            client.SubscriptionBytes += (isSubscribed ? 1 : -1) * (topic.Name.Length + 400L);
+            client.SubscriptionBytes += (isSubscribed ? 1 : -1) * (topic.Name.Length + RequestWidth.BytesPerName);
+            client.Patterns +=
+                !topic.IsPattern ? 0
+                : isSubscribed ? 1
+                : -1;
             Peers.Set(topic, clients.Count);
         }
     }

@@ -55,6 +55,7 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     public ImmutableHashSet<Topic> Topics { get; set; } = [];
 
     public long SubscriptionBytes { get; set; }
+    public int Patterns { get; set; }
     public bool IsSubscribed => !Topics.IsEmpty;
 
     /// <summary>It has missed a message because it does not read them.</summary>

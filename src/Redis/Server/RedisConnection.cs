@@ -13,6 +13,9 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     private const int MaxReadAhead = 128 * 1024;
     private const int MaxDeferredBytes = 2048;
 
+    /// <summary>Removing more subscriptions would hold up the event loop.</summary>
+    private const int MaxInlineTopics = 1000;
+
     /// <summary>An array's header, and its place in the queue.</summary>
     private const int ChunkOverhead = 32;
 
@@ -261,7 +264,10 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
     private void CleanUp()
     {
         _pipeline.Drain(new PackedBuffer(), isResp3: false);
-        _server.PubSub.Leave(_client);
+        if (_client.Topics.Count <= MaxInlineTopics)
+            _server.PubSub.Leave(_client);
+        else
+            ThreadPool.QueueUserWorkItem(_server.PubSub.Leave, _client, preferLocal: false);
     }
 
     private void Account()

@@ -34,9 +34,9 @@ internal sealed class RedisServer
     {
         (Options, Formation, PubSub, Loop, _time) = (options, formation, pubSub, loop, time);
         Clients = new ClientRegistry(options.Limits);
-        Isolation = new Isolation(Clients, options.Node, formation.IsCluster);
         Router = new UnitRouter(formation, options.Limits, pubSub, time);
-        Scripts = new ScriptCommands(formation, Router, options.Limits);
+        Scripts = new ScriptCommands(formation, Router, options.Limits, pubSub);
+        Isolation = new Isolation(Clients, Scripts, options.Node, formation.IsCluster);
         _keyspace = new KeyspaceCommands(formation, Router, options.Limits);
         Blocking = new BlockingCommands(Router, time);
         Cluster = formation.IsCluster ? new ClusterCommands(formation, Isolation) : null;
@@ -91,6 +91,7 @@ internal sealed class RedisServer
                     "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" => await PubSub.Subscribe(
                         [request],
                         client,
+                        Options.Limits.ClientBytes,
                         isInTransaction: true
                     ),
                     "CLIENT" => await _clients.Run(Words.Wrap(args), client),

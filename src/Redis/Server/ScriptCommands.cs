@@ -8,10 +8,15 @@ using Failover.Redis.Scripting;
 namespace Failover.Redis.Server;
 
 /// <summary><c>SCRIPT</c>. A loaded script is replicated to every partition; one that came with <c>EVAL</c> is cached on this node.</summary>
-internal sealed class ScriptCommands(IFormation formation, UnitRouter router, RedisLimits limits)
+internal sealed class ScriptCommands
 {
+    private readonly IFormation _formation;
+    private readonly UnitRouter _router;
+    private readonly RedisLimits _limits;
+    private readonly PubSub _pubSub;
+
     /// <summary>Clients send a script again after <c>NOSCRIPT</c>, so a full cache is simply cleared.</summary>
-    private readonly long _maxCachedBytes = Math.Min(16 << 20, limits.ScriptBytes / 4);
+    private readonly long _maxCachedBytes;
 
     private static readonly Bytes Eval = "EVAL";
     private static readonly Bytes EvalReadOnly = "EVAL_RO";
@@ -19,6 +24,13 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
     private readonly ConcurrentDictionary<Bytes, Bytes> _sources = new();
     private readonly ConcurrentDictionary<Bytes, Bytes> _digests = new();
     private long _cachedBytes;
+
+    public ScriptCommands(IFormation formation, UnitRouter router, RedisLimits limits, PubSub pubSub)
+    {
+        (_formation, _router, _limits, _pubSub) = (formation, router, limits, pubSub);
+        _maxCachedBytes = Math.Min(16 << 20, limits.ScriptBytes / 4);
+        pubSub.ScriptsFlushed += Clear;
+    }
 
     /// <summary>Caches the source of an <c>EVAL</c>, and turns an <c>EVALSHA</c> of a cached script into an <c>EVAL</c>.</summary>
     public ReadOnlySpan<Bytes> Prepare(CommandSpec spec, ReadOnlySpan<Bytes> request, Transaction transaction)
@@ -48,24 +60,26 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         if (args[0].Is("LOAD"u8))
             return Reply.Bulk(await Load(args[1]));
         if (args[0].Is("EXISTS"u8))
-            return Reply.Array(await Task.WhenAll(args[1..].Select(Exists)));
+            return await Exist(args[1..]);
         if (args[0].Is("KILL"u8))
             return await Kill();
         if (!KeyCommands.IsFlushMode(args.AsSpan(1)))
             return Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         Clear();
         await Replicate(new Unit(UnitKind.ClearScripts).Encode());
-        return Reply.Ok;
+        return await _pubSub.FlushScriptsElsewhere()
+            ? Reply.Ok
+            : Reply.Error("ERR a node did not confirm the flush, and may still have cached scripts: try again");
     }
 
     /// <summary>Reaches every primary, because a client that is not in cluster mode cannot tell which node runs its script.</summary>
     private async Task<Reply> Kill()
     {
-        var (wasRunning, unit) = (limits.Scripts.KillAll(), new Unit(UnitKind.KillScripts).Encode());
-        await router.Joined();
-        foreach (var some in (formation.Executes ? await formation.OwnPartitions() : []).Chunk(Pipeline.MaxFanOut))
+        var (wasRunning, unit) = (_limits.Scripts.KillAll(), new Unit(UnitKind.KillScripts).Encode());
+        await _router.Joined();
+        foreach (var some in (_formation.Executes ? await _formation.OwnPartitions() : []).Chunk(Pipeline.MaxFanOut))
         {
-            var replies = await Task.WhenAll(some.Select(partition => router.Run(unit, partition, writes: false)));
+            var replies = await Task.WhenAll(some.Select(partition => _router.Run(unit, partition, writes: false)));
             wasRunning |= replies.Any(reply => reply.Body.Span.StartsWith(":1"u8));
         }
 
@@ -92,10 +106,19 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         return digest;
     }
 
+    /// <summary>Each digest may be a request to a primary, whose queue other clients need too.</summary>
+    private async Task<Reply> Exist(Bytes[] digests)
+    {
+        var replies = new List<Reply>();
+        foreach (var some in digests.Chunk(Pipeline.MaxFanOut))
+            replies.AddRange(await Task.WhenAll(some.Select(Exists)));
+        return Reply.Array(replies);
+    }
+
     private async Task<Reply> Exists(Bytes digest)
     {
         if (!_sources.TryGetValue(ServerCommands.Normalize(digest), out var source))
-            return Reply.Flag(await router.FindScript(digest) is not null);
+            return Reply.Flag(await _router.FindScript(digest) is not null);
         try
         {
             Compile(source);
@@ -107,14 +130,14 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         }
     }
 
-    private void Compile(Bytes source) => new RedisExecutor(limits) { IsDetached = true }.Compile(source);
+    private void Compile(Bytes source) => new RedisExecutor(_limits) { IsDetached = true }.Compile(source);
 
     private async Task<bool> Replicate(Bytes unit)
     {
-        await router.Joined();
-        if (!formation.Executes)
+        await _router.Joined();
+        if (!_formation.Executes)
             return false;
-        await router.OnEach(await formation.AllPartitions(), unit, writes: true);
+        await _router.OnEach(await _formation.AllPartitions(), unit, writes: true);
         return true;
     }
 
@@ -129,7 +152,8 @@ internal sealed class ScriptCommands(IFormation formation, UnitRouter router, Re
         return _digests[source] = digest;
     }
 
-    private void Clear()
+    /// <summary>Empties this node's cache. Any thread may call it.</summary>
+    public void Clear()
     {
         _sources.Clear();
         _digests.Clear();

@@ -15,7 +15,8 @@ public sealed class KeyspaceEventsTests
             [
                 ["SUBSCRIBE"u8.ToArray(), "__keyevent@0__:set"u8.ToArray()],
             ],
-            _subscriber
+            _subscriber,
+            long.MaxValue
         );
 
         FromPrimary(2);

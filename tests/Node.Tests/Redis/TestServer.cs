@@ -27,7 +27,8 @@ internal sealed class TestServer : IDisposable
         long memoryBytes = 1 << 30,
         bool isCluster = false,
         SavedTokens? saved = null,
-        TimeSpan? scriptTime = null
+        TimeSpan? scriptTime = null,
+        int level = 5
     )
     {
         var settings = Defaults with
@@ -42,6 +43,8 @@ internal sealed class TestServer : IDisposable
         );
         Loop = new ActorLoop("clients", _failures.Enqueue);
         Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
+        Node.Current = Node.Current with { Level = level };
+        PubSub = pubSub;
         _tokens = new AccessTokens(settings, saved?.Time ?? TimeProvider.System, NullLogger<AccessTokens>.Instance);
         Connections = new RedisConnections(Node, settings, limits, _tokens, "test", pubSub, Loop);
         _listener = new LoopListener(new IPEndPoint(IPAddress.Loopback, 0), Loop);
@@ -64,6 +67,7 @@ internal sealed class TestServer : IDisposable
     }
 
     public ActorLoop Loop { get; }
+    public PubSub PubSub { get; }
     public FakeService Node { get; }
     public RedisConnections Connections { get; }
     public EndPoint EndPoint => _listener.EndPoint;
