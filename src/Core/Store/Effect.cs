@@ -38,10 +38,13 @@ internal enum EffectKind : byte
 
     /// <summary>Key, event name. A keyspace notification, which changes nothing.</summary>
     Event = 13,
+
+    /// <summary>A <see cref="DatabaseSet"/> to empty. It needs protocol level 5, and is its entry's only change of keys.</summary>
+    Flush = 14,
 }
 
 /// <summary>One deterministic change of a map. Log entries and snapshots are sequences of effects.</summary>
-/// <param name="Number">A deadline, an edit's operation, an offset, a version or a time.</param>
+/// <param name="Number">A deadline, an edit's operation, an offset, a version, a time or a set of databases.</param>
 internal readonly record struct Effect(
     EffectKind Kind,
     Bytes Key = default,
@@ -57,7 +60,7 @@ internal readonly record struct Effect(
     public static Effect Read(ref PackedReader reader)
     {
         var kind = (EffectKind)reader.ReadByte();
-        if (kind > EffectKind.Event)
+        if (kind > EffectKind.Flush)
             throw Unknown(kind);
         var key = HasKey(kind) ? reader.ReadText() : default;
         var type = kind <= EffectKind.Edit ? DataType.Of(reader.ReadByte()).Tag : default;
@@ -119,6 +122,9 @@ internal readonly record struct Effect(
             case EffectKind.Settings:
                 map.Settings = StoreSettings.Decode(Operand);
                 return default;
+            case EffectKind.Flush:
+                map.Flush(new(Number));
+                return default;
             case EffectKind.Version or EffectKind.Event:
                 return default;
             default:
@@ -158,12 +164,14 @@ internal readonly record struct Effect(
                 or EffectKind.Replace
                 or EffectKind.Copy
                 or EffectKind.AddScript
-                or >= EffectKind.Settings;
+                or EffectKind.Settings
+                or EffectKind.Event;
 
     private static bool HasNumber(EffectKind kind) =>
         kind
             is EffectKind.Set
                 or EffectKind.Edit
                 or EffectKind.Deadline
+                or EffectKind.Flush
                 or (>= EffectKind.WallOffset and <= EffectKind.Time);
 }

@@ -20,6 +20,9 @@ internal interface IChangeSink
     /// <summary>A keyspace notification. Both arguments are valid only during the call.</summary>
     void Notified(Bytes key, Bytes name) { }
 
+    /// <summary>The current entry changes too many keys to report them.</summary>
+    void Skipped() { }
+
     /// <summary>All changes of this entry have been reported.</summary>
     void Applied(Position entry);
 

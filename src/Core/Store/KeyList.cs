@@ -28,13 +28,26 @@ public static class KeyList
         .. Enumerable.Range(0, Databases).Select(database => Encoding.ASCII.GetBytes(PrefixOf(database))),
     ];
 
+    private static ReadOnlySpan<byte> Escape => "db0\u001f"u8;
+
     /// <summary>Keys of Redis' first database are called what they are; those of the others have its number in front.</summary>
     public static string PrefixOf(int database) =>
         database == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"db{database}{EndOfDatabase}");
 
     /// <summary>A key of one of Redis' databases, as the map has it.</summary>
-    public static Bytes KeyIn(int database, byte[] key) =>
-        database == 0 ? new Bytes(key) : new Bytes((byte[])[.. Prefixes[database], .. key]);
+    public static Bytes KeyIn(int database, byte[] key) => Qualify(database, new Bytes(key));
+
+    /// <summary>A key of database 0 that begins like one of another database gets the prefix <c>db0</c>, so no two keys share a name.</summary>
+    internal static Bytes Qualify(int database, Bytes key) =>
+        database > 0 ? new Bytes((byte[])[.. Prefixes[database], .. key.Span])
+        : NeedsEscape(key.Span) ? new Bytes((byte[])[.. Escape, .. key.Span])
+        : key;
+
+    /// <summary>The inverse of <see cref="Qualify"/>: the name that a Redis client uses in the key's database.</summary>
+    internal static Bytes PlainName(Bytes name) =>
+        DatabaseOf(name.Span) is > 0 and var database ? new Bytes(name.Memory[Prefixes[database].Length..])
+        : NeedsEscape(name.Span) ? new Bytes(name.Memory[Escape.Length..])
+        : name;
 
     /// <summary>The name under which a page is read.</summary>
     /// <param name="database">Whose keys.</param>
@@ -87,5 +100,12 @@ public static class KeyList
         }
 
         return 0;
+    }
+
+    private static bool NeedsEscape(ReadOnlySpan<byte> key)
+    {
+        while (key.StartsWith(Escape))
+            key = key[Escape.Length..];
+        return DatabaseOf(key) > 0;
     }
 }

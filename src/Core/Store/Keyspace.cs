@@ -136,6 +136,18 @@ internal sealed class Keyspace
         _undo.RemoveRange(count, _undo.Count - count);
     }
 
+    /// <summary>Whether one of the <see cref="ReservedKeys"/> was changed after the savepoint.</summary>
+    public bool HasChangedReserved(in Savepoint since)
+    {
+        for (var i = since.Changes; i < _undo.Count; i++)
+        {
+            if (ReservedKeys.Contains(_undo[i].Key.Span))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <returns>The default if the key is absent or has expired.</returns>
     public Item Find(Bytes key)
     {
@@ -155,7 +167,7 @@ internal sealed class Keyspace
     public IEnumerable<Item> ItemsIn(int database) =>
         (Committed.Database(database)?.Items ?? [])
             .Where(item => !_overlay.ContainsKey(item.Key))
-            .Concat(_overlay.Values.Where(item => KeyList.DatabaseOf(item.Key.Span) == database))
+            .Concat(_overlay.Values.Where(item => ReservedKeys.TableOf(item.Key.Span) == database))
             .Where(item => IsLive(item));
 
     /// <param name="deadline">0: none.</param>
@@ -201,6 +213,16 @@ internal sealed class Keyspace
         return true;
     }
 
+    /// <summary>Empties databases with one effect. It cannot be rolled back, and their memory counts as free only after the commit.</summary>
+    public void Flush(DatabaseSet databases)
+    {
+        Invariant.Holds(_undo.Count == 0);
+        Committed = Committed.Without(databases);
+        foreach (var key in _overlay.Keys.Where(key => databases.Contains(ReservedKeys.TableOf(key.Span))))
+            _overlay.Remove(key);
+        new Effect(EffectKind.Flush, Number: databases.Bits).WriteTo(_effects);
+    }
+
     /// <summary>Like <see cref="Find"/>, but deletes an expired key: replicas apply effects without looking at the clock.</summary>
     public Item Reclaim(Bytes key)
     {
@@ -215,7 +237,7 @@ internal sealed class Keyspace
     /// <summary>Logs a keyspace notification, if its class is enabled.</summary>
     public void Notify(KeyEvents kind, string name, Bytes key)
     {
-        if (Settings.Notifies(kind))
+        if (Settings.Notifies(kind) && !ReservedKeys.IsStaging(key.Span))
             new Effect(EffectKind.Event, key, Operand: name).WriteTo(_effects);
     }
 

@@ -13,6 +13,9 @@ public readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl
 /// <remarks>One owner applies.</remarks>
 public sealed class ReplicatedMap
 {
+    /// <summary>Reporting the keys of a larger flush would hold up every request on the replica's thread.</summary>
+    internal const int MaxReportedFlush = 100_000;
+
     private readonly StoredMap _entries;
     private Expirations? _expirations;
     private Keyspace? _keys;
@@ -116,6 +119,8 @@ public sealed class ReplicatedMap
             var effect = Effect.Read(ref reader);
             if (effect.Kind == EffectKind.Set && effect.Operand.Length <= ItemHeap.MaxInlineBytes)
                 SetSmall(effect, version);
+            else if (effect.Kind == EffectKind.Flush)
+                Flush(new(effect.Number), version);
             else
                 Apply(effect, version);
         }
@@ -126,7 +131,29 @@ public sealed class ReplicatedMap
     {
         var item = new Item(set.Key, new Value(DataType.Of(set.Type), set.Operand), version, set.Number);
         _entries.Store(item);
-        Changes?.Changed(ChangeKind.Written, item);
+        if (!ReservedKeys.IsStaging(set.Key.Span))
+            Changes?.Changed(ChangeKind.Written, item);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Flush(DatabaseSet databases, long version)
+    {
+        var removed = _entries.Flush(databases);
+        if (Changes is not { } changes)
+            return;
+        if (removed.Sum(table => (long)table.Count) > MaxReportedFlush)
+        {
+            changes.Skipped();
+            return;
+        }
+
+        var (notifies, name) = (_entries.Settings.Notifies(KeyEvents.Generic), new Bytes("del"));
+        foreach (var item in removed.SelectMany(table => table.Items))
+        {
+            changes.Changed(ChangeKind.Deleted, new Item(item.Key, default, version, 0));
+            if (notifies)
+                changes.Notified(item.Key, name);
+        }
     }
 
     /// <remarks>If it were inlined, the caller would clear its large stack frame for every entry.</remarks>
@@ -134,7 +161,7 @@ public sealed class ReplicatedMap
     private void Apply(in Effect effect, long version)
     {
         var item = effect.ApplyTo(_entries, version);
-        if (effect.ChangesKey)
+        if (effect.ChangesKey && !ReservedKeys.IsStaging(effect.Key.Span))
             Changes?.Changed(
                 item.Exists ? ChangeKind.Written
                     : effect.Kind == EffectKind.Expire ? ChangeKind.Expired

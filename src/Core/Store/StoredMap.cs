@@ -50,7 +50,12 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     /// <summary>Includes expired keys.</summary>
     internal IEnumerable<Item> Items => _databases.SelectMany(table => table?.Items ?? []);
 
-    internal IEnumerable<Item> LiveItems => Items.Where(item => !item.IsExpiredAt(Time));
+    /// <summary>The items that clients can read.</summary>
+    internal IEnumerable<Item> LiveItems =>
+        _databases
+            .Take(ReservedKeys.StagingTable)
+            .SelectMany(table => table?.Items ?? [])
+            .Where(item => !item.IsExpiredAt(Time));
 
     /// <inheritdoc cref="KeyTable.EarliestDeadline"/>
     internal long EarliestDeadline
@@ -114,6 +119,31 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
         return copy;
     }
 
+    /// <summary>A view in which these databases are empty. It is valid until this map changes.</summary>
+    internal StoredMap Without(DatabaseSet databases)
+    {
+        var view = (StoredMap)MemberwiseClone();
+        view._databases = [.. _databases];
+        view.Flush(databases);
+        return view;
+    }
+
+    /// <returns>The removed tables.</returns>
+    internal List<KeyTable> Flush(DatabaseSet databases)
+    {
+        var removed = new List<KeyTable>();
+        foreach (var number in databases.Numbers)
+        {
+            if (Database(number) is not { } table)
+                continue;
+            removed.Add(table);
+            _databases[number] = null;
+        }
+
+        return removed;
+    }
+
+    /// <param name="number">See <see cref="ReservedKeys.TableOf"/>.</param>
     internal KeyTable? Database(int number) => (uint)number < _databases.Length ? _databases[number] : null;
 
     internal StoredValue? Find(Bytes key, long time) =>
@@ -121,7 +151,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     /// <summary>Also finds an expired key.</summary>
     internal Item ItemOf(Bytes key) =>
-        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Find(key.Span) : default;
+        Database(ReservedKeys.TableOf(key.Span)) is { } table ? table.Find(key.Span) : default;
 
     internal void Set(Bytes key, StoredValue value) =>
         Set(new Item(key, JsonValues.Parse(value.Json), value.Version, DeadlineAfter(Time, value.Ttl)));
@@ -134,7 +164,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     private KeyTable TableFor(Bytes key)
     {
-        var database = KeyList.DatabaseOf(key.Span);
+        var database = ReservedKeys.TableOf(key.Span);
         if (database >= _databases.Length)
             Array.Resize(ref _databases, database + 1);
         return _databases[database] ??= new KeyTable();
@@ -142,17 +172,20 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     /// <inheritdoc cref="KeyTable.SetDeadline"/>
     internal Item SetDeadline(Bytes key, long deadline, long version) =>
-        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.SetDeadline(key.Span, deadline, version) : default;
+        Database(ReservedKeys.TableOf(key.Span)) is { } table
+            ? table.SetDeadline(key.Span, deadline, version)
+            : default;
 
     /// <inheritdoc cref="KeyTable.Remove"/>
     internal Item Remove(Bytes key) =>
-        Database(KeyList.DatabaseOf(key.Span)) is { } table ? table.Remove(key.Span) : default;
+        Database(ReservedKeys.TableOf(key.Span)) is { } table ? table.Remove(key.Span) : default;
 
     /// <summary>The databases share the slack.</summary>
     internal void Tolerate(GarbageTolerance tolerance)
     {
+        var tables = Sum(_ => 1);
         foreach (var table in _databases)
-            table?.Tolerate(tolerance with { Slack = tolerance.Slack / _databases.Length });
+            table?.Tolerate(tolerance with { Slack = tolerance.Slack / tables });
     }
 
     /// <summary>Frees garbage beyond the tolerance as this many writes to each database would.</summary>

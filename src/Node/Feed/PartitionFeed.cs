@@ -18,6 +18,7 @@ internal sealed record PartitionListing(Position At, IEnumerable<Item> Items)
 internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Task<PartitionListing>> list) : IChangeSink
 {
     private readonly TaskCompletionSource _detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _hasSkipped;
 
     public int Index => index;
 
@@ -36,8 +37,13 @@ internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Tas
         IsInEntry = true;
     }
 
+    public void Skipped() => _hasSkipped = true;
+
     public void Applied(Position entry)
     {
+        // The history must not continue across unreported changes: watchers get a gap, as after a snapshot.
+        if (_hasSkipped)
+            Reset(entry);
         if (IsInEntry)
             history.EndEntry(entry);
         if (entry.Epoch != Last.Epoch)
@@ -48,7 +54,7 @@ internal sealed class PartitionFeed(History history, int index, Func<Bytes?, Tas
     public void Reset(Position at)
     {
         history.Restart(this, at);
-        (Last, IsInEntry) = (at, false);
+        (Last, IsInEntry, _hasSkipped) = (at, false, false);
     }
 
     /// <summary>The replica has stopped. Watchers read its remaining changes, and continue at another one.</summary>

@@ -94,7 +94,7 @@ internal sealed class GatewayActor : ReceiveActor
         var needed = request switch
         {
             Request.Read or Request.Peek or Request.ReadMap or Request.CopyMap => AccessRole.Read,
-            Request.Write => AccessRole.Write,
+            Request.Write write when !ReservedKeys.NeedsAdmin(write.Command) => AccessRole.Write,
             _ => AccessRole.Admin,
         };
         var credential = _authenticate(request.Token);

@@ -87,8 +87,12 @@ internal sealed class HttpAddress
                 name.Equals("Authorization", StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1 : others(name);
         }
 
-        // A key may be all percent escapes.
-        server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)http.KeyBytes * 3 + 1024);
+        // A key may be all percent escapes, and may have been stored under a higher limit.
+        var longestLine = Math.Max(
+            http.KeyBytes * 3 + 1024,
+            Math.Min(64 << 10, server.Limits.MaxRequestBufferSize ?? long.MaxValue)
+        );
+        server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)longestLine);
         foreach (var url in _urls.Select(BindingAddress.Parse).Where(url => url.Port != http.Port))
             ListenFor(server, url);
         var earlier = ApplicationPorts.EndpointsOf(server).Count;

@@ -22,7 +22,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         Ask(async () => Entry<T>(key, await Read(key, cancellation)));
 
     public Task<long> PutAsync<T>(string key, T value, TimeSpan ttl, CancellationToken cancellation) =>
-        Ask(async () => ((CommandResult.Stored)await Write(Put(key, value, null, ttl), cancellation)).Version);
+        Ask(async () => ((CommandResult.Stored)await Put(key, value, null, ttl, cancellation)).Version);
 
     public Task<long?> TryPutAsync<T>(
         string key,
@@ -30,11 +30,12 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         long version,
         TimeSpan ttl,
         CancellationToken cancellation
-    ) => Ask(async () => (await Write(Put(key, value, version, ttl), cancellation) as CommandResult.Stored)?.Version);
+    ) => Ask(async () => (await Put(key, value, version, ttl, cancellation) as CommandResult.Stored)?.Version);
 
     public Task<long> AddAsync(string key, long amount, CancellationToken cancellation) =>
         Ask(async () =>
-            await Write(new Command.Add(Checked(key), amount), cancellation) is CommandResult.Added added
+            await Write(new Command.Add(await Checked(key, cancellation), amount), cancellation)
+                is CommandResult.Added added
                 ? added.Sum
                 : throw new ProblemException(
                     Problem.BadRequest("no-number", $"{key} is not an integer, or the sum overflows 64 bits")
@@ -42,15 +43,21 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         );
 
     public Task<bool> DeleteAsync(string key, CancellationToken cancellation) =>
-        Ask(async () => await Write(new Command.Delete(Checked(key)), cancellation) is CommandResult.Deleted);
+        Ask(async () =>
+            await Write(new Command.Delete(await Checked(key, cancellation)), cancellation) is CommandResult.Deleted
+        );
 
     public Task UpdateAsync(IReadOnlyDictionary<string, object?> entries, CancellationToken cancellation) =>
         Ask(async () =>
             entries.Count == 0
             || await Write(
-                new Command.Update([
-                    .. entries.Select(e => KeyValuePair.Create<Bytes, Bytes>(e.Key, new Bytes(_json.Write(e.Value)))),
-                ]),
+                settings.Http.Checked(
+                    new Command.Update([
+                        .. entries.Select(e =>
+                            KeyValuePair.Create<Bytes, Bytes>(KeyText.Checked(e.Key), new Bytes(_json.Write(e.Value)))
+                        ),
+                    ])
+                ),
                 cancellation
             ) is CommandResult.Updated
         );
@@ -61,7 +68,13 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     )
     {
         var watcher = await Ask(async () =>
-            (await Node.Watch(new KeyFilter(Checked(key), IsPrefix: false), Patience, cancellation)).OrProblem()
+            (
+                await Node.Watch(
+                    new KeyFilter(await Checked(key, cancellation), IsPrefix: false),
+                    Patience,
+                    cancellation
+                )
+            ).OrProblem()
         );
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _disposed.Token);
         (long, Bytes?)? last = null;
@@ -97,20 +110,34 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     }
 
     private async Task<StoredValue?> Read(string key, CancellationToken cancellation) =>
-        (await Node.Read(Checked(key), stale: false, Patience, cancellation)).OrProblem();
+        (await Node.Read(await Checked(key, cancellation), stale: false, Patience, cancellation)).OrProblem();
 
-    private async Task<CommandResult> Write(Command command, CancellationToken cancellation) =>
-        (await Node.Write(settings.Http.Checked(command), session: null, Patience, cancellation)).OrProblem().Result;
+    private async Task<CommandResult> Write(Command command, CancellationToken cancellation)
+    {
+        WriteLimits.CheckRole(command, caller: null);
+        return (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;
+    }
 
     private MapEntry<T>? Entry<T>(string key, StoredValue? stored) =>
         stored is { } found ? new(_json.Read<T>(key, found.Json.Span), found.Version) : null;
 
-    private Command.Put Put<T>(string key, T value, long? version, TimeSpan ttl) =>
-        new(key, new Bytes(_json.Write(value)), version, TimeToLive.Anew(MapTtl.Checked(ttl)));
-
-    private string Checked(string key)
+    private async Task<CommandResult> Put<T>(
+        string key,
+        T value,
+        long? version,
+        TimeSpan ttl,
+        CancellationToken cancellation
+    )
     {
-        KeyPath.Check(key, settings.Http.KeyBytes);
+        var (json, expiry) = (new Bytes(_json.Write(value)), TimeToLive.Anew(MapTtl.Checked(ttl)));
+        var put = new Command.Put(await Checked(key, cancellation), json, version, expiry);
+        settings.Http.CheckValue(put.Key, json);
+        return await Write(put, cancellation);
+    }
+
+    private async ValueTask<string> Checked(string key, CancellationToken cancellation)
+    {
+        await KeyPath.CheckUnlessStored(KeyText.Checked(key), settings.Http.KeyBytes, Node, Patience, cancellation);
         return key;
     }
 }

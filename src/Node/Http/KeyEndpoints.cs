@@ -36,7 +36,7 @@ internal static class KeyEndpoints
 
     private static async Task Get(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyOf(context, settings, node);
+        key = KeyOf(context, node);
         var (request, response) = (context.Request, context.Response);
         var isStale = IsStale(request);
         var timeout = isStale
@@ -53,6 +53,7 @@ internal static class KeyEndpoints
 
         if (found is not { } stored)
         {
+            KeyPath.Check(key, settings.Http.KeyBytes);
             await Missing(key).ExecuteAsync(context);
             return;
         }
@@ -108,15 +109,17 @@ internal static class KeyEndpoints
     private static async Task Put(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
         var (request, response, http) = (context.Request, context.Response, settings.Http);
-        key = KeyOf(context, settings, node);
+        key = KeyOf(context, node);
         var stamp = RequestHeaders.Stamp(request);
         var expected = RequestHeaders.ExpectedVersion(request);
         var timeout = RequestHeaders.PrimaryTimeout(request, settings, node);
+        await KeyPath.CheckUnlessStored(key, http.KeyBytes, node, timeout, context.RequestAborted);
         var (value, ttl) = await RequestBody.Read(request, (key, http.ValueBytes), static (json, s) =>
             ParseValue(json, s.key, s.ValueBytes)
         );
 
         var command = new Command.Put(key, value, expected, ttl);
+        WriteLimits.CheckRole(command, context);
         var (result, epoch) = (await node.Write(command, stamp, timeout, context.RequestAborted)).OrProblem();
         if (result is not CommandResult.Stored stored)
         {
@@ -131,15 +134,16 @@ internal static class KeyEndpoints
     /// <summary>Counts, however many do so at once.</summary>
     private static async Task<KeySum> Add(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyOf(context, settings, node);
+        key = KeyOf(context, node);
         RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var body = await RequestBody.Read(context.Request, Documents.Default.NewAmount)
             ?? throw RequestBody.Invalid("the request body is missing: send {\"add\": 1}");
-        var (result, epoch) = (
-            await node.Write(new Command.Add(key, body.Add), stamp, timeout, context.RequestAborted)
-        ).OrProblem();
+        var command = new Command.Add(key, body.Add);
+        WriteLimits.CheckRole(command, context);
+        await KeyPath.CheckUnlessStored(key, settings.Http.KeyBytes, node, timeout, context.RequestAborted);
+        var (result, epoch) = (await node.Write(command, stamp, timeout, context.RequestAborted)).OrProblem();
         return result is CommandResult.Added added
             ? new KeySum(key, added.Sum, epoch.Value)
             : throw new ProblemException(
@@ -149,7 +153,7 @@ internal static class KeyEndpoints
 
     private static async Task Delete(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
-        key = KeyOf(context, settings, node);
+        key = KeyOf(context, node);
         var stamp = RequestHeaders.Stamp(context.Request);
         var expected = RequestHeaders.ExpectedVersion(context.Request);
         if (expected == 0)
@@ -162,16 +166,19 @@ internal static class KeyEndpoints
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
 
         var command = new Command.Delete(key, expected);
+        WriteLimits.CheckRole(command, context);
         var (result, _) = (await node.Write(command, stamp, timeout, context.RequestAborted)).OrProblem();
+        if (result is CommandResult.NotFound)
+            KeyPath.Check(key, settings.Http.KeyBytes);
         if (result is CommandResult.Deleted)
             context.Response.StatusCode = 204;
         else
             await Refuse(context, key, result);
     }
 
-    private static string KeyOf(HttpContext context, NodeSettings settings, INodeService node)
+    private static string KeyOf(HttpContext context, INodeService node)
     {
-        var key = KeyPath.KeyOf(context, settings.Http.KeyBytes);
+        var key = KeyPath.KeyOf(context);
         ClientRoutes.DescribeKey(context.Response, node, key);
         return key;
     }

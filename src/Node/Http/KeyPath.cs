@@ -22,8 +22,8 @@ internal static class KeyPath
         context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
 
     /// <returns>Its name, if it is no text.</returns>
-    /// <exception cref="ProblemException">It is empty, or longer than <paramref name="limit"/> bytes.</exception>
-    public static string KeyOf(HttpContext context, long limit)
+    /// <exception cref="ProblemException">It is empty, or badly encoded.</exception>
+    public static string KeyOf(HttpContext context)
     {
         var path = TargetOf(context).AsSpan();
         if (path.IndexOf('?') is >= 0 and var query)
@@ -34,8 +34,7 @@ internal static class KeyPath
             throw Bad($"the path of a key is {Prefix}KEY");
         var encoded = path[(start + Prefix.Length)..];
         var key = Decode(encoded.EndsWith('/') ? encoded[..^1] : encoded);
-        Check(key, limit);
-        return key;
+        return key.Length > 0 ? key : throw Bad("the key is empty");
     }
 
     /// <exception cref="ProblemException">The key is empty or longer than <paramref name="limit"/> bytes.</exception>
@@ -43,13 +42,24 @@ internal static class KeyPath
     {
         if (key.Length == 0)
             throw Bad("the key is empty");
-        // A character takes up to three bytes. As for Redis clients, a database's prefix does not count.
-        if (
-            key.Length > limit / 3
-            && new Bytes(key) is var bytes
-            && bytes.Length - KeyList.PrefixOf(KeyList.DatabaseOf(bytes.Span)).Length > limit
-        )
+        if (IsTooLong(key, limit))
             throw new ProblemException(Problem.TooLarge("key", limit, $"the key is longer than {limit} bytes"));
+    }
+
+    /// <summary>Like <see cref="Check"/>, but accepts a longer key that exists: it was stored before the limit was lowered.</summary>
+    public static async ValueTask CheckUnlessStored(
+        string key,
+        long limit,
+        INodeService node,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            !IsTooLong(key, limit)
+            || (await node.Find(key, stale: false, timeout, cancellation)).OrProblem() is (null, null)
+        )
+            Check(key, limit);
     }
 
     /// <summary>A key or prefix in the query. ASP.NET Core leaves escapes undecoded if they are not UTF-8.</summary>
@@ -68,6 +78,10 @@ internal static class KeyPath
 
         return request.Query.TryGetValue(name, out var text) ? new Bytes(text.ToString()) : default(Bytes?);
     }
+
+    /// <summary>A character takes up to three bytes. As for Redis clients, a database's prefix does not count.</summary>
+    private static bool IsTooLong(string key, long limit) =>
+        key.Length > limit / 3 && KeyList.PlainName(key).Length > limit;
 
     /// <summary>Unlike <see cref="Uri.UnescapeDataString(string)"/> it refuses what is no escape.</summary>
     private static string Decode(ReadOnlySpan<char> encoded)

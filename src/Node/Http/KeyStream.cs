@@ -27,8 +27,9 @@ internal sealed class KeyStream(INodeService node, NodeSettings settings)
     {
         var (request, timeout) = (context.Request, settings.Http.RequestTimeout);
         var (after, progress) = (PositionOf(request), ProgressOf(request));
-        if (!filter.IsPrefix)
-            KeyPath.Check($"{filter.Text}", settings.Http.KeyBytes);
+        // A watch that resumes must still get the deletion of a key that is over the limit.
+        if (!filter.IsPrefix && after is null)
+            await KeyPath.CheckUnlessStored($"{filter.Text}", settings.Http.KeyBytes, node, timeout, ending);
 
         var watcher = (await node.Watch(filter, timeout, ending)).OrProblem();
 

@@ -20,7 +20,7 @@ internal sealed unsafe class SortedItems : IDisposable
         _tables =
         [
             .. from map in maps
-            from keys in Enumerable.Range(0, KeyList.Databases).Select(map.Database).OfType<KeyTable>()
+            from keys in Enumerable.Range(0, ReservedKeys.StateTable + 1).Select(map.Database).OfType<KeyTable>()
             select (keys, map),
         ];
         var capacity = _tables.Sum(table => table.Keys.Count);

@@ -81,6 +81,7 @@ internal static class StateEndpoints
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var update = await RequestBody.Read(context.Request, settings.Http, ParseUpdate);
+        WriteLimits.CheckRole(update, context);
         ClientRoutes.DescribeKey(context.Response, node, update.Entries[0].Key);
         var (result, epoch) = (await node.Write(update, stamp, timeout, context.RequestAborted)).OrProblem();
         var updated = (CommandResult.Updated)result;

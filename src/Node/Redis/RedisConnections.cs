@@ -56,6 +56,7 @@ internal sealed class RedisConnections
         new(settings.Http.KeyBytes, settings.Http.ValueBytes, settings.Http.BodyBytes, memory)
         {
             ScriptTime = settings.ScriptTime,
+            IsCluster = settings.Redis.IsCluster,
         };
 
     /// <summary>Passes changes of liveness on to the clients. One thread calls it periodically.</summary>

@@ -1,3 +1,4 @@
+using Failover.Core.Membership;
 using Failover.Node.Routing;
 using Failover.Redis.Protocol;
 using Failover.Redis.Routing;
@@ -14,6 +15,11 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMa
     public bool IsCluster => slots is not null;
     public SlotMap? Slots => slots?.Current;
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
+
+    public bool HasAtomicKeyspaceCommands =>
+        node.Executes
+        && new Level(node.Current.Level) >= Level.SafeDefaults
+        && (node.Sites is not { } sites || sites.OtherLevel >= Level.SafeDefaults);
 
     public async Task<int> CountPartitions()
     {

@@ -37,6 +37,8 @@ internal sealed partial class DataActor : IChangeSink
             _replica.IsLeading
         );
 
+    void IChangeSink.Skipped() => _feed.Skipped();
+
     void IChangeSink.Applied(Position entry)
     {
         _feed.Applied(entry);

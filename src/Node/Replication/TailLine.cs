@@ -55,7 +55,7 @@ internal readonly record struct TailLine(
     }
 
     private static IEnumerable<Effect> KeyEffects(Command.Effects executed) =>
-        Effect.ReadAll(executed.Changes).Where(e => e.ChangesKey);
+        Effect.ReadAll(executed.Changes).Where(e => e.ChangesKey && !ReservedKeys.IsStaging(e.Key.Span));
 
     private static TailLine OfItem(Bytes key, Item item, long version, long time) =>
         item.Exists && item.ViewAt(time) is var view

@@ -56,9 +56,18 @@ internal abstract class Context(RedisLimits limits)
     protected Wait? Blocked { get; private set; }
 
     /// <summary>Validates a key, and returns its name in the map.</summary>
-    public Bytes Key(Bytes key) => Own(limits.KeyIn(Database, key));
+    public Bytes Key(Bytes key) => Own(KeyIn(Database, key));
 
-    public Item Find(Bytes key) => FindQualified(limits.KeyIn(Database, key));
+    public Item Find(Bytes key) => FindQualified(KeyIn(Database, key));
+
+    /// <summary>A key over the limit is valid if it exists, because it may have been stored before the limit was lowered.</summary>
+    public Bytes KeyIn(int database, Bytes key)
+    {
+        var name = RedisLimits.KeyIn(database, key);
+        return key.Length <= limits.KeyBytes || FindQualified(name).Exists || Keys.Committed.ItemOf(name).Exists
+            ? name
+            : throw Errors.KeyTooLong;
+    }
 
     public Item FindQualified(Bytes name)
     {
@@ -135,20 +144,29 @@ internal abstract class Context(RedisLimits limits)
     {
         if (Partitions > 1)
             Own(pattern.TaggedPrefix ?? throw new OtherPartitionException(-1));
-        Spend(
-            ((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count)
-                * (1L + (pattern.Pattern.Length / 32))
-        );
-        var prefix = KeyList.PrefixOf(Database).Length;
-        var keys = Keys.ItemsIn(Database)
-            .Select(item => new Bytes(item.Key.Memory[prefix..]))
-            .Where(key => pattern.Matches(key.Span));
+        var keys = MatchingInPartition(pattern);
         return
         [
             .. Remote is null
                 ? keys
-                : keys.Union(Remote.List(Database, pattern).Where(key => !Keys.Changed.ContainsKey(Key(key)))),
+                : keys.Union(
+                    Remote
+                        .List(Database, pattern)
+                        .Where(key => !Keys.Changed.ContainsKey(Own(KeyList.Qualify(Database, key))))
+                ),
         ];
+    }
+
+    /// <summary>This partition's share of <see cref="Matching"/>.</summary>
+    public IEnumerable<Bytes> MatchingInPartition(Glob pattern)
+    {
+        Spend(
+            ((Keys.Committed.Database(Database)?.Count ?? 0) + Keys.Changed.Count)
+                * (1L + (pattern.Pattern.Length / 32))
+        );
+        return Keys.ItemsIn(Database)
+            .Select(item => KeyList.PlainName(item.Key))
+            .Where(key => pattern.Matches(key.Span));
     }
 
     public abstract Reply RunScript(Bytes source, ReadOnlySpan<Bytes> keys, ReadOnlySpan<Bytes> args, bool isReadOnly);

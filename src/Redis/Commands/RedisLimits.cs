@@ -7,6 +7,9 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
 {
     public required TimeSpan ScriptTime { get; init; }
 
+    /// <summary>In cluster mode there is only database 0.</summary>
+    public bool IsCluster { get; init; }
+
     public RunningScripts Scripts { get; } = new();
 
     /// <summary>Held by the one worker thread whose uncommitted changes may be large. Other partitions wait for it.</summary>
@@ -25,11 +28,6 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
         );
 
     /// <summary>A key of one of the databases, as the map names it.</summary>
-    public Bytes KeyIn(int database, Bytes key) =>
-        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty")
-        : key.Length > KeyBytes ? throw new ErrorReplyException("ERR the key is too long (failover.limits.key)")
-        : Qualify(database, key);
-
-    public static Bytes Qualify(int database, Bytes key) =>
-        database == 0 ? key : KeyList.KeyIn(database, key.Span.ToArray());
+    public static Bytes KeyIn(int database, Bytes key) =>
+        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty") : KeyList.Qualify(database, key);
 }

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Failover.Core.Execution;
 using Failover.Redis.Blocking;
 using Failover.Redis.Commands;
+using Failover.Redis.Keys;
 using Failover.Redis.Scripting;
 using Failover.Redis.Scripting.Runtime;
 
@@ -206,6 +207,12 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                 RequireWritable();
                 Keys.ClearScripts();
                 return Reply.Ok;
+            case UnitKind.Keys when words is [var pattern]:
+                return KeyCommands.List(this, new Glob(pattern));
+            case UnitKind.Flush when words is [var databases]:
+                RequireWritable();
+                Keys.Flush(new(databases.ToNumber()));
+                return Reply.Ok;
             default:
                 throw new InvalidDataException($"a malformed unit of kind {kind}");
         }
@@ -321,6 +328,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         {
             Keys.UsesReserve |= spec.Has(Traits.Drains);
             var reply = (spec.Handler ?? throw Errors.Syntax)(this, words[1..]);
+            if (Keys.HasChangedReserved(start))
+                throw new ErrorReplyException("ERR the key holds the formation's own state, and is read-only");
             // Removing a member of a JSON object converts it to a hash, which may be larger.
             if (spec.Has(Traits.Frees) && Keys.Growth.Total > start.Growth.Total)
                 Keys.Growth = start.Growth;

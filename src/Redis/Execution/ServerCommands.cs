@@ -125,6 +125,8 @@ internal static class ServerCommands
 
     private static Reply Select(Context context, ReadOnlySpan<Bytes> args)
     {
+        if (context.Limits.IsCluster && args[0].ToNumber() != 0)
+            throw new ErrorReplyException("ERR SELECT is not allowed in cluster mode");
         context.Database = args[0].ToDatabase();
         return Reply.Ok;
     }

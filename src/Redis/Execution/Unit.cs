@@ -38,6 +38,12 @@ internal enum UnitKind : byte
 
     /// <summary>Returns whether a script was running. Release 0.3.0, whose scripts end within a second, replies with an error.</summary>
     KillScripts = 11,
+
+    /// <summary>A pattern. Returns the partition's matching keys. It needs protocol level 5.</summary>
+    Keys = 12,
+
+    /// <summary>The bits of a <see cref="DatabaseSet"/>. It needs protocol level 5.</summary>
+    Flush = 13,
 }
 
 /// <summary>The header of one atomic step in the payload of <see cref="Command.Execute"/>.</summary>

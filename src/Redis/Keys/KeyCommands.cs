@@ -22,7 +22,7 @@ internal static class KeyCommands
             KeyAt = 2,
             Subcommands = new() { ["USAGE"] = -3 },
         },
-        // These handlers serve transactions and scripts. Sent alone, the commands are paged by the client's node.
+        // These handlers serve transactions and scripts. Sent alone, the commands go to each partition through the client's node.
         new("KEYS", 2, Traits.None, (c, a) => Reply.Array([.. c.Matching(new Glob(a[0])).Select(Reply.Bulk)])),
         new("SCAN", -2, Traits.AfterCommit, Scan),
         new("FLUSHDB", -1, Traits.Writes | Traits.Frees, (c, a) => Flush(c, Flushed(a, c.Database))),
@@ -30,10 +30,24 @@ internal static class KeyCommands
     ];
 
     /// <summary>The databases that <c>FLUSHDB</c> empties, or <c>FLUSHALL</c> if none is given.</summary>
-    public static IEnumerable<int> Flushed(ReadOnlySpan<Bytes> args, int? database) =>
+    public static DatabaseSet Flushed(ReadOnlySpan<Bytes> args, int? database) =>
         !IsFlushMode(args) ? throw Errors.Syntax
-        : database is { } one ? [one]
-        : Enumerable.Range(0, KeyList.Databases);
+        : database is { } one ? DatabaseSet.Of(one)
+        : DatabaseSet.All;
+
+    /// <summary>One partition's reply to <c>KEYS</c>.</summary>
+    public static Reply List(Context context, Glob pattern)
+    {
+        var (keys, bytes) = (new List<Bytes>(), 0L);
+        foreach (var key in context.MatchingInPartition(pattern))
+        {
+            if ((bytes += key.Length + 32) > context.Limits.ReplyBytes)
+                throw Errors.TooManyKeys(context.Limits.ReplyBytes);
+            keys.Add(key);
+        }
+
+        return Reply.Strings(keys);
+    }
 
     public static bool IsFlushMode(ReadOnlySpan<Bytes> args) =>
         args.IsEmpty || (args is [var mode] && (mode.Is("SYNC"u8) || mode.Is("ASYNC"u8)));
@@ -85,9 +99,11 @@ internal static class KeyCommands
                 throw Errors.Syntax;
         }
 
+        if (database != 0 && context.Limits.IsCluster)
+            throw new ErrorReplyException("ERR Copying to another database is not allowed in cluster mode");
         if (database == context.Database && args[0] == args[1])
             throw new ErrorReplyException("ERR source and destination objects are the same");
-        var (item, to) = (context.Find(args[0]), context.Limits.KeyIn(database, args[1]));
+        var (item, to) = (context.Find(args[0]), context.KeyIn(database, args[1]));
         if (!item.Exists || (context.FindQualified(to).Exists && !replaces))
             return Reply.Flag(false);
         context.Keys.Copy(item, to);
@@ -120,10 +136,10 @@ internal static class KeyCommands
         );
     }
 
-    private static Reply Flush(Context context, IEnumerable<int> databases)
+    private static Reply Flush(Context context, DatabaseSet databases)
     {
         var selected = context.Database;
-        foreach (var database in databases)
+        foreach (var database in databases.Numbers)
         {
             context.Database = database;
             Delete(context, [.. context.Matching(Glob.Any)]);

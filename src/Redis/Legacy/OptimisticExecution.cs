@@ -48,8 +48,10 @@ internal sealed class OptimisticExecution(
         if (
             header.Kind == UnitKind.Command
             && AmountOf(commands[0]) is { } amount
-            && await formation.Write(new Command.Add(executor.Limits.KeyIn(header.Database, commands[0][1]), amount))
-                is CommandResult.Added added
+            && commands[0][1].Length <= executor.Limits.KeyBytes
+            && RedisLimits.KeyIn(header.Database, commands[0][1]) is var counter
+            && !ReservedKeys.Contains(counter.Span)
+            && await formation.Write(new Command.Add(counter, amount)) is CommandResult.Added added
         )
             return UnitReply.Of(Reply.Integer(added.Sum));
 

@@ -92,6 +92,10 @@ internal static class Errors
         new("WRONGTYPE Operation against a key holding the wrong kind of value");
     public static ErrorReplyException NoSuchKey => new("ERR no such key");
     public static ErrorReplyException TooMuch => new("ERR too much at once (failover.limits.body)");
+    public static ErrorReplyException KeyTooLong => new("ERR the key is too long (failover.limits.key)");
+
+    public static ErrorReplyException TooManyKeys(long maxBytes) =>
+        new($"ERR the reply is larger than {maxBytes >> 20} MiB: use SCAN");
 
     public static ErrorReplyException Arity(string command) =>
         new($"ERR wrong number of arguments for '{command.ToLowerInvariant()}' command");

@@ -12,6 +12,9 @@ internal interface IFormation
     /// <summary>False while older nodes are members.</summary>
     bool Executes { get; }
 
+    /// <summary>Whether all nodes, also those of a second site, support protocol level 5.</summary>
+    bool HasAtomicKeyspaceCommands { get; }
+
     /// <summary>The fewest in-sync standbys of any partition.</summary>
     int Standbys { get; }
 

@@ -19,6 +19,18 @@ internal static class KeyPages
         return formation.Slots ?? throw new ErrorReplyException("CLUSTERDOWN this node has not joined a formation yet");
     }
 
+    /// <summary>A page with the names that Redis clients use. A primary below protocol level 5 also lists reserved keys.</summary>
+    public static async Task<KeyPage> Page(this IFormation formation, int partition, Command.ListKeys request)
+    {
+        var page = await formation.ListKeys(partition, request);
+        return request.Database > 0
+            ? page
+            : page with
+            {
+                Keys = [.. page.Keys.Where(key => !ReservedKeys.Contains(key.Span)).Select(KeyList.PlainName)],
+            };
+    }
+
     /// <summary>The keys of one page are in one partition.</summary>
     public static async IAsyncEnumerable<Bytes[]> Pages(this IFormation formation, int[] partitions, int database)
     {
@@ -27,7 +39,7 @@ internal static class KeyPages
             var cursor = 0u;
             do
             {
-                var page = await formation.ListKeys(partition, new(database, cursor, PageKeys));
+                var page = await formation.Page(partition, new(database, cursor, PageKeys));
                 yield return page.Keys;
                 cursor = page.Next;
             } while (cursor != 0);
@@ -48,7 +60,7 @@ internal static class KeyPages
             foreach (var key in page.Where(key => pattern.Matches(key.Span)))
             {
                 if ((bytes += key.Length + 32) > maxBytes)
-                    throw new ErrorReplyException($"ERR the reply is larger than {maxBytes >> 20} MiB: use SCAN");
+                    throw Errors.TooManyKeys(maxBytes);
                 found.Add(key);
             }
         }

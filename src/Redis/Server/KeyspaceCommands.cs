@@ -6,7 +6,7 @@ using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
 
-/// <summary>Commands on a whole database, which this node assembles from the partitions' pages.</summary>
+/// <summary>Commands on a whole database, which this node assembles from the partitions' replies.</summary>
 internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, RedisLimits limits)
 {
     /// <returns>Null for any other command.</returns>
@@ -16,9 +16,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         return name switch
         {
             "DBSIZE" => Reply.Integer(await formation.Count(await Scope(), database)),
-            "KEYS" => Reply.Strings(
-                await formation.Matching(await Scope(), database, new Glob(args[0]), limits.ReplyBytes)
-            ),
+            "KEYS" => await Keys(args[0], await Scope(), database),
             "SCAN" => await Scan(
                 ScanOptions.ToCursor(args[0]),
                 ScanOptions.Parse(args.AsSpan(1), hasType: true),
@@ -34,6 +32,25 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         Task<int[]> Scope() => CommandScope.ToRead(formation, client);
     }
 
+    private async Task<Reply> Keys(Bytes pattern, int[] own, int database)
+    {
+        if (!formation.HasAtomicKeyspaceCommands)
+            return Reply.Strings(await formation.Matching(own, database, new Glob(pattern), limits.ReplyBytes));
+        var (unit, shares) = (new Unit(UnitKind.Keys, database).Encode(pattern), new List<Reply>());
+        var (count, bytes) = (0L, 0L);
+        foreach (var partition in own)
+        {
+            var array = EncodedReplies.OrThrow((await router.Run(unit, partition, writes: false)).Body);
+            if ((bytes += array.Length) > limits.ReplyBytes)
+                throw Errors.TooManyKeys(limits.ReplyBytes);
+            var header = array.Span.IndexOf((byte)'\r');
+            count += new Bytes(array.Memory[1..header]).ToNumber();
+            shares.Add(Reply.Encoded(new Bytes(array.Memory[(header + 2)..])));
+        }
+
+        return Reply.Several([Reply.Encoded($"*{count}\r\n"), .. shares]);
+    }
+
     /// <param name="cursor">The partition in the upper half, and its own cursor in the lower.</param>
     private async Task<Reply> Scan(ulong cursor, ScanOptions options, int[] own, int database)
     {
@@ -41,7 +58,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         var partition = cursor == 0 ? (ulong)own.FirstOrDefault(int.MaxValue) : cursor >> 32;
         if (partition >= (ulong)formation.Partitions)
             return ScanOptions.Page(0, []);
-        var page = await formation.ListKeys((int)partition, new(database, (uint)cursor, options.Count));
+        var page = await formation.Page((int)partition, new(database, (uint)cursor, options.Count));
         var keys = Array.FindAll(page.Keys, key => options.Pattern.Matches(key.Span));
         if (options.Type is { } type)
         {
@@ -70,20 +87,32 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         for (var i = 0; i <= own.Length; i++)
         {
             var cursor = i == 0 ? (uint)RandomNumberGenerator.GetInt32(int.MaxValue) * 2 : 0;
-            if (
-                (await formation.ListKeys(own[(first + i) % own.Length], new(database, cursor, 16))).Keys
-                is [_, ..] keys
-            )
+            if ((await formation.Page(own[(first + i) % own.Length], new(database, cursor, 16))).Keys is [_, ..] keys)
                 return Reply.Bulk(keys[RandomNumberGenerator.GetInt32(keys.Length)]);
         }
 
         return Reply.Null;
     }
 
-    private async Task<Reply> Flush(IEnumerable<int> databases, RedisClient client)
+    private async Task<Reply> Flush(DatabaseSet databases, RedisClient client)
     {
         var partitions = await CommandScope.ToFlush(formation, client);
-        foreach (var database in databases)
+        if (formation.HasAtomicKeyspaceCommands)
+        {
+            var unit = new Unit(UnitKind.Flush).Encode(new Bytes(Words.FromNumber(databases.Bits)));
+            await router.OnEach(partitions, unit, writes: true);
+        }
+        else
+        {
+            await DeletePages(partitions, databases);
+        }
+
+        return Reply.Ok;
+    }
+
+    private async Task DeletePages(int[] partitions, DatabaseSet databases)
+    {
+        foreach (var database in databases.Numbers)
         {
             await foreach (var page in formation.Pages(partitions, database))
             {
@@ -91,12 +120,10 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
                     await formation.Write(
                         new Command.Transaction(
                             [],
-                            [.. keys.Select(key => new KeyChange(RedisLimits.Qualify(database, key), null))]
+                            [.. keys.Select(key => new KeyChange(KeyList.Qualify(database, key), null))]
                         )
                     );
             }
         }
-
-        return Reply.Ok;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
         if (pubSub.IsCluster && !isPrimary)
             return;
         var database = KeyList.DatabaseOf(key.Span);
-        var plain = key.Span[KeyList.PrefixOf(database).Length..];
+        var plain = KeyList.PlainName(key).Span;
         if (channels.HasFlag(KeyEvents.OnKeyChannel))
             Send([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. plain], name.Span.ToArray());
         if (channels.HasFlag(KeyEvents.OnEventChannel))

@@ -112,11 +112,10 @@ internal sealed class RedisServer
     {
         foreach (var key in keys)
         {
-            var (name, partition) = (
-                Options.Limits.KeyIn(client.Database, key),
-                Router.PartitionOf(client.Database, key)
-            );
+            var (name, partition) = (RedisLimits.KeyIn(client.Database, key), Router.PartitionOf(client.Database, key));
             var version = await Router.Scalar(new Unit(UnitKind.Version).Encode(name), partition);
+            if (key.Length > Options.Limits.KeyBytes && version?.ToNumber() == 0)
+                throw Errors.KeyTooLong;
             client.Transaction.Watch(name, version.GetValueOrDefault(), partition);
         }
 

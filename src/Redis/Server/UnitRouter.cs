@@ -95,7 +95,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 
     public int PartitionOf(int database, Bytes key) =>
         formation.Partitions is > 1 and var partitions
-            ? HashSlot.PartitionOf(RedisLimits.Qualify(database, key), partitions).Value
+            ? HashSlot.PartitionOf(KeyList.Qualify(database, key), partitions).Value
             : 0;
 
     /// <returns>Null if the request names no key.</returns>
@@ -105,8 +105,11 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     public static int PartitionIn(UnitReply redirection) =>
         (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
 
-    private async Task<string> TypeOf(Bytes name) =>
-        $"{await Scalar(new Unit(UnitKind.Command).Encode("TYPE", name), PartitionOf(0, name))}";
+    private async Task<string> TypeOf(Bytes name)
+    {
+        var (database, key) = (KeyList.DatabaseOf(name.Span), KeyList.PlainName(name));
+        return $"{await Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), PartitionOf(database, key))}";
+    }
 
     private Task<UnitReply> Submit(Bytes unit, int partition, bool writes, Requester? requester)
     {

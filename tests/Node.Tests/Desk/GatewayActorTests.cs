@@ -73,6 +73,10 @@ public sealed class GatewayActorTests()
     }
 
     [Fact]
+    public void A_message_cannot_name_a_key_with_an_unpaired_surrogate() =>
+        Assert.ThrowsAny<ArgumentException>(() => new Command.Put("a\ud800", "1"));
+
+    [Fact]
     public void A_refusal_and_a_failure_are_answers_too()
     {
         var desk = Start();
@@ -154,6 +158,10 @@ public sealed class GatewayActorTests()
         Assert.Equal(reads, IsAdmitted(new Request.Read(1, default, "k")));
         Assert.Equal(writes, IsAdmitted(new Request.Write(2, default, new Command.Put("k", "1"), null)));
         Assert.Equal(writes, _service.LastCommand is not null);
+        Assert.Equal(
+            operates,
+            IsAdmitted(new Request.Write(4, default, new Command.Delete("application-in-sync"), null))
+        );
         Assert.Equal(operates, IsAdmitted(new Request.Switchover(3, default, null, "")));
         Assert.Equal(operates ? "alice at the console" : null, _service.LastOperator);
 

@@ -33,6 +33,41 @@ public sealed class WatcherTests
     }
 
     [Fact]
+    public async Task A_flush_yields_a_deletion_of_each_key()
+    {
+        _map.Put("a/0", 0);
+        var watch = Watch(_map);
+        await watch.Expect("a/0=0", "Complete");
+
+        Execute(1, new Effect(EffectKind.Flush, Number: DatabaseSet.All.Bits));
+
+        await watch.Expect("a/0=");
+    }
+
+    [Fact]
+    public async Task A_flush_of_too_many_keys_to_report_is_a_gap()
+    {
+        _map.Put("a/0", 0);
+        Execute(
+            1,
+            [
+                .. Enumerable
+                    .Range(0, ReplicatedMap.MaxReportedFlush)
+                    .Select(i => new Effect(EffectKind.Set, $"{i}", Operand: "1")),
+            ]
+        );
+        var watch = Watch(_map);
+        await watch.Expect("a/0=0", "Complete");
+        var before = watch.Id;
+
+        Execute(2, new Effect(EffectKind.Flush, Number: DatabaseSet.All.Bits));
+        _map.Put("a/1", 1);
+
+        await watch.Expect("compacted");
+        await Watch(_map, after: before).Expect("compacted", "a/1=1", "Complete");
+    }
+
+    [Fact]
     public async Task A_listing_hides_expired_keys()
     {
         Execute(9, new Effect(EffectKind.Set, "a/", Number: 8, "1"));

@@ -35,6 +35,37 @@ public sealed class InProcessMapTests
     }
 
     [Fact]
+    public async Task A_key_with_an_unpaired_surrogate_and_the_formations_own_state_are_refused()
+    {
+        foreach (var (key, reason) in new[] { ("a\udc00", "bad-key"), ("application-in-sync", "forbidden") })
+        {
+            Func<Task>[] writes =
+            [
+                () => _map.PutAsync(key, 1),
+                () => _map.AddAsync(key),
+                () => _map.DeleteAsync(key),
+                () => _map.UpdateAsync(new Dictionary<string, object?> { [key] = 1 }),
+            ];
+            foreach (var write in writes)
+                Assert.Equal(reason, (await Assert.ThrowsAsync<MapException>(write)).Reason);
+        }
+
+        Assert.Null(_node.LastCommand);
+    }
+
+    [Fact]
+    public async Task A_key_over_the_limit_is_served_until_it_is_deleted()
+    {
+        var key = new string('k', 2000);
+        _node.Put(key, "1");
+
+        Assert.Equal(1, (await _map.GetAsync<int>(key))?.Value);
+        Assert.True(await _map.DeleteAsync(key));
+
+        Assert.Equal("limit", (await Assert.ThrowsAsync<MapException>(() => _map.PutAsync(key, 1))).Reason);
+    }
+
+    [Fact]
     public async Task Tuples_keep_their_fields()
     {
         await _map.PutAsync("pair", (7, "x"));
