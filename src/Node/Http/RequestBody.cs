@@ -9,7 +9,7 @@ namespace Failover.Node.Http;
 /// <summary>Reads a request's body and turns what is in it into JSON text.</summary>
 internal static class RequestBody
 {
-    /// <summary>Hands the whole body to <paramref name="parse"/> as it lies in the connection's own buffers: nothing is copied in between.</summary>
+    /// <summary>Passes the whole body to <paramref name="parse"/>. A small one is not copied out of the connection's buffers.</summary>
     /// <exception cref="ProblemException">The body is not JSON.</exception>
     /// <exception cref="BadHttpRequestException">It is larger than the endpoint allows.</exception>
     public static async ValueTask<TResult> Read<TState, TResult>(
@@ -19,15 +19,13 @@ internal static class RequestBody
     )
     {
         MustBePlain(request);
-        for (var isAdmitted = false; ; )
+        while (true)
         {
             var read = await request.BodyReader.ReadAsync(request.HttpContext.RequestAborted);
-            if (!isAdmitted && Math.Max(request.ContentLength ?? 0, read.Buffer.Length) > LargeBodies.Unit)
+            if (Math.Max(request.ContentLength ?? 0, read.Buffer.Length) > LargeBodies.Unit)
             {
                 request.BodyReader.AdvanceTo(read.Buffer.Start);
-                await request.HttpContext.RequestServices.GetRequiredService<LargeBodies>().Admit(request.HttpContext);
-                isAdmitted = true;
-                continue;
+                return await ReadLarge(request.HttpContext, state, parse);
             }
 
             if (!read.IsCompleted)
@@ -38,15 +36,7 @@ internal static class RequestBody
 
             try
             {
-                return parse(read.Buffer, state);
-            }
-            catch (JsonException broken)
-            {
-                throw new ProblemException(InvalidJson(broken));
-            }
-            catch (Exception noText) when (noText is InvalidOperationException or DecoderFallbackException)
-            {
-                throw Invalid("the body is not valid UTF-8");
+                return Parse(read.Buffer, state, parse);
             }
             finally
             {
@@ -97,6 +87,33 @@ internal static class RequestBody
     }
 
     public static ProblemException Invalid(string detail) => new(Problem.BadRequest("invalid-json", detail));
+
+    /// <summary>A method of its own, so that small requests do not allocate the closure.</summary>
+    private static Task<TResult> ReadLarge<TState, TResult>(
+        HttpContext context,
+        TState state,
+        Func<ReadOnlySequence<byte>, TState, TResult> parse
+    ) => context.RequestServices.GetRequiredService<LargeBodies>().Read(context, body => Parse(body, state, parse));
+
+    private static TResult Parse<TState, TResult>(
+        ReadOnlySequence<byte> body,
+        TState state,
+        Func<ReadOnlySequence<byte>, TState, TResult> parse
+    )
+    {
+        try
+        {
+            return parse(body, state);
+        }
+        catch (JsonException broken)
+        {
+            throw new ProblemException(InvalidJson(broken));
+        }
+        catch (Exception noText) when (noText is InvalidOperationException or DecoderFallbackException)
+        {
+            throw Invalid("the body is not valid UTF-8");
+        }
+    }
 
     private static Problem InvalidJson(JsonException broken)
     {

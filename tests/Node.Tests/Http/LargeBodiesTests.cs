@@ -1,41 +1,110 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Security.Cryptography;
 using Failover.Core.Memory;
 using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
+using Failover.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Failover.Node.Tests.Http;
 
-public sealed class LargeBodiesTests
+public sealed class LargeBodiesTests : IDisposable
 {
+    private static readonly byte[] Largest = RandomNumberGenerator.GetBytes(8 << 20);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly NodeMemory _memory = new(new MemoryBudget(384 << 20));
+    private readonly LargeBodies _bodies;
+
+    public LargeBodiesTests() =>
+        _bodies = new(_memory, SettingsTests.Read([]) with { DataDirectory = _directory.Path })
+        {
+            MaxBytesOnDisk = 20 << 20,
+        };
+
+    public void Dispose()
+    {
+        _bodies.Dispose();
+        _directory.Dispose();
+    }
+
     [Fact]
     public async Task A_body_waits_until_an_earlier_response_has_ended()
     {
-        var memory = new NodeMemory(new MemoryBudget(384 << 20));
-        using var bodies = new LargeBodies(memory, SettingsTests.Read([]));
-        var (first, second) = (new Response(), new Response());
+        var (first, second) = (new Upload(_bodies), new Upload(_bodies));
+        await first.Send(Largest, isLast: true);
+        await first.Body;
 
-        await bodies.Admit(Request(first, 8 << 20));
-        var waiting = bodies.Admit(Request(second, length: null));
+        await second.Send(Largest, isLast: true);
 
-        Assert.False(waiting.IsCompleted);
-        Assert.Equal(8 << 20, memory.UsedBy(MemoryUse.Clients));
+        Assert.False(second.Body.IsCompleted);
+        Assert.Equal(8 << 20, _memory.UsedBy(MemoryUse.Clients));
         await first.End();
-        await waiting;
+        await second.Body;
         await second.End();
-        Assert.Equal(0, memory.UsedBy(MemoryUse.Clients));
+        Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
     }
 
-    private static DefaultHttpContext Request(Response response, long? length)
+    [Fact]
+    public async Task Stalled_uploads_hold_no_memory_and_delay_no_other_body()
     {
-        var context = new DefaultHttpContext { Request = { ContentLength = length } };
-        context.Features.Set<IHttpResponseFeature>(response);
-        return context;
+        var (stalled, other, fast) = (new Upload(_bodies), new Upload(_bodies), new Upload(_bodies));
+        await stalled.Send(Largest[..^1]);
+        await other.Send(Largest[..1000]);
+        Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
+
+        await fast.Send(Largest, isLast: true);
+
+        Assert.Equal(Largest, await fast.Body);
+        await fast.End();
+        await stalled.Send(Largest[^1..], isLast: true);
+        Assert.Equal(Largest, await stalled.Body);
+        Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 
-    private sealed class Response : HttpResponseFeature
+    [Fact]
+    public async Task A_body_that_exceeds_the_room_on_disk_is_refused_and_frees_its_share()
     {
+        var (refused, small) = (new Upload(_bodies), new Upload(_bodies));
+        await new Upload(_bodies).Send(Largest);
+        await new Upload(_bodies).Send(Largest);
+
+        await refused.Send(Largest, isLast: true);
+
+        var problem = (await Assert.ThrowsAsync<ProblemException>(() => refused.Body)).Problem;
+        Assert.Equal((503, "overloaded"), (problem.Status, problem.Reason));
+        await small.Send(Largest[..100_000], isLast: true);
+        Assert.Equal(100_000, (await small.Body).Length);
+    }
+
+    private sealed class Upload : HttpResponseFeature, IRequestBodyPipeFeature
+    {
+        private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+
+        public Upload(LargeBodies bodies)
+        {
+            var context = new DefaultHttpContext();
+            context.Features.Set<IHttpResponseFeature>(this);
+            context.Features.Set<IRequestBodyPipeFeature>(this);
+            Body = bodies.Read(context, body => body.ToArray()).WaitAsync(Patience);
+        }
+
+        public new Task<byte[]> Body { get; }
+
+        public PipeReader Reader => _pipe.Reader;
+
         public Func<Task> End { get; private set; } = () => Task.CompletedTask;
+
+        /// <summary>Returns when the node has consumed the bytes.</summary>
+        public async Task Send(byte[] bytes, bool isLast = false)
+        {
+            await _pipe.Writer.WriteAsync(bytes).AsTask().WaitAsync(Patience);
+            if (isLast)
+                await _pipe.Writer.CompleteAsync();
+        }
 
         public override void OnCompleted(Func<object, Task> callback, object state) => End = () => callback(state);
     }
