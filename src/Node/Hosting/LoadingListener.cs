@@ -98,9 +98,12 @@ internal sealed partial class LoadingListener : IAsyncDisposable
     private Task Answer(HttpContext context)
     {
         context.Response.Headers.Connection = "close";
-        return context.Request.Path.Value?.EndsWith("/liveness", StringComparison.Ordinal) == true
-            ? context.Response.WriteAsJsonAsync(new ProcessDocument("alive", _settings.Node.Value))
-            : new Problem(503, "loading", Status).ExecuteAsync(context);
+        if (context.Request.Path.Value?.EndsWith("/liveness", StringComparison.Ordinal) == true)
+            return context.Response.WriteAsJsonAsync(new ProcessDocument("alive", _settings.Node.Value));
+        // nginx retries by status code only, and it is not safe to retry every 503. A node sends 502 for no other reason.
+        var status = context.Request.Headers["Failover-Loading-Status"] == "502" ? 502 : 503;
+        context.Response.Headers["Failover-Loading"] = "true";
+        return new Problem(status, "loading", Status).ExecuteAsync(context);
     }
 
     [LoggerMessage(70, LogLevel.Information, "{Status}")]

@@ -37,6 +37,18 @@ public sealed class LoadingListenerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_proxy_can_ask_for_a_status_that_is_safe_to_retry()
+    {
+        _http.DefaultRequestHeaders.Add("Failover-Loading-Status", "502");
+        await using var listener = await Listen();
+
+        using var response = await _http.GetAsync(Health);
+
+        Assert.Equal(HttpStatusCode.BadGateway, response.StatusCode);
+        Assert.Equal(["true"], response.Headers.GetValues("Failover-Loading"));
+    }
+
+    [Fact]
     public async Task Requests_at_the_end_of_loading_get_a_status_that_clients_retry()
     {
         for (var round = 0; round < 30; round++)
