@@ -1,12 +1,14 @@
-# The node on Microsoft's runtime image. Build it from the repository root:
-#   docker build -f deploy/containers/Dockerfile -t failover-node:0.4.0 .
+# The node and the `failover` command on Microsoft's runtime image. Build it from the repository root:
+#   docker build -f deploy/containers/Dockerfile -t failover-node:0.5.0 .
 FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
-RUN dotnet publish src/Node -c Release -o /opt/failover
+RUN dotnet publish src/Client -c Release -o /opt/failover
 
 FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt/failover /opt/failover
+ENV PATH=/opt/failover:$PATH
+# It has no credentials: mount a directory from `failover init` at /etc/failover, or pass them as settings.
 COPY hocon/node.conf /etc/failover/node.conf
 # A new volume inherits this directory's owner.
 RUN mkdir /var/lib/failover && chown $APP_UID /var/lib/failover

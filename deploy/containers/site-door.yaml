@@ -1,5 +1,5 @@
 # The address at which the other site reaches this one, including pods that are not ready.
-# Restrict access to that site, or set http.auth-token and site.auth-token.
+# It requires TLS and the token. To admit only that site, also set loadBalancerSourceRanges.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# A patch that turns the nodes of kubernetes.yaml into one of two sites. See docs/two-sites.md.
+# A patch that turns the nodes of kubernetes.yaml into one of two sites. See docs/kubernetes.md and docs/two-sites.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,9 +9,17 @@ spec:
     spec:
       containers:
         - name: node
-          args:
-            - --set
-            - failover.site={name=$(name), first=$(first), follow=["$(follow)"], witness=/mnt/witness, takeover=automatic}
+          # Not arguments, because a patch would replace the whole list, including the TLS settings.
+          env:
+            - { name: failover__site__name, value: $(name) }
+            - { name: failover__site__first, value: $(first) }
+            - { name: failover__site__follow__0, value: $(follow) }
+            - { name: failover__site__witness, value: /mnt/witness }
+            - { name: failover__site__takeover, value: automatic }
+            # Both sites have the same Secrets, so each accepts the other's token and certificate.
+            - name: failover__site__auth-token
+              valueFrom: { secretKeyRef: { name: credentials, key: token } }
+            - { name: FAILOVER_CA, value: /etc/failover/tls/ca.crt }
           envFrom:
             - configMapRef: { name: site }
           # A following site serves no requests, but its pods must become ready so that drains and rolling updates can proceed.

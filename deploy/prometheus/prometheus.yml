@@ -10,7 +10,10 @@ rule_files:
 
 scrape_configs:
   - job_name: failover
-    # If the nodes require tokens, /metrics needs one with the read role:
+    # For an installed formation, list its nodes below, and add its CA certificate and a token with the read role:
+    # scheme: https
+    # tls_config:
+    #   ca_file: /etc/prometheus/failover-ca.crt
     # authorization:
     #   credentials_file: /etc/prometheus/failover-token
     static_configs:

@@ -6,4 +6,4 @@ patches:
 configMapGenerator:
   - name: site
     namespace: failover
-    literals: [name=a, first=on, "follow=http://site-b.example.com:8080"]
+    literals: [name=a, first=on, "follow=https://site-b.example.com:8080"]

@@ -6,4 +6,4 @@ patches:
 configMapGenerator:
   - name: site
     namespace: failover
-    literals: [name=b, first=off, "follow=http://site-a.example.com:8080"]
+    literals: [name=b, first=off, "follow=https://site-a.example.com:8080"]

@@ -23,10 +23,18 @@ resources:
   limits: { memory: 512Mi }
 
 # The name of a Secret with the keys `secret` (failover.secret-file) and `token` (failover.http.auth-token).
+# Empty: the chart generates failover-credentials, and keeps it across upgrades.
 credentialsSecret: ""
 
-# The name of a TLS Secret with tls.crt, tls.key and ca.crt. It enables TLS for HTTP, for Redis and between nodes.
+# The name of a TLS Secret with tls.crt, tls.key and ca.crt. TLS covers HTTP, Redis and replication.
+# Empty: the chart generates failover-ca and failover-tls, and keeps them across upgrades.
 tlsSecret: ""
+
+# Generates no certificate: without tlsSecret, data and tokens travel unencrypted.
+plaintext: false
+
+# Generates no certificate and no credentials: without credentialsSecret, every pod can read, erase and stop the formation.
+insecure: false
 
 # Additional settings, as KEY=VALUE: ["failover.partitions=8"].
 settings: []

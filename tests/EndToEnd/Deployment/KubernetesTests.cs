@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json.Nodes;
 using Failover.EndToEnd.Guide;
 using Failover.Testing;
@@ -31,10 +32,74 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
 
         Assert.Equal(released.Split('\n').Order(), current.Split('\n').Order());
         foreach (var site in (string[])["site-a", "site-b"])
-            await server.Run(
-                $"kubectl kustomize --load-restrictor LoadRestrictionsNone deploy/containers/{site} | {apply} --dry-run=server -f -"
+        {
+            var kustomize = $"kubectl kustomize --load-restrictor LoadRestrictionsNone deploy/containers/{site}";
+            await server.Run($"{kustomize} | {apply} --dry-run=server -f -");
+            var rendered = await server.Run(kustomize);
+            Assert.All(
+                [
+                    "failover__http__auth-token",
+                    "failover__site__auth-token",
+                    "failover.http.certificate.path",
+                    "follow: https://",
+                ],
+                setting => Assert.Contains(setting, rendered, StringComparison.Ordinal)
             );
-        await server.Run($"helm install {Chart} -n failover --take-ownership --force-conflicts");
+        }
+
+        using var workstation = new TemporaryDirectory();
+        await server.Run(
+            $"failover() {{ dotnet '{CommandLine.Assembly}' \"$@\"; }}\nln -s \"$PWD/deploy\" {workstation.Path}; cd {workstation.Path}\n"
+                + GuidePage.Section("kubernetes.md", "Without Helm").Commands
+        );
+        Assert.Equal(["secret", "token"], (await Secret("failover", "credentials")).Keys);
+        Assert.Superset(
+            new HashSet<string> { "ca.crt", "tls.crt", "tls.key" },
+            (await Secret("failover", "tls")).Keys.ToHashSet()
+        );
+        await server.Run(
+            $"helm install {Chart} -n failover --take-ownership --force-conflicts --set credentialsSecret=credentials,tlsSecret=tls"
+        );
+    }
+
+    [DeploymentFact]
+    public async Task An_upgrade_keeps_the_generated_secrets_and_renews_a_deleted_certificate()
+    {
+        const string secrets =
+            "kubectl -n kept get secret failover-credentials failover-ca failover-tls -o 'jsonpath={..data}'";
+        await server.Run($"helm install {Chart} --create-namespace -n kept");
+        var (generated, old) = (await server.Run(secrets), await Secret("kept", "failover-tls"));
+
+        await server.Run($"helm upgrade {Chart} -n kept");
+        Assert.Equal(generated, await server.Run(secrets));
+
+        await server.Run($"kubectl -n kept delete secret failover-tls; helm upgrade {Chart} -n kept");
+        var renewed = await Secret("kept", "failover-tls");
+        Assert.Equal(old["ca.crt"], renewed["ca.crt"]);
+        Assert.NotEqual(old["tls.crt"], renewed["tls.crt"]);
+    }
+
+    [DeploymentFact]
+    public async Task A_running_release_is_never_cut_off_from_its_clients_or_peers_by_generated_secrets()
+    {
+        const string upgrade = $"helm upgrade {Chart} -n open";
+        await server.Run(
+            "git archive a3b0a7f deploy/helm | tar -xC $HOME; helm install failover $HOME/deploy/helm/failover --create-namespace -n open"
+        );
+
+        Assert.Contains("insecure=true", (await server.Try($"{upgrade} --reuse-values")).Error);
+        await server.Run($"{upgrade} --reuse-values --set insecure=true");
+        Assert.Equal(
+            ["--set", "failover.insecure=on"],
+            (await Container("open"))["args"]!.AsArray().GetValues<string>()
+        );
+
+        Assert.Contains("plaintext=true", (await server.Try($"{upgrade} --set credentialsSecret=own")).Error);
+        await server.Run($"{upgrade} --set credentialsSecret=own,plaintext=true");
+
+        await server.Run("kubectl -n open scale statefulset node --replicas 0");
+        await server.Run($"{upgrade} --reuse-values --set insecure=false,plaintext=false --force-conflicts");
+        Assert.Contains("failover.redis.tls=on", (await Container("open"))["args"]!.AsArray().GetValues<string>());
     }
 
     [DeploymentFact]
@@ -83,34 +148,41 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
     public async Task A_node_with_the_settings_of_a_pod_passes_its_probes_and_requires_TLS_and_the_token()
     {
         await server.Run(
-            $"helm install {Chart} --create-namespace -n secure --set replicas=1,credentialsSecret=c,tlsSecret=t"
+            $"helm install {Chart} --create-namespace -n secure --set replicas=1,settings={{failover.site.auth-token=sesame}}"
         );
         var container = await Container("secure");
+        Assert.DoesNotContain("sesame", container.ToJsonString(), StringComparison.Ordinal);
         var mounts = Directory.CreateTempSubdirectory("failover-");
         try
         {
-            await TlsGuide.Issue(mounts.FullName);
-            await TlsGuide.Shell(mounts.FullName, "mkdir -p etc/failover");
-            foreach (var mount in container["volumeMounts"]!.AsArray().Where(m => m!["readOnly"] is not null))
-                Directory.CreateSymbolicLink($"{mounts}{mount!["mountPath"]}", $"{mounts}/node-0");
+            foreach (var name in (string[])["credentials", "tls"])
+            {
+                var mount = container["volumeMounts"]!.AsArray().Single(each => (string?)each!["name"] == name);
+                var directory = Directory.CreateDirectory($"{mounts}{mount!["mountPath"]}");
+                foreach (var (file, text) in await Secret("secure", $"failover-{name}"))
+                    await File.WriteAllTextAsync($"{directory}/{file}", text);
+            }
+
+            var admin = (await Secret("secure", "failover-credentials"))["token"];
+            var (setting, value) = Assert.Single(await Secret("secure", "failover-settings"));
             var remoting = FreePort.Take();
             var settings = container["args"]!
                 .AsArray()
                 .GetValues<string>()
                 .Where(argument => argument != "--set")
-                .Select(setting => setting.Replace("=/etc/", $"={mounts}/etc/", StringComparison.Ordinal))
-                .Select(setting => setting.Replace("node-0:4053", $"127.0.0.1:{remoting}", StringComparison.Ordinal))
-                .Select(setting => setting.Replace("0.0.0.0", "127.0.0.1", StringComparison.Ordinal));
+                .Select(each => each.Replace("=/etc/", $"={mounts}/etc/", StringComparison.Ordinal))
+                .Select(each => each.Replace("node-0:4053", $"127.0.0.1:{remoting}", StringComparison.Ordinal))
+                .Select(each => each.Replace("0.0.0.0", "127.0.0.1", StringComparison.Ordinal));
             var token = container["env"]!
                 .AsArray()
                 .Single(variable => variable!["valueFrom"]?["secretKeyRef"] is not null);
 
             await using var node = new LoneNode(
-                $"exec env '{token!["name"]}=sesame' dotnet '{NodeProcess.NodeProgram[1]}' \"$@\"",
+                $"exec env '{token!["name"]}={admin}' {setting}={value} dotnet '{NodeProcess.NodeProgram[1]}' \"$@\"",
                 ["failover.node=node-0", $"akka.remote.dot-netty.tcp.port={remoting}", .. settings]
             );
 
-            using var http = new HttpClient(TlsGuide.Trusting($"{mounts}/ca.crt"));
+            using var http = new HttpClient(TlsGuide.Trusting($"{mounts}/etc/failover/tls/ca.crt"));
             foreach (
                 var probe in ((string[])["startupProbe", "livenessProbe", "readinessProbe"]).Select(p =>
                     container[p]!["httpGet"]!
@@ -119,7 +191,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
                 await LoneNode.Until(http, $"{probe["scheme"]}://127.0.0.1:{node.Http}{probe["path"]}");
             using var anonymous = await http.GetAsync($"https://127.0.0.1:{node.Http}/state");
             Assert.Equal(HttpStatusCode.Unauthorized, anonymous.StatusCode);
-            http.DefaultRequestHeaders.Authorization = new("Bearer", "sesame");
+            http.DefaultRequestHeaders.Authorization = new("Bearer", admin);
             await LoneNode.Until(http, $"https://127.0.0.1:{node.Http}/state");
         }
         finally
@@ -127,6 +199,12 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
             mounts.Delete(recursive: true);
         }
     }
+
+    private async Task<Dictionary<string, string>> Secret(string space, string name) =>
+        JsonNode
+            .Parse(await server.Run($"kubectl -n {space} get secret {name} -o 'jsonpath={{.data}}'"))!
+            .AsObject()
+            .ToDictionary(key => key.Key, key => Encoding.UTF8.GetString(Convert.FromBase64String((string)key.Value!)));
 
     private async Task<JsonNode> Container(string space) =>
         JsonNode.Parse(

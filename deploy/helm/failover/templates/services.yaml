@@ -32,5 +32,5 @@ metadata: { name: failover, namespace: {{ .Release.Namespace | quote }} }
 spec:
   selector: { app: failover }
   ports:
-    - { name: http, port: {{ if .Values.tlsSecret }}443{{ else }}80{{ end }}, targetPort: http }
+    - { name: http, port: {{ if include "failover.tlsSecret" . }}443{{ else }}80{{ end }}, targetPort: http }
     - { name: redis, port: 6379, targetPort: redis }

@@ -1,10 +1,28 @@
+{{- $credentials := include "failover.credentialsSecret" . }}
+{{- $tls := include "failover.tlsSecret" . }}
+{{- $private := include "failover.privateSettings" . | fromJson }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace "node" }}
   {{- /* Scaling to 0 stops a formation, for example to enable TLS. */}}
   {{- if not (has (int .spec.replicas) (list 0 (int $.Values.replicas))) }}
     {{- fail (printf "replicas cannot change from %d to %d: scaling a StatefulSet does not change the formation's members" (int .spec.replicas) (int $.Values.replicas)) }}
   {{- end }}
+  {{- if .spec.replicas }}
+    {{- $volumes := dict }}
+    {{- range .spec.template.spec.volumes }}
+      {{- $_ := set $volumes .name (dig "secret" "secretName" "" .) }}
+    {{- end }}
+    {{- if and $credentials (not $.Values.credentialsSecret) (ne (get $volumes "credentials") $credentials) }}
+      {{- fail "the running nodes and their clients do not have the credentials that this upgrade would generate: set credentialsSecret, or set insecure=true to stay without credentials" }}
+    {{- end }}
+    {{- if and $tls (not $.Values.tlsSecret) (ne (get $volumes "tls") $tls) }}
+      {{- fail "the running nodes could not connect to nodes with a generated certificate: keep their tlsSecret, set plaintext=true to stay without TLS, or scale the StatefulSet to 0 first" }}
+    {{- end }}
+    {{- if ne (hasKey $volumes "tls") (not (empty $tls)) }}
+      {{- fail "TLS cannot be switched on or off in a rolling update: scale the StatefulSet to 0 first" }}
+    {{- end }}
+  {{- end }}
 {{- end }}
-{{- $scheme := ternary "" ", scheme: HTTPS" (empty .Values.tlsSecret) -}}
+{{- $scheme := ternary "" ", scheme: HTTPS" (empty $tls) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: node, namespace: {{ .Release.Namespace | quote }} }
@@ -18,6 +36,10 @@ spec:
   template:
     metadata:
       labels: { app: failover }
+      {{- with $private }}
+      # Restarts the nodes when a setting in the Secret changes.
+      annotations: { checksum/settings: {{ toJson . | sha256sum | quote }} }
+      {{- end }}
     spec:
       # Long enough to hand over every primary role, and to run become-standby.
       terminationGracePeriodSeconds: 90
@@ -60,6 +82,10 @@ spec:
             - {{ quote . }}
             {{- end }}
           {{- end }}
+          {{- if $private }}
+          envFrom:
+            - secretRef: { name: failover-settings }
+          {{- end }}
           env:
             - name: FAILOVER_NODE
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -67,7 +93,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             # Otherwise the runtime creates a debugger socket in /tmp, which is read-only.
             - { name: DOTNET_EnableDiagnostics, value: "0" }
-            {{- with .Values.credentialsSecret }}
+            {{- with $credentials }}
             - name: failover__http__auth-token
               valueFrom: { secretKeyRef: { name: {{ quote . }}, key: token } }
             {{- end }}
@@ -104,7 +130,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/failover }
       {{- $secrets := dict }}
-      {{- range $name, $secret := dict "credentials" .Values.credentialsSecret "tls" .Values.tlsSecret }}
+      {{- range $name, $secret := dict "credentials" $credentials "tls" $tls }}
         {{- if $secret }}
           {{- $_ := set $secrets $name $secret }}
             - { name: {{ $name }}, mountPath: /etc/failover/{{ $name }}, readOnly: true }
