@@ -6,7 +6,7 @@ public sealed partial class GuideTests
     private async Task BackUpAndRestore()
     {
         var (backup, restore) = (GuidePage.Section("backup.md", "Back up"), GuidePage.Section("backup.md", "Restore"));
-        var (read, write) = (await Token("backup"), await Token("shop"));
+        var (read, write) = (await Token("reader"), await Token("app"));
         await Redis(First, write, "hset cart apples 3");
         await Redis(First, write, "set session alice ex 3600");
 

@@ -10,7 +10,7 @@ public sealed partial class GuideTests
         var (added, add) = (_machines[3], Addition.Step("Add it to the formation"));
         await StartJoining(added);
 
-        var denied = await First.Try($"export FAILOVER_TOKEN={await Token("shop")}\n{add}");
+        var denied = await First.Try($"export FAILOVER_TOKEN={await Token("app")}\n{add}");
         Assert.Equal(1, denied.ExitCode);
         Assert.Contains((added.Name, "not-added"), await Stages());
         await First.Run(add);
@@ -53,10 +53,9 @@ public sealed partial class GuideTests
     /// <summary>Steps 1 to 4 of "Add a node".</summary>
     private async Task StartJoining(Machine machine)
     {
-        await OnWorkstation(For(machine, Addition.Step("Issue a certificate"), example: 3));
+        await OnWorkstation(For(machine, Addition.Step("Generate its credentials"), example: 3));
         await Prepare(machine);
-        await ConfigureTls(machine);
-        await ConfigureTokens(machine);
+        await Configure(machine);
 
         var resolve = Addition.Step("Make the name resolvable");
         foreach (var member in _members.Except(_machines[..3]))

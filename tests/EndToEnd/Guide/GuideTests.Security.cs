@@ -6,46 +6,17 @@ public sealed partial class GuideTests
     private const string Key = "/kv-store/v1/kv/probe";
     private const string Write = """-X PUT -H 'Content-Type: application/json' -d '{"value":1}'""";
 
-    private static GuidePage Tls => GuidePage.Section("tls.md", "Three machines");
-
-    private static GuidePage Tokens => GuidePage.Section("access.md", "Set up tokens");
-
-    private async Task EnableTls()
+    private async Task AssertSecured()
     {
-        await OnWorkstation(WithAddresses(Tls.Step("Issue the certificates")));
-        await Task.WhenAll(_members.Select(ConfigureTls));
-        await OnMembers(Tls.Step("Start the nodes"));
-        await AwaitInSync([First]);
-        await First.Run(Balancer.Step("Configure HAProxy") + Tls.Step("Switch HAProxy to TLS"));
-
-        Assert.EndsWith("green", await First.Run(Tls.Step("Test the clients")), StringComparison.Ordinal);
-        Assert.Equal("before", await First.Run("failover get written"));
-        Assert.NotEqual(0, (await First.Try("curl -fsS http://node-1:8080/liveness")).ExitCode);
-    }
-
-    private static Task ConfigureTls(Machine machine) =>
-        machine.Run($"cp -r /mnt/{machine.Name} .\n{Tls.Step("Configure each node")}");
-
-    private async Task SetUpTokens()
-    {
-        await OnWorkstation(Tokens.Step("Create the token file"));
-        await Task.WhenAll(_members.Select(ConfigureTokens));
-        foreach (var machine in _members)
-        {
-            await machine.Run(Tokens.Step("Restart the nodes"));
-            await AwaitInSync([machine]);
-        }
-
         foreach (var machine in _members)
             await AssertRoles(machine);
+        Assert.NotEqual(0, (await First.Try("curl -fsS http://node-1:8080/liveness")).ExitCode);
+        Assert.Equal("", await First.Run("find /etc/failover /mnt/credentials -type f -perm /077 ! -name '*.crt'"));
     }
-
-    private static Task ConfigureTokens(Machine machine) =>
-        machine.Run($"cp /mnt/tokens .\n{Tokens.Step("Configure each node")}");
 
     private async Task AssertRoles(Machine node)
     {
-        var (read, write, admin) = (await Token("backup"), await Token("shop"), await Token("ops"));
+        var (read, write, admin) = (await Token("reader"), await Token("app"), await Token("ops"));
         Assert.Equal("401", await Status(node, token: "", "/state"));
         Assert.Equal("200", await Status(node, read, "/state"));
         Assert.Equal("403", await Status(node, read, Key, Write));
@@ -60,11 +31,11 @@ public sealed partial class GuideTests
     private async Task RotateToken()
     {
         var rotation = GuidePage.Section("access.md", "Rotate a token");
-        var install = $"cp /mnt/tokens .\n{rotation.Step("Install the file")}";
-        var (old, processes) = (await Token("shop"), await NodeProcesses());
+        var install = $"cp /mnt/credentials/tokens .\n{rotation.Step("Install the file")}";
+        var (old, processes) = (await Token("app"), await NodeProcesses());
 
         await OnWorkstation(rotation.Step("Add the new token"));
-        var current = await Token("shop");
+        var current = await Token("app");
         await OnMembers(install);
         foreach (var node in _members)
         {
@@ -91,7 +62,7 @@ public sealed partial class GuideTests
         var (old, processes) = (await First.Run(served), await NodeProcesses());
 
         await OnWorkstation(WithAddresses(renewal.Step("Issue a new certificate")));
-        await First.Run($"cp -r /mnt/node-0 .\n{renewal.Step("Replace the files")}");
+        await First.Run($"cp -r /mnt/credentials/node-0 .\n{renewal.Step("Replace the files")}");
 
         await Until(async () => await First.Run(served) != old, "the new certificate is served");
         Assert.Equal("red", await First.Run("failover get color"));
@@ -102,17 +73,20 @@ public sealed partial class GuideTests
         Task.WhenAll(_members.Select(machine => machine.Run("cat /run/failover.main")));
 
     /// <summary>The newest token with this name in the workstation's file.</summary>
-    private Task<string> Token(string name) => OnWorkstation($"grep '^{name} ' tokens | tail -n 1 | cut -d ' ' -f 3");
+    private Task<string> Token(string name) =>
+        OnWorkstation($"grep '^{name} ' credentials/tokens | tail -n 1 | cut -d ' ' -f 3");
 
     /// <summary>The status code of a request from node-0 to a node.</summary>
     /// <returns>000 if there is no response: revoking a token aborts its requests in flight.</returns>
     private Task<string> Status(Machine node, string token, string path, string options = "") =>
         First.Run(
-            $"curl -sS -o /dev/null -w '%{{http_code}}' --cacert /mnt/ca.crt {options} "
+            $"curl -sS -o /dev/null -w '%{{http_code}}' --cacert /mnt/credentials/ca.crt {options} "
                 + (token is "" ? "" : $"-H 'Authorization: Bearer {token}' ")
                 + $"https://{node.Name}:8080{path} || true"
         );
 
     private Task<string> Redis(Machine node, string token, string command) =>
-        First.Run($"REDISCLI_AUTH={token} redis-cli -h {node.Name} -p 6380 --tls --cacert /mnt/ca.crt {command}");
+        First.Run(
+            $"REDISCLI_AUTH={token} redis-cli -h {node.Name} -p 6380 --tls --cacert /mnt/credentials/ca.crt {command}"
+        );
 }

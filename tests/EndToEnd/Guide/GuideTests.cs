@@ -51,23 +51,13 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [GuideFact]
-    public async Task Three_machines_are_set_up_and_survive_a_loss_as_the_guide_says()
-    {
-        await Stage("install", Install);
-        await OnMembers(Balancer.Step("Configure HAProxy"));
-
-        await Stage("kill", () => SurviveKill(Balancer.Step("Write a key")));
-    }
-
-    [GuideFact]
-    public async Task A_formation_with_TLS_and_roles_is_installed_changed_and_restored_as_the_manual_says()
+    public async Task A_formation_is_installed_changed_and_restored_as_the_manual_says()
     {
         await Stage("install", Install);
         await First.Run("failover put written before");
 
-        await Stage("enable TLS", EnableTls);
-        await Stage("set up tokens", SetUpTokens);
-        await Stage("kill", () => SurviveKill(Tokens.Step("Give each client its token")));
+        await Stage("check access", AssertSecured);
+        await Stage("kill", () => SurviveKill(Balancer.Step("Write a key")));
         await Stage("add a node", AddNode);
         await Stage("replace a node", ReplaceNode);
         await Stage("remove a node", RemoveNode);
@@ -96,11 +86,13 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
     private async Task Install()
     {
         await Task.WhenAll(_members.Select(Prepare));
+        await OnWorkstation(WithAddresses(Installation.Step("Generate the credentials")));
+        await Task.WhenAll(_members.Select(Configure));
         await OnMembers(Installation.Step("Start the node"));
         await AwaitInSync(_members);
     }
 
-    /// <summary>Installs and configures a node without starting it.</summary>
+    /// <summary>Installs the programs.</summary>
     private async Task Prepare(Machine machine)
     {
         // The manual assumes the archive, systemd and a worker.
@@ -110,12 +102,17 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
         );
         await machine.Run(Installation.Step("Install the archive"));
         await machine.Run(WithAddresses(Installation.Step("Make the names resolvable")));
-        await machine.Run(For(machine, Installation.Step("Configure the node"), example: 0));
     }
+
+    private Task Configure(Machine machine) =>
+        machine.Run(
+            For(machine, $"cp -r /mnt/credentials/node-0 .\n{Installation.Step("Configure the node")}", example: 0)
+        );
 
     /// <summary>Kills the node on which the worker runs, and expects writes and the worker to continue.</summary>
     private async Task SurviveKill(string write)
     {
+        await First.Run(Balancer.Step("Configure HAProxy"));
         await OnMembers(GuidePage.Section("install.md", "Run a singleton worker").Commands);
         await Until(() => Task.FromResult(Runs.Length > 0), "a worker runs");
         await First.Run(write);
@@ -123,9 +120,7 @@ public sealed partial class GuideTests(ITestOutputHelper output) : IAsyncLifetim
 
         var (before, lost) = (Runs.Length, Runs[^1]);
         await _members.Single(machine => machine.Name == lost).Run("kill -KILL $(cat /run/failover.main)");
-        // The later commands of the block may address the killed node.
-        var put = write[..write.IndexOf('\n', write.IndexOf("failover put", StringComparison.Ordinal))];
-        await First.Run(put.Replace("green", "red", StringComparison.Ordinal));
+        await First.Run(write.Replace("green", "red", StringComparison.Ordinal));
 
         await Until(() => Task.FromResult(Runs.Length > before && Runs[^1] != lost), "a worker runs elsewhere");
         await AwaitInSync(_members);
