@@ -61,6 +61,9 @@ internal sealed record NodeSettings
     public required int DnsPort { get; init; }
     public bool HugePages { get; init; }
 
+    /// <summary>Whether the node may serve other machines without credentials.</summary>
+    public bool IsInsecure { get; init; }
+
     public TimeSpan WarmUp { get; init; }
     public required MemoryBudget Memory { get; init; }
     public required TimeSpan ScriptTime { get; init; }
@@ -173,6 +176,7 @@ internal sealed record NodeSettings
             Memory = ReadMemory(failover),
             ScriptTime = failover.Duration("limits.script-time", "10 ms"),
             HugePages = failover.Bool("huge-pages"),
+            IsInsecure = failover.Bool("insecure"),
             WarmUp = failover.Duration("warm-up", "0 s", "1 m"),
             DnsPort = failover.Int("dns.port", 0, 65_535),
             Service = new ServiceSettings(failover.Name("service.name"), failover.Int("service.port", 0, 65_535)),
