@@ -29,6 +29,8 @@ internal abstract class Context(RedisLimits limits)
     /// <summary>The command is part of a transaction or a script.</summary>
     public bool IsNested { get; protected set; }
 
+    public bool IsInScript { get; protected set; }
+
     /// <summary>Set when the keys are fetched from their primaries instead of being local.</summary>
     public IRemoteKeys? Remote { get; set; }
 
@@ -181,7 +183,7 @@ internal abstract class Context(RedisLimits limits)
 
     protected void Begin(Keyspace keys)
     {
-        (Keys, _work, IsNested, Ticket, Blocked) = (keys, 0, false, null, null);
+        (Keys, _work, IsNested, IsInScript, Ticket, Blocked) = (keys, 0, false, false, null, null);
         Published.Clear();
         PublishedBytes = 0;
     }

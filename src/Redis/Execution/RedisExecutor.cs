@@ -115,7 +115,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     {
         var (database, isResp3, body) = (Database, IsResp3, source);
         _admission.Begin(Shebang.Take(ref body), isReadOnly, Keys);
-        (IsNested, IsResp3) = (true, false);
+        (IsNested, IsInScript, IsResp3) = (true, true, false);
         var time = IsDetached ? Limits.ScriptTime : InlineScriptLimit - Stopwatch.GetElapsedTime(_turnStart);
         using var rented = Rent();
         using var run = IsDetached ? Limits.Scripts.Begin() : null;
@@ -134,7 +134,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         }
         finally
         {
-            (Database, IsResp3, _written) = (database, isResp3, null);
+            (Database, IsResp3, IsInScript, _written) = (database, isResp3, false, null);
         }
     }
 

@@ -82,7 +82,7 @@ internal static class ServerCommands
             },
         },
         new("WAIT", 3),
-        .. Local(1, "MULTI", "EXEC", "DISCARD", "UNWATCH", "DBSIZE", "RANDOMKEY", "RESET", "ROLE"),
+        .. Local(1, "MULTI", "EXEC", "DISCARD", "UNWATCH", "RESET", "ROLE"),
         .. Local(-1, "HELLO", "QUIT", "INFO", "UNSUBSCRIBE", "PUNSUBSCRIBE"),
         .. Local(-2, "WATCH", "AUTH", "SUBSCRIBE", "PSUBSCRIBE", "SENTINEL"),
     ];

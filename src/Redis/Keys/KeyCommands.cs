@@ -25,6 +25,8 @@ internal static class KeyCommands
         // These handlers serve transactions and scripts. Sent alone, the commands go to each partition through the client's node.
         new("KEYS", 2, Traits.None, (c, a) => Reply.Array([.. c.Matching(new Glob(a[0])).Select(Reply.Bulk)])),
         new("SCAN", -2, Traits.AfterCommit, Scan),
+        new("DBSIZE", 1, Traits.AfterCommit | Traits.NotInScripts, DatabaseCommands.Size),
+        new("RANDOMKEY", 1, Traits.AfterCommit | Traits.NotInScripts, DatabaseCommands.RandomKey),
         new("FLUSHDB", -1, Traits.Writes | Traits.Frees, (c, a) => Flush(c, Flushed(a, c.Database))),
         new("FLUSHALL", -1, Traits.Writes | Traits.Frees, (c, a) => Flush(c, Flushed(a, null))),
     ];
@@ -125,8 +127,9 @@ internal static class KeyCommands
 
     private static Reply Scan(Context context, ReadOnlySpan<Bytes> args)
     {
-        ScanOptions.ToCursor(args[0]);
-        var options = ScanOptions.Parse(args[1..], hasType: true);
+        var (cursor, options) = (ScanOptions.ToCursor(args[0]), ScanOptions.Parse(args[1..], hasType: true));
+        if (!context.IsInScript)
+            return DatabaseCommands.Scan(context, cursor, options);
         return ScanOptions.Page(
             0,
             context

@@ -140,12 +140,25 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
                 return reply;
             default:
                 if (!_transaction.IsBroken)
-                    _transaction.Add(spec, request, server.Router.PartitionOf(_transaction.Database, spec, request));
+                    _transaction.Add(
+                        spec,
+                        request,
+                        server.Router.PartitionOf(_transaction.Database, spec, request),
+                        IsDeferred(spec)
+                    );
                 return _transaction.Bytes <= server.Options.Limits.BodyBytes
                     ? Queued
                     : throw new ErrorReplyException("ERR the transaction is too large (failover.limits.body)");
         }
     }
+
+    /// <summary>A command on the whole database keeps its place in the transaction if one primary has all keys.</summary>
+    private bool IsDeferred(CommandSpec spec) =>
+        spec.Has(Traits.AfterCommit)
+        && !(
+            spec.Name is "DBSIZE" or "RANDOMKEY" or "SCAN"
+            && server.Formation is { Partitions: 1, IsCluster: false, HasAtomicKeyspaceCommands: true }
+        );
 
     private Reply? Commit()
     {

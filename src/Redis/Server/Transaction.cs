@@ -49,7 +49,8 @@ internal sealed class Transaction
         Partition ??= partition;
     }
 
-    public void Add(CommandSpec spec, ReadOnlySpan<Bytes> request, int? partition)
+    /// <param name="isDeferred">Whether the client's node executes it, after the commit.</param>
+    public void Add(CommandSpec spec, ReadOnlySpan<Bytes> request, int? partition, bool isDeferred)
     {
         foreach (var word in request[1..])
             Bytes += word.Length + 8;
@@ -58,7 +59,7 @@ internal sealed class Transaction
             FirstScript ??= Count;
         if (spec.Name == "SCRIPT" && request[1].Is("LOAD"u8))
             AddScript(request[2]);
-        if (spec.Has(Traits.AfterCommit) && (spec.Name != "PUBLISH" || !PublishesAtPrimary))
+        if (isDeferred && (spec.Name != "PUBLISH" || !PublishesAtPrimary))
             Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
             Unit.WriteWords(_commands, request);

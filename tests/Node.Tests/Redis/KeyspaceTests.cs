@@ -135,6 +135,32 @@ public sealed class KeyspaceTests
     }
 
     [Fact]
+    public void Commands_on_the_database_keep_their_place_in_a_transaction()
+    {
+        using var server = new TestServer();
+        server.Run("SET a 1|MULTI|DBSIZE|RANDOMKEY|RENAME a b|SCAN 0|SET c 1|DBSIZE|FLUSHDB|RANDOMKEY|DBSIZE");
+
+        Assert.Equal("*9|:1|$1|a|+OK|*2|$1|0|*1|$1|b|+OK|:2|+OK|$-1|:0", server.Run("EXEC"));
+    }
+
+    [Fact]
+    public void A_scan_in_transactions_returns_each_key_once()
+    {
+        using var server = new TestServer();
+        server.Client.Ask(["MSET", .. Enumerable.Range(0, 500).SelectMany(i => new[] { $"k{i}", "1" })]);
+        var (seen, cursor) = (new List<string>(), "0");
+
+        do
+        {
+            var page = server.Run($"MULTI|MSET k1 2 k2 2 k500 2|DEL k0|SCAN {cursor} COUNT 50|EXEC").Split('|');
+            seen.AddRange(page.Where(word => word.StartsWith('k')));
+            cursor = page[9];
+        } while (cursor != "0");
+
+        Assert.Equal(Enumerable.Range(1, 500).Select(i => $"k{i}").Order(), seen.Order());
+    }
+
+    [Fact]
     public void A_flush_notifies_each_key()
     {
         using var server = new TestServer();

@@ -14,12 +14,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     [RealRedisTheory]
     [InlineData("over HTTP no address names it", "SET '' x", "+OK", "-ERR the key is empty")]
     [InlineData(
-        "a transaction is one write, and these look at all keys",
-        "MULTI|DBSIZE|SET a 1|EXEC",
-        "*2|:0|+OK",
-        "*2|:1|+OK"
-    )]
-    [InlineData(
         "a script is one write, and this counts all keys",
         "EVAL \"return redis.pcall('dbsize')\" 0",
         ":0",
