@@ -8,6 +8,12 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interr
 using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrupt);
 try
 {
+    if (!ProcessArguments.AreText(args))
+    {
+        surroundings.Error.WriteLine("failover: an argument is not valid UTF-8");
+        return ExitCode.BadUsage;
+    }
+
     return await Application.RunAsync(args, surroundings);
 }
 catch (IOException)

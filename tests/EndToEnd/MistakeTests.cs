@@ -36,6 +36,19 @@ public sealed class MistakeTests(UsualFormation usual)
         Assert.Equal("application/problem+json", bad.Content.Headers.ContentType?.MediaType);
     }
 
+    [Fact]
+    public async Task An_argument_that_is_not_UTF8_is_refused()
+    {
+        var result = await CommandLine.Run(
+            "sh",
+            ["-c", """exec dotnet "$0" put "$(printf 'a\355\240\200')" 1""", CommandLine.Assembly],
+            TimeSpan.FromSeconds(30)
+        );
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains("not valid UTF-8", result.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("failover.replication.durabilty=memory", "failover.replication.durability")]
     [InlineData("failover.heartbeat.interval=1 ms", "failover.heartbeat.interval")]
