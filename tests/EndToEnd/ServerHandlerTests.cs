@@ -80,6 +80,25 @@ public sealed class ServerHandlerTests
         Assert.Equal((said, said is "" ? 0 : 1), (health.Output, health.ExitCode));
     }
 
+    /// <summary>Scripts stand in for curl, with an empty map, and for redis-cli.</summary>
+    [Fact]
+    public async Task A_Redis_with_data_of_its_own_in_another_database_is_not_made_a_replica()
+    {
+        const string script = """
+            bin=$(mktemp -d)
+            trap 'rm -r "$bin"' EXIT
+            echo 'echo \"reason\":\"not-found\"' >"$bin/curl"
+            echo 'case $6$7 in role) echo slave ;; dbsize) echo 0 ;; infokeyspace) echo db3:keys=1 ;; *) echo master_replid:$3 ;; esac' >"$bin/redis-cli"
+            chmod +x "$bin"/*
+            export FAILOVER_NODE=app1 FAILOVER_OTHERS=app2=127.0.0.2 FAILOVER_EPOCH=1 FAILOVER_TOKEN= FAILOVER_ENDPOINTS=
+            PATH=$bin:$PATH deploy/handlers/redis/become-primary
+            """;
+
+        var run = await CommandLine.Run("sh", ["-c", script], Patience);
+
+        Assert.StartsWith("the server of app2 has data of its own", run.Output, StringComparison.Ordinal);
+    }
+
     private static async Task Survives_a_kill(HandledServers servers)
     {
         await using var _ = servers;
