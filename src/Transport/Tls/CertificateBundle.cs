@@ -6,11 +6,11 @@ namespace Failover.Transport.Tls;
 
 /// <summary>A certificate with its key and chain, and the CAs that came with it.</summary>
 /// <param name="Authorities">The self-signed certificates in the file, or the contents of a Secret's <c>ca.crt</c>.</param>
-/// <param name="IsExclusive">Whether <paramref name="Authorities"/> replaces the machine's trust store.</param>
+/// <param name="Issuers">The CAs above the certificate, as far as its files have them.</param>
 internal sealed record CertificateBundle(
     SslStreamCertificateContext Shown,
     X509Certificate2Collection Authorities,
-    bool IsExclusive
+    IReadOnlyList<X509Certificate2> Issuers
 )
 {
     private const string AnyUsage = "2.5.29.37.0";
@@ -26,11 +26,15 @@ internal sealed record CertificateBundle(
         Candidates(settings).SelectMany(files => new[] { files.Certificate, files.Key, files.Ca }).OfType<string>();
 
     /// <summary>Like Akka.NET, takes the newest certificate of a directory.</summary>
-    /// <exception cref="CryptographicException">A file is malformed, or the certificate lacks a required usage.</exception>
+    /// <exception cref="CryptographicException">A file is malformed, or a required usage or CA is missing.</exception>
     public static CertificateBundle Load(CertificateSettings settings)
     {
         var bundle = Candidates(settings).Select(Named).MaxBy(each => each.Shown.TargetCertificate.NotBefore)
             ?? throw new CryptographicException("the folder is empty");
+        if (settings.NeedsAuthority && bundle is { Authorities.Count: 0, HasDamagedCa: false })
+            throw new CryptographicException(
+                "it comes with no CA to verify other nodes, and the machine's trust store is not used for that. Add the CA's certificate to the file, or as ca.crt beside tls.crt."
+            );
         return settings.Usages.FirstOrDefault(usage => !bundle.Allows(usage)) is { } missing
             ? throw new CryptographicException(
                 $"it lacks the extended key usage {missing.FriendlyName}, so other nodes would reject it. Issue it with extendedKeyUsage=serverAuth,clientAuth (cert-manager: usages: [server auth, client auth])."
@@ -91,12 +95,38 @@ internal sealed record CertificateBundle(
         var ca = files.Ca is null ? "" : File.ReadAllText(files.Ca).Trim();
         named.ImportFromPem(ca);
         var shown = SslStreamCertificateContext.Create(own, [.. chain, .. named], offline: true);
-        CertificateBundle bundle =
-            named.Count > 0
-                ? new(shown, named, IsExclusive: true)
-                : new(shown, [.. chain.Where(c => c.SubjectName.RawData.SequenceEqual(c.IssuerName.RawData))], false);
+        CertificateBundle bundle = new(
+            shown,
+            named.Count > 0 ? named : [.. chain.Where(c => c.SubjectName.RawData.SequenceEqual(c.IssuerName.RawData))],
+            IssuersOf(own, [.. chain, .. named])
+        );
         var begun = ca.AsSpan().Count("-----BEGIN CERTIFICATE-----");
         return bundle with { HasDamagedCa = ca is not "" && named.Count < Math.Max(1, begun) };
+    }
+
+    /// <summary>Of a CA that was renewed with the same key, the certificate that lasts longest counts.</summary>
+    private static List<X509Certificate2> IssuersOf(X509Certificate2 certificate, X509Certificate2[] known)
+    {
+        List<X509Certificate2> chain = [certificate];
+        while (
+            known.Where(ca => HasIssued(ca, chain[^1])).MaxBy(ca => ca.NotAfter) is { } next && !chain.Contains(next)
+        )
+            chain.Add(next);
+        return chain[1..];
+    }
+
+    private static bool HasIssued(X509Certificate2 ca, X509Certificate2 certificate)
+    {
+        var wanted = certificate
+            .Extensions.OfType<X509AuthorityKeyIdentifierExtension>()
+            .FirstOrDefault()
+            ?.KeyIdentifier;
+        var actual = ca
+            .Extensions.OfType<X509SubjectKeyIdentifierExtension>()
+            .FirstOrDefault()
+            ?.SubjectKeyIdentifierBytes;
+        return ca.SubjectName.RawData.SequenceEqual(certificate.IssuerName.RawData)
+            && (wanted is null || actual is null || wanted.Value.Span.SequenceEqual(actual.Value.Span));
     }
 
     private bool Allows(Oid usage) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Failover.Transport.Tls;
 
@@ -49,7 +50,7 @@ internal sealed partial class CertificateFile
         CheckCurrent();
     }
 
-    /// <summary>For an alarm: the files were refused, the certificate in use expires or has expired, or its CAs are incomplete.</summary>
+    /// <summary>For an alarm: the files were refused, the certificate in use or its CA expires, or its CAs are incomplete.</summary>
     public string? Problem
     {
         get
@@ -138,17 +139,24 @@ internal sealed partial class CertificateFile
 
     private void CheckCurrent()
     {
-        var certificate = _current.Shown.TargetCertificate;
-        var left = certificate.NotAfter - _time.GetLocalNow().DateTime;
-        var expiry =
-            left < ExpiryNotice && left < (certificate.NotAfter - certificate.NotBefore) / 10
-                ? $"{_settings.Key}: the certificate {(left < TimeSpan.Zero ? "expired" : "expires")} on {Utc(certificate.NotAfter)}; renew it"
-                : null;
+        var (own, now) = (_current.Shown.TargetCertificate, _time.GetLocalNow().DateTime);
+        var ending = _current
+            .Issuers.Prepend(own)
+            .Where(c => c.NotAfter - now is var left && left < ExpiryNotice && left < (c.NotAfter - c.NotBefore) / 10)
+            .MinBy(c => c.NotAfter);
+        var hasExpired = ending?.NotAfter < now;
+        var what =
+            ending is null || ending == own
+                ? "the certificate"
+                : $"the certificate of the CA '{ending.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}'";
+        var expiry = ending is null
+            ? null
+            : $"{_settings.Key}: {what} {(hasExpired ? "expired" : "expires")} on {Utc(ending.NotAfter)}; renew it";
         // At start-up there is no previous file to keep, and the CAs that could be read may be enough.
         var damage = _current.HasDamagedCa ? $"{_settings.Key}: {DamagedCa}; replace it" : null;
         var defect = expiry ?? damage;
         if (defect is not null && defect != _defect)
-            LogProblem(left < TimeSpan.Zero ? LogLevel.Error : LogLevel.Warning, defect);
+            LogProblem(hasExpired ? LogLevel.Error : LogLevel.Warning, defect);
         _defect = defect;
     }
 
@@ -175,4 +183,7 @@ internal sealed record CertificateSettings(string Key, string Path, string KeyPa
 {
     /// <summary>The extended key usages without which the certificate is rejected.</summary>
     public IReadOnlyList<Oid> Usages { get; init; } = [];
+
+    /// <summary>Whether the files must include a CA, because peers are verified with it.</summary>
+    public bool NeedsAuthority { get; init; }
 }

@@ -8,6 +8,7 @@ namespace Failover.Transport.Tls;
 /// <summary>Mutual TLS between nodes (<c>akka.remote.dot-netty.tcp.ssl</c>).</summary>
 /// <remarks>
 /// Any thread may use it. Any failure of the other side is an <see cref="IOException"/> with the reason.
+/// The machine's trust store is never used: anyone can get a certificate from a public CA.
 /// Sessions are never resumed: a ticket holds the client's certificate without its intermediates, so the server cannot validate it.
 /// Both sides refuse, because the peer may run an older release.
 /// </remarks>
@@ -34,6 +35,7 @@ internal sealed class PeerTls
         _acceptsAll = ssl.GetBoolean("suppress-validation");
         var settings = new CertificateSettings(PathKey, path, KeyPath: "", ssl.GetString("certificate.password"))
         {
+            NeedsAuthority = !_acceptsAll,
             Usages =
                 _acceptsAll ? []
                 : _isMutual ? [ServerAuth, ClientAuth]
@@ -94,7 +96,7 @@ internal sealed class PeerTls
         {
             var own = _certificate.Current();
             if (!_acceptsAll)
-                refusal = new CertificateCheck(own.Authorities, own.IsExclusive).Refusal(shown, chain, errors, host);
+                refusal = new CertificateCheck(own.Authorities, alone: true).Refusal(shown, chain, errors, host);
             return refusal is null;
         }
     }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Failover.Node.Configuration;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -42,6 +44,39 @@ public sealed class CertificateFileTests : IDisposable
 
         _time.Advance(TimeSpan.FromDays(2));
         Assert.Equal(("CN=second.example", null), (Shown(file), file.Problem));
+    }
+
+    [Fact]
+    public void The_expiry_of_the_CA_is_reported_but_not_that_of_another_trusted_one()
+    {
+        var now = _time.GetUtcNow();
+        using var key = ECDsa.Create();
+        using var other = new CertificateRequest("CN=other", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            now.AddYears(-1),
+            now.AddDays(1)
+        );
+        var request = new CertificateRequest("CN=ours", key, HashAlgorithmName.SHA256);
+        using var ca = request.CreateSelfSigned(now.AddYears(-1), now.AddDays(30));
+        var signer = X509SignatureGenerator.CreateForECDsa(key);
+        using var own = new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256).Create(
+            ca.SubjectName,
+            signer,
+            now.AddDays(-1),
+            now.AddYears(1),
+            [1]
+        );
+        File.WriteAllLines(
+            _path,
+            [.. new[] { own, ca, other }.Select(c => c.ExportCertificatePem()), key.ExportPkcs8PrivateKeyPem()]
+        );
+        var file = Open();
+        Assert.Null(file.Problem);
+
+        _time.Advance(TimeSpan.FromDays(20));
+        Assert.Contains("the certificate of the CA 'ours' expires on", file.Problem, StringComparison.Ordinal);
+
+        _time.Advance(TimeSpan.FromDays(20));
+        Assert.Contains("the certificate of the CA 'ours' expired on", file.Problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -151,6 +151,16 @@ public sealed class TlsTransportTests : IDisposable
         Assert.Contains("certificate.path (/nowhere/node.pfx) cannot be used", $"{failed}");
     }
 
+    [Fact]
+    public void A_certificate_without_a_CA_does_not_fall_back_to_the_machines_trust_store()
+    {
+        var alone = _ours.Pem(Path.Combine(_ours.Folder, "node.pem"));
+
+        var failed = Assert.ThrowsAny<Exception>(() => Start(alone, "ssl.certificate.password = \"\""));
+
+        Assert.Contains("it comes with no CA", $"{failed}");
+    }
+
     private IEnumerable<string> Said(string text) =>
         _log.GetSnapshot().Select(r => r.Message).Where(m => m.Contains(text, StringComparison.Ordinal));
 
