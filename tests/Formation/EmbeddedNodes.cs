@@ -45,6 +45,7 @@ public sealed class EmbeddedNodes(Func<int, string>? hostOf = null) : IAsyncDisp
             )}}], data-dir = data
               http { host = "{{Host(node)}}", port = {{_http[node]}} }
               probe.host = "{{Host(node)}}"
+              {{(hostOf is null ? "" : "insecure = on")}}
             }
             akka {
               remote.dot-netty.tcp { hostname = "{{Host(node)}}", port = {{_remoting[node]}} }

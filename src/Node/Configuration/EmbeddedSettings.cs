@@ -40,8 +40,13 @@ internal sealed class EmbeddedSettings
     /// <summary>No settings were given, so the node is a formation of its own.</summary>
     public bool IsForDevelopment { get; private set; }
 
-    public NodeSettings For(ApplicationServices application) =>
-        (application.HasActorSystem ? _besideAkka : _alone).Value;
+    /// <exception cref="SettingsException">The settings are invalid, or would leave the node open to the network.</exception>
+    public NodeSettings For(ApplicationServices application)
+    {
+        var settings = (application.HasActorSystem ? _besideAkka : _alone).Value;
+        NetworkExposure.Check(settings);
+        return settings;
+    }
 
     private static bool IsValid(Lazy<NodeSettings> reading)
     {
