@@ -1,5 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 
 namespace Failover.Node.Http;
 
@@ -15,7 +17,13 @@ internal sealed record RequiredRole(AccessRole ToRead, AccessRole ToChange)
 }
 
 /// <summary>Decides who may use an endpoint. <c>SECURITY.md</c> gives the reasons.</summary>
-internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, OwnListener listener)
+internal sealed class AccessGuard(
+    NodeSettings settings,
+    AccessTokens tokens,
+    OwnListener listener,
+    IServer server,
+    EndpointDataSource endpoints
+)
 {
     /// <summary>ASP.NET Core renames <c>X-Forwarded-For</c> to <c>X-Original-For</c> when it applies it.</summary>
     private static readonly string[] ProxyHeaders =
@@ -33,6 +41,8 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ow
         [.. settings.Http.AllowedHosts, settings.Http.AnnouncedHost, System.Net.Dns.GetHostName()],
         StringComparer.OrdinalIgnoreCase
     );
+
+    private bool? _isOwnPortShared;
 
     /// <summary>The name and address of the client, for the history and the log.</summary>
     public static string Caller(HttpContext context)
@@ -59,7 +69,7 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ow
         if (IsOnClosedPort(context.Connection) && !IsApplications(endpoint) && !IsDirectAndLocal(context))
             throw Forbidden(
                 "public-port",
-                "on the application's port this route serves only direct local callers; use the node's own port, set failover.http.auth-token, or set failover.http.open-application-ports = on"
+                "on the application's port this route serves only direct local callers; set failover.http.token-file and send a token (`failover init` generates them), or give the node and the application separate ports"
             );
         if (IsRebound(context))
             throw Forbidden(
@@ -106,8 +116,10 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ow
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>A bare <c>proxy_pass</c> in nginx rewrites the host and adds no header, but uses HTTP/1.0.</summary>
     private static bool IsDirectAndLocal(HttpContext context) =>
         IsLocal(context.Connection.RemoteIpAddress)
+        && !HttpProtocol.IsHttp10(context.Request.Protocol)
         && !ProxyHeaders.Any(context.Request.Headers.ContainsKey)
         && context.Request.Host.Host is var host
         && (IsLocalhost(host) || (IPAddress.TryParse(host, out var address) && IsLocal(address)));
@@ -132,15 +144,25 @@ internal sealed class AccessGuard(NodeSettings settings, AccessTokens tokens, Ow
         return credential.Role >= needed ? credential : throw Forbidden("forbidden", credential.Lacks(needed));
     }
 
-    /// <summary>A port that is also the node's only address stays open. A Unix socket has the port 0.</summary>
+    /// <summary>Whether the application's visitors reach this port, and no setting opens it. A Unix socket has the port 0.</summary>
     private bool IsOnClosedPort(ConnectionInfo connection)
     {
         var (http, port) = (settings.Http, connection.LocalPort);
         var own = http.Port > 0 ? http.Port : listener.Port;
-        return !http.OpensApplicationPorts
-            && (own is not null || !http.IsEnabled)
-            && (port == 0 || (port != own && port != settings.PbmPort));
+        if (http.OpensApplicationPorts || (port != 0 && port == settings.PbmPort))
+            return false;
+        // A port that the node shares with the application is the node's only address, so failover.insecure opens it.
+        if (own is null)
+            return !(settings.IsInsecure && http.IsEnabled);
+        return port != own || (!settings.IsInsecure && (_isOwnPortShared ??= IsApplicationOnlyOn(port)));
     }
+
+    /// <summary>An application that has routes but no listener of its own serves its visitors on the node's.</summary>
+    private bool IsApplicationOnlyOn(int port) =>
+        endpoints.Endpoints.Any(endpoint => endpoint.Metadata.GetMetadata<NodeEndpoint>() is null)
+        && (server.Features.Get<IServerAddressesFeature>()?.Addresses ?? [])
+            .Select(address => BindingAddress.Parse(address).Port)
+            .All(other => other == port || (other != 0 && (other == settings.PbmPort || other == settings.Redis.Port)));
 
     /// <summary>
     /// DNS rebinding: a page whose name has come to resolve to loopback is its own origin here. Other clients may use any name, as

@@ -6,6 +6,7 @@ using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
@@ -29,7 +30,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
             new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
         );
         builder.Logging.ClearProviders().AddFakeLogging().SetMinimumLevel(LogLevel.Error);
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.WebHost.ConfigureKestrel(Listen);
         builder
             .Services.AddSingleton(SettingsTests.Read(settings))
             .AddSingleton<INodeService>(Service)
@@ -50,6 +51,12 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
 
     /// <summary>The path below which all of it lies.</summary>
     private protected virtual string Below => "";
+
+    /// <summary>As the node's own listener.</summary>
+    private protected virtual void Listen(KestrelServerOptions server) =>
+        server.Listen(IPAddress.Loopback, 0, own =>
+            server.ApplicationServices.GetRequiredService<OwnListener>().Options = own
+        );
 
     private protected virtual void MapNode(WebApplication app) => app.MapFailover(Below);
 

@@ -1,5 +1,7 @@
+using System.Net;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.Node.Tests.Http;
@@ -45,8 +47,8 @@ public sealed class RebindingTests() : HttpTests("failover.http.allowed-hosts=[\
         (await Send(HttpMethod.Post, "/pause", null, ("Host", "store.example"))).EnsureSuccessStatusCode();
 }
 
-/// <summary>The test's server stands for the application's port: the node's own is another one.</summary>
-public sealed class PublicPortTests() : HttpTests("failover.http.port=1")
+/// <summary>The test's server stands for the port that the application's visitors use.</summary>
+public abstract class PublicPortTests(params string[] settings) : HttpTests(settings)
 {
     [Theory]
     [InlineData("Host", "shop.example")]
@@ -59,7 +61,7 @@ public sealed class PublicPortTests() : HttpTests("failover.http.port=1")
         var refused = await IsProblem(await Get("/state", (header, value)), 403, "public-port");
         await IsProblem(await Send(HttpMethod.Post, "/pause", null, (header, value)), 403, "public-port");
 
-        Assert.Contains("failover.http.open-application-ports", Detail(refused), StringComparison.Ordinal);
+        Assert.Contains("failover.http.token-file", Detail(refused), StringComparison.Ordinal);
         (await Get("/readiness", (header, value))).EnsureSuccessStatusCode();
         (await Get("/own", (header, value))).EnsureSuccessStatusCode();
     }
@@ -71,12 +73,20 @@ public sealed class PublicPortTests() : HttpTests("failover.http.port=1")
         await IsProblem(await Get("/state", ("Test-Peer", "203.0.113.7")), 403, "public-port");
     }
 
+    [Fact]
+    public async Task A_bare_nginx_proxy_is_not_a_direct_caller()
+    {
+        using var proxied = new HttpRequestMessage(HttpMethod.Get, "/state") { Version = HttpVersion.Version10 };
+
+        await IsProblem(await Client.SendAsync(proxied), 403, "public-port");
+    }
+
     private protected override void MapNode(WebApplication app)
     {
         app.Use(
             (context, next) =>
             {
-                if (System.Net.IPAddress.TryParse(context.Request.Headers["Test-Peer"], out var peer))
+                if (IPAddress.TryParse(context.Request.Headers["Test-Peer"], out var peer))
                     context.Connection.RemoteIpAddress = peer;
                 return next(context);
             }
@@ -84,6 +94,28 @@ public sealed class PublicPortTests() : HttpTests("failover.http.port=1")
         app.MapFailover();
         app.MapGuardedGroup("/own").MapGet("", () => "the application's");
     }
+}
+
+public sealed class SeparatePortTests() : PublicPortTests("failover.http.port=1", "failover.insecure=on");
+
+public sealed class SharedPortTests : PublicPortTests
+{
+    private protected override void Listen(KestrelServerOptions server) => server.Listen(IPAddress.Loopback, 0);
+}
+
+/// <summary>The application has routes, and no listener but the node's.</summary>
+public sealed class OnlyPortTests : PublicPortTests
+{
+    private protected override void Map(WebApplication app) => app.MapGet("/shop", () => "the application's");
+}
+
+public sealed class InsecureSharedPortTests() : HttpTests("failover.insecure=on")
+{
+    [Fact]
+    public async Task It_is_open_because_it_is_the_nodes_only_address() =>
+        (await Get("/state", ("X-Forwarded-For", "203.0.113.7"))).EnsureSuccessStatusCode();
+
+    private protected override void Listen(KestrelServerOptions server) => server.Listen(IPAddress.Loopback, 0);
 }
 
 public sealed class OpenedPortTests() : HttpTests("failover.http.port=1", "failover.http.open-application-ports=on")
