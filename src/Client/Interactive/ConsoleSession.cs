@@ -10,10 +10,18 @@ using PrettyPrompt;
 namespace Failover.Client.Interactive;
 
 /// <summary>The interactive console: the same commands, one after the other, and what is decided meanwhile.</summary>
-/// <remarks>Its data commands go by message as soon as a node's desk has answered, and over HTTP until then.</remarks>
+/// <remarks>
+/// Data commands and decisions go by message once a node's gateway has answered, and over HTTP until then. A formation with a
+/// secret or mutual TLS admits only nodes to its remoting port, so there the console stays on HTTP.
+/// </remarks>
 internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsyncDisposable
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentQueue<string> _news = [];
+    private readonly Lock _showing = new();
+    private PeriodicTimer? _pollTimer;
+    private Task _polling = Task.CompletedTask;
     private string[] _nodes = [];
     private DeskClient? _desk;
     private long _seen;
@@ -101,6 +109,8 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
     public async ValueTask DisposeAsync()
     {
+        _pollTimer?.Dispose();
+        await _polling;
         surroundings.Desk = null;
         if (_desk is not null)
             await _desk.DisposeAsync();
@@ -121,6 +131,8 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
             // Remoting is not encrypted here. Without a token the gateway sends no state, and the commands keep to HTTPS.
             var isSecret = cluster.Nodes.Any(node => node.Http?.StartsWith("https", StringComparison.Ordinal) == true);
             _desk = new DeskClient(nodes, OnLearned, isSecret ? "" : client.Token);
+            _pollTimer = new(PollInterval);
+            _polling = PollAsync(Endpoints.Connect([], null, PollInterval, surroundings), _pollTimer);
         }
         catch (CommandException)
         {
@@ -128,13 +140,37 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
         }
     }
 
+    private async Task PollAsync(FormationClient client, PeriodicTimer timer)
+    {
+        using var api = new FormationApi(client);
+        while (await timer.WaitForNextTickAsync() && surroundings.Desk is null)
+        {
+            try
+            {
+                Show([.. (await api.HistoryAsync(CancellationToken.None)).Events]);
+            }
+            catch (CommandException)
+            {
+                // No node answers now. The history keeps the decisions for the next poll.
+            }
+        }
+    }
+
     private void OnLearned(FormationState state)
     {
         surroundings.Desk = _desk;
-        foreach (var one in DecisionView.After(_seen, [.. state.History.Select(ToDocument)]))
+        Show([.. state.History.Select(ToDocument)]);
+    }
+
+    private void Show(DecisionDocument[] history)
+    {
+        lock (_showing)
         {
-            _seen = one.Version;
-            Tell(DecisionView.Line(one));
+            foreach (var one in DecisionView.After(_seen, history))
+            {
+                _seen = one.Version;
+                Tell(DecisionView.Line(one));
+            }
         }
     }
 
