@@ -23,6 +23,9 @@ public sealed class SecretSpecs
         );
         await formation.Put("monitor1", "key", "2");
         Assert.Null(formation["app2"].Service.Current.Formation);
+        await formation.Until("the transport refuses it", () =>
+            formation["app2"].Service.Current.Alarms.Any(a => a.Contains("it rejected this node"))
+        );
 
         // Once it knows the secret it is let in.
         await formation.Kill("app2");

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Failover.Transport.Sockets;
 
 namespace Failover.Node.Dns;
 
@@ -14,7 +15,7 @@ internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         var address = new IPEndPoint(ListenHost.Resolve("http", settings.Http.Host), settings.DnsPort);
-        _socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        _socket = ListeningSocket.For(address.Address, SocketType.Dgram);
         try
         {
             _socket.Bind(address);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Failover.Transport.Sockets;
 
 namespace Failover.Node.Heartbeats;
 
@@ -19,7 +20,7 @@ internal sealed class ProbeListener : IDisposable
         _passport = passport ?? new Passport();
         _loop = loop;
         _receiver = receiver;
-        _listener = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _listener = ListeningSocket.For(host);
         _listener.Bind(new IPEndPoint(host, port));
         _listener.Listen(128);
         _listener.Blocking = false;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Failover.Node.Membership;
 
 namespace Failover.Node.Hosting;
 
@@ -13,6 +14,7 @@ internal sealed class ActorSystemHost : IDisposable
     public ActorSystemHost(
         NodeSettings settings,
         ApplicationServices application,
+        RemotingGuard guard,
         IHostApplicationLifetime lifetime,
         ILoggerFactory loggers
     ) =>
@@ -27,6 +29,7 @@ internal sealed class ActorSystemHost : IDisposable
                     // Other nodes write to it before it has started here.
                     .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
                     .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
+                    .AddSetup(guard.Authentication)
                     // Actors inject from the application. AddSetup would ignore this one.
                     .Setups.Add(DependencyResolverSetup.Create(application.Provider)))
             .BuildServiceProvider();

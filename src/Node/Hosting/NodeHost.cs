@@ -22,6 +22,7 @@ internal sealed partial class NodeHost(
     HttpAddress http,
     FailoverMetrics metrics,
     NodeMemory memory,
+    RemotingGuard remoting,
     IServer server,
     IHostApplicationLifetime lifetime,
     IServiceProvider services,
@@ -93,7 +94,9 @@ internal sealed partial class NodeHost(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,
                 cancellationToken
             );
+        remoting.Restore(_disk);
         _system = StartSystem();
+        remoting.Follow(_system);
         WarmUp.Run(_system);
         WarmUp.PrepareHosts(_system);
         var loading = new LoadProgress(settings.Memory);

@@ -7,8 +7,10 @@ using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Node.Redis;
 using Failover.Node.Services;
+using Failover.Transport.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging.Console;
 
@@ -34,6 +36,7 @@ internal static class NodeRegistration
         services.AddSingleton<IReplicatedMap, InProcessMap>();
         services.AddSingleton<RedisConnections>(provider => provider.GetRequiredService<NodeHost>().Redis);
         services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
+        services.PostConfigure<SocketTransportOptions>(EnableKeepAlive);
         services.AddOptions<KestrelServerOptions>().Configure<HttpAddress>((server, address) => address.Listen(server));
         services
             .AddOptions<KestrelServerOptions>()
@@ -49,7 +52,7 @@ internal static class NodeRegistration
                 .AddSingleton<DnsAnswers>()
                 .AddSingleton<Func<DnsAnswers>>(provider => provider.GetRequiredService<DnsAnswers>)
                 .AddHostedService<DnsListener>();
-        services.AddSingleton<ActorSystemHost>();
+        services.AddSingleton<RemotingGuard>().AddSingleton<ActorSystemHost>();
         services.AddSingleton(provider => new NodeSystem(provider.GetRequiredService<ActorSystemHost>().System));
         return services.AddSingleton(provider => provider.GetRequiredService<ActorSystemHost>().Service);
     }
@@ -66,5 +69,17 @@ internal static class NodeRegistration
         services.TryAddSingleton(typeof(IRequiredActor<>), typeof(RequiredActor<>));
         services.TryAddSingleton(provider => new MapLocks(provider.GetRequiredService<IReplicatedMap>()));
         services.TryAddSingleton(provider => new MapCache(provider.GetRequiredService<IReplicatedMap>()));
+    }
+
+    private static void EnableKeepAlive(SocketTransportOptions options)
+    {
+        var create = options.CreateBoundListenSocket;
+        options.CreateBoundListenSocket = endpoint =>
+        {
+            var listener = create(endpoint);
+            if (endpoint is System.Net.IPEndPoint)
+                ListeningSocket.EnableKeepAlive(listener);
+            return listener;
+        };
     }
 }

@@ -29,8 +29,8 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
     public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
-    public override EndPoint? RemoteEndPoint { get; set; } = link.Socket.RemoteEndPoint;
-    public override EndPoint? LocalEndPoint { get; set; } = link.Socket.LocalEndPoint;
+    public override EndPoint? RemoteEndPoint { get; set; } = ListeningSocket.Unmapped(link.Socket.RemoteEndPoint);
+    public override EndPoint? LocalEndPoint { get; set; } = ListeningSocket.Unmapped(link.Socket.LocalEndPoint);
     public override CancellationToken ConnectionClosed => _disposed.Token;
 
     /// <summary>For middleware that refuses the connection instead of calling <see cref="Run"/>.</summary>

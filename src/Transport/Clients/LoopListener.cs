@@ -17,7 +17,8 @@ internal sealed class LoopListener : IConnectionListener
     public LoopListener(IPEndPoint at, ActorLoop loop)
     {
         _loop = loop;
-        _listener = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _listener = ListeningSocket.For(at.Address);
+        ListeningSocket.EnableKeepAlive(_listener);
         try
         {
             _listener.Bind(at);

@@ -20,6 +20,10 @@ internal sealed class LoopConnection : AssociationHandle
     private const int MaxKeptBytes = 2 << 20;
     private const int KindShift = 30;
 
+    // Before it is authenticated, a node sends only Akka.Remote's handshake and heartbeats.
+    private const int MaxHeldFrames = 16;
+    private const int MaxHeldFrameBytes = 4096;
+
     /// <summary>Only a peer that has stopped reading fills it, so several may share the runtime's memory.</summary>
     private static readonly long MaxBacklogBytes = Math.Min(
         128L << 20,
@@ -31,6 +35,9 @@ internal sealed class LoopConnection : AssociationHandle
     /// milliseconds, just when a failover needs it.
     /// </summary>
     private static readonly TimeSpan ReportLossAfter = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>For a connection that is in use, whose proof may wait behind other messages.</summary>
+    private static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(10);
 
     private readonly LoopSocket _link;
     private readonly ActorLoop _loop;
@@ -44,6 +51,9 @@ internal sealed class LoopConnection : AssociationHandle
     private bool _willSend;
     private Action? _send;
     private volatile bool _isClosed;
+
+    /// <summary>The frames that arrived before the peer's proof; null once frames are delivered.</summary>
+    private List<byte[]>? _held;
 
     /// <param name="maxMessageBytes">The maximum message size. A larger message closes the connection.</param>
     /// <param name="onClose">Receives the TLS error, if there was one.</param>
@@ -69,8 +79,16 @@ internal sealed class LoopConnection : AssociationHandle
         );
     }
 
-    /// <summary>Whether a complete message has arrived.</summary>
+    /// <summary>Whether a message has been delivered.</summary>
     public bool HasReceived { get; private set; }
+
+    /// <summary>Called before the first message is delivered. By then each end has accepted the other.</summary>
+    public Action<LoopConnection>? Established { get; init; }
+
+    public PeerHandshake? Handshake { get; init; }
+
+    /// <summary>Why authentication has failed, if it has.</summary>
+    public string? Refusal { get; private set; }
 
     /// <summary>
     /// Called for each message that is dropped because the peer does not keep up. Senders retry as after any message loss;
@@ -107,6 +125,20 @@ internal sealed class LoopConnection : AssociationHandle
 
     public void Close() => Close(reason: null, isLost: false);
 
+    /// <summary>Challenges a connection that is in use. It keeps delivering meanwhile, so that nodes see no interruption.</summary>
+    public void Reauthenticate()
+    {
+        if (_listener is null || Handshake is not { Pending: null } handshake)
+            return;
+        Write(FrameKind.Akka, handshake.Challenge());
+        var nonce = handshake.Pending;
+        _lines.Scheduler.ScheduleOnce(ProofTimeout, () => _loop.Post(() =>
+            {
+                if (handshake.Pending == nonce)
+                    Close();
+            }));
+    }
+
     private void Close(string? reason, bool isLost)
     {
         if (_isClosed)
@@ -131,6 +163,13 @@ internal sealed class LoopConnection : AssociationHandle
         {
             ReportClosed();
             return;
+        }
+
+        // Akka.Remote's handshake timeout closes the connection if no proof arrives.
+        if (Handshake is { IsRequired: true })
+        {
+            _held = [];
+            Write(FrameKind.Akka, Handshake.Challenge());
         }
 
         _loop.Watch(_link.Socket, Receive);
@@ -199,7 +238,7 @@ internal sealed class LoopConnection : AssociationHandle
             return;
         _filled += count;
         if (count == 0 || error != SocketError.Success || !TakeMessages())
-            Close(_link.Secured is null ? null : TlsFailure(), isLost: true);
+            Close(_link.Secured is null || Refusal is not null ? null : TlsFailure(), isLost: true);
     }
 
     /// <summary>With TLS 1.3, an early close is the only sign that the peer has rejected our certificate.</summary>
@@ -207,7 +246,7 @@ internal sealed class LoopConnection : AssociationHandle
         (_link.Failure?.InnerException as AuthenticationException)?.Message
         ?? (HasReceived ? null : "no reason was given. It may have rejected this node's certificate: check its log");
 
-    /// <returns>False on a malformed message.</returns>
+    /// <returns>False on a malformed message, or if authentication fails.</returns>
     private bool TakeMessages()
     {
         var at = 0;
@@ -217,7 +256,7 @@ internal sealed class LoopConnection : AssociationHandle
             var length = BinaryPrimitives.ReadInt32LittleEndian(_received.AsSpan(at));
             var kind = (FrameKind)(length >>> KindShift);
             length &= (1 << KindShift) - 1;
-            if (length > _maxMessageBytes)
+            if (length > (_held is null ? _maxMessageBytes : MaxHeldFrameBytes))
                 return false;
             if (_filled - at - Prefix < length)
             {
@@ -226,7 +265,6 @@ internal sealed class LoopConnection : AssociationHandle
             }
 
             at += Prefix;
-            HasReceived = true;
             if (!_lines.IsIsolated && !TryDeliver(kind, _received.AsSpan(at, length)))
                 return false;
             at += length;
@@ -246,9 +284,35 @@ internal sealed class LoopConnection : AssociationHandle
 
     private bool TryDeliver(FrameKind kind, ReadOnlySpan<byte> message)
     {
+        if (kind == FrameKind.Akka && Handshake is not null && PeerHandshake.Owns(message))
+            return TryAuthenticate(Handshake, message);
+        if (_held is not null)
+        {
+            _held.Add(message.ToArray());
+            return kind == FrameKind.Akka && _held.Count <= MaxHeldFrames;
+        }
+
+        if (!HasReceived)
+        {
+            HasReceived = true;
+            Established?.Invoke(this);
+        }
+
         if (kind != FrameKind.Akka)
             return _lines.TryTake(kind, message, this);
         _listener!.Notify(new InboundPayload(ByteString.CopyFrom(message)));
         return true;
+    }
+
+    private bool TryAuthenticate(PeerHandshake handshake, ReadOnlySpan<byte> frame)
+    {
+        if (handshake.Receive(frame) is { } reply)
+            Write(FrameKind.Akka, reply);
+        if ((Refusal = handshake.Failure) is not null)
+            return false;
+        if (handshake.Pending is not null || _held is not { } held)
+            return true;
+        _held = null;
+        return held.TrueForAll(message => TryDeliver(FrameKind.Akka, message));
     }
 }

@@ -24,6 +24,7 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
     private readonly ActorLoop _loop;
     private readonly ReplicaChannel _lines;
     private readonly PeerTls? _tls;
+    private readonly PeerAuthentication _authentication;
     private readonly PeerProblems _problems;
     private readonly HashSet<LoopConnection> _connections = [];
     private readonly TimeSpan _connectTimeout;
@@ -48,6 +49,13 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
         _connectTimeout = config.GetTimeSpan("connection-timeout");
         _loop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _lines = ReplicaChannel.Of(system);
+        _authentication = system.Settings.Setup.Get<PeerAuthentication>().GetOrElse(new());
+        _authentication.Changed += () =>
+            _loop.Post(() =>
+            {
+                foreach (var connection in _connections)
+                    connection.Reauthenticate();
+            });
     }
 
     public override bool IsResponsibleFor(Address remote) => true;
@@ -56,7 +64,8 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
     {
         var host = Config.GetString("hostname");
         var address = await AddressOf(string.IsNullOrEmpty(host) ? "0.0.0.0" : host);
-        _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+        _listener = ListeningSocket.For(address);
+        _listener.Blocking = false;
         _listener.Bind(new IPEndPoint(address, Config.GetInt("port")));
         _listener.Listen(Config.GetInt("backlog"));
 
@@ -98,7 +107,7 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
                 try
                 {
                     var socket = _listener!.Accept();
-                    _ = Admit(socket, (IPEndPoint)socket.RemoteEndPoint!, listener);
+                    _ = Admit(socket, (IPEndPoint)ListeningSocket.Unmapped(socket.RemoteEndPoint)!, listener);
                 }
                 catch (SocketException)
                 {
@@ -165,15 +174,7 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
                 await _tls.Dial(link, remote.Host, timeout.Token);
             }
 
-            var connection = Connect(link, remote, peer, isOutgoing: true);
-            // If Akka.Remote has timed out, the connection has no reader to detect its closing, and must not be used.
-            _ = connection.ReadHandlerSource.Task.ContinueWith(
-                _ => _lines.Add(remote, connection),
-                CancellationToken.None,
-                TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default
-            );
-            return connection;
+            return Connect(link, remote, peer, isOutgoing: true);
         }
         catch (Exception failed)
         {
@@ -206,9 +207,15 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
                     _problems.Log(peer, $"it closed the connection: {reason}");
                 if (reason is not null && isOutgoing)
                     _problems.CountTlsFailure(peer, $"it closed the connection: {reason}");
+                if (closed.Refusal is { } refusal)
+                    _problems.Log(peer, $"authentication failed: {refusal}");
+                if (closed.Refusal is not null && isOutgoing)
+                    _problems.CountRefusal(peer, closed.Refusal);
             }
         )
         {
+            Handshake = new(_authentication, acceptor: isOutgoing ? remote : _local!, isOutgoing),
+            Established = isOutgoing ? established => _lines.Add(remote, established) : null,
             Dropped = () => _problems.Log(peer, "the send queue is full, so messages to it are dropped"),
         };
         _loop.Post(() => _connections.Add(connection));

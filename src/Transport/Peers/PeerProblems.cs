@@ -1,6 +1,6 @@
 namespace Failover.Transport.Peers;
 
-/// <summary>Logs each problem with a peer once, and raises an alarm while TLS connections to a peer keep failing.</summary>
+/// <summary>Logs each problem with a peer once, and raises an alarm while handshakes with a peer keep failing.</summary>
 /// <remarks>Thread-safe. Incoming connections raise no alarm, because anyone can open them.</remarks>
 internal sealed partial class PeerProblems(TimeProvider time, ILogger log)
 {
@@ -14,7 +14,7 @@ internal sealed partial class PeerProblems(TimeProvider time, ILogger log)
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string> _logged = [];
-    private readonly SortedDictionary<string, TlsFailures> _failures = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, Failures> _failures = new(StringComparer.Ordinal);
 
     /// <summary>One line however many peers are affected, because every heartbeat carries it.</summary>
     public string? Alarm
@@ -31,7 +31,7 @@ internal sealed partial class PeerProblems(TimeProvider time, ILogger log)
                 if (failing is not [var (first, failures), ..])
                     return null;
                 var more = failing.Length > 1 ? $", and to {failing.Length - 1} more," : "";
-                return $"TLS connections to {first}{more} fail: {failures.Reason}";
+                return $"{failures.Subject} to {first}{more} fail: {failures.Reason}";
             }
         }
     }
@@ -51,15 +51,11 @@ internal sealed partial class PeerProblems(TimeProvider time, ILogger log)
         LogProblem(peer, problem);
     }
 
-    /// <summary>Counts an outgoing connection on which one side has rejected the other's handshake.</summary>
-    public void CountTlsFailure(string peer, string reason)
-    {
-        lock (_gate)
-        {
-            var earlier = _failures.TryGetValue(peer, out var known) && !HasLapsed(known) ? known.Count : 0;
-            _failures[peer] = new(earlier + 1, time.GetTimestamp(), reason);
-        }
-    }
+    /// <summary>Counts an outgoing connection on which one side has rejected the other's TLS handshake.</summary>
+    public void CountTlsFailure(string peer, string reason) => Count(peer, "TLS connections", reason);
+
+    /// <summary>Counts an outgoing connection on which one side has rejected the other's secret.</summary>
+    public void CountRefusal(string peer, string reason) => Count(peer, "connections", reason);
 
     /// <summary>A connection has worked, so the next problem is a new one.</summary>
     public void Forget(string peer)
@@ -71,10 +67,19 @@ internal sealed partial class PeerProblems(TimeProvider time, ILogger log)
         }
     }
 
-    private bool HasLapsed(TlsFailures failures) => time.GetElapsedTime(failures.LastAt) >= AlarmLasts;
+    private void Count(string peer, string subject, string reason)
+    {
+        lock (_gate)
+        {
+            var earlier = _failures.TryGetValue(peer, out var known) && !HasLapsed(known) ? known.Count : 0;
+            _failures[peer] = new(earlier + 1, time.GetTimestamp(), subject, reason);
+        }
+    }
+
+    private bool HasLapsed(Failures failures) => time.GetElapsedTime(failures.LastAt) >= AlarmLasts;
 
     [LoggerMessage(1, LogLevel.Warning, "{Peer}: {Problem}")]
     private partial void LogProblem(string peer, string problem);
 
-    private readonly record struct TlsFailures(int Count, long LastAt, string Reason);
+    private readonly record struct Failures(int Count, long LastAt, string Subject, string Reason);
 }
