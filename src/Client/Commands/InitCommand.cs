@@ -58,7 +58,7 @@ internal static class InitCommand
                     directory.Create(named);
                     surroundings.Out.WriteLine(
                         $"""
-                        created {written}: install each as /etc/failover on its node
+                        created {written}: each holds one node's files for /etc/failover
                         clients need {Path.Combine(path, "ca.crt")} and a token from {Path.Combine(path, "tokens")}
                         keep {Path.Combine(path, "ca.key")} off the nodes; --add and --renew need it
                         """
