@@ -46,7 +46,10 @@ public sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
     internal string? By { get; init; }
 }
 
-/// <summary>How a forced failover ended.</summary>
+/// <summary>An operator forces the bootstrap; answered with <see cref="FailoverForced"/>.</summary>
+internal sealed record ForceBootstrap(string? By);
+
+/// <summary>How a forced failover or bootstrap ended.</summary>
 public abstract record FailoverForced
 {
     private FailoverForced() { }

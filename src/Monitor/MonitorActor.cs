@@ -36,6 +36,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
         Receive<ForceFailover>(m =>
             _decider.Tell(new PolicyInput.FailoverForced(new(Sender), m.Partition, m.AcceptDataLoss) { By = m.By })
         );
+        Receive<ForceBootstrap>(m => _decider.Tell(new PolicyInput.BootstrapForced(new(Sender), m.By)));
         Receive<Answer>(OnAnswer);
     }
 

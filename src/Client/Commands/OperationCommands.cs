@@ -48,6 +48,7 @@ internal static class OperationCommands
                 acceptDataLoss,
                 partition
             ),
+            Plain("bootstrap", "Create a new, empty formation without waiting for the missing voters"),
             Plain("rebalance", "Distribute primaries evenly across nodes, using as few switchovers as possible"),
             Plain("upgrade", "Enable a new release's features once all nodes run it; prevents rolling back"),
             Plain("pause", "Pause automatic failover; nothing else is affected"),

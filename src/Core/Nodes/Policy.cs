@@ -33,6 +33,9 @@ public abstract record PolicyInput
         internal string? By { get; init; }
     }
 
+    /// <summary>An operator bootstraps a formation without the voters that are missing.</summary>
+    internal sealed record BootstrapForced(OperatorToken Token, string? By) : PolicyInput;
+
     /// <summary>The switchover that <see cref="PolicyEffect.MoveAway"/> asked for has ended.</summary>
     /// <param name="Refusal">Why the primary did not hand over; null if it did.</param>
     public sealed record MoveEnded(PartitionId Partition, Epoch Epoch, string? Refusal) : PolicyInput

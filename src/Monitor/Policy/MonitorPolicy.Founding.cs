@@ -8,26 +8,82 @@ namespace Failover.Monitor.Policy;
 /// <summary>The first state of a formation.</summary>
 public sealed partial class MonitorPolicy
 {
+    /// <summary>Since when all configured voters have been up; null while one is missing.</summary>
+    private Instant? _allVotersSince;
+
+    /// <summary>A node that remembers a formation proves that there is one: the register is out of reach, not empty.</summary>
+    private NodeId? NodeWithFormation =>
+        _context.Nodes.Values.FirstOrDefault(n => n.Report?.Formation is not null)?.Node;
+
+    private NodeId[] MissingVoters => [.. _options.Voters.Where(voter => _context.ReportOf(voter) is null)];
+
     private void Found(Instant now, ICollection<PolicyEffect> effects)
     {
-        if (_options.Mandate != Mandate.Monitor || _founding || _options.Voters.IsEmpty)
+        if (
+            _options.Mandate != Mandate.Monitor
+            || _founding
+            || _options.Voters.IsEmpty
+            || NodeWithFormation is not null
+        )
             return;
-        // A node that remembers a formation proves that there is one: the register is out of reach, not empty.
-        if (_context.Nodes.Values.Any(n => n.Report?.Formation is not null))
+
+        // An empty majority may have lost its disks, and a missing voter may hold the only copy of the data.
+        _allVotersSince = MissingVoters is [] ? _allVotersSince ?? now : null;
+        if (_allVotersSince is not { } since)
             return;
+
         // Data nodes take longer to start with many partitions, and one that misses the bootstrap leads none of them.
-        var givesUpWaitingAt = _context.StartedAt + (_options.FoundingPatience * (1 + (_options.Partitions / 256)));
-        var up = _options.Voters.Count(_context.IsUp);
-        var everyoneIsReady = up == _options.Voters.Length && !SomeReplicaStarts();
-        if (!everyoneIsReady && (now < givesUpWaitingAt || up < FormationState.MajorityOf(_options.Voters.Length)))
+        var givesUpWaitingAt = since + (_options.FoundingPatience * (1 + (_options.Partitions / 256)));
+        if (SomeReplicaStarts() && now < givesUpWaitingAt)
         {
-            _context.WakeAt(givesUpWaitingAt > now ? givesUpWaitingAt : now + _options.FoundingPatience);
+            _context.WakeAt(givesUpWaitingAt);
             return;
         }
 
+        if (FirstState() is not { } create)
+        {
+            _context.WakeAt(now + _options.FoundingPatience);
+            return;
+        }
+
+        _founding = true;
+        effects.Add(new PolicyEffect.Propose(create));
+    }
+
+    private void OnBootstrapForced(PolicyInput.BootstrapForced forced, ICollection<PolicyEffect> effects)
+    {
+        var refusal = WhyNotBootstrap();
+        if (refusal is not null || FirstState() is not { } create)
+        {
+            effects.Add(new PolicyEffect.Refuse(forced.Token, refusal ?? "no data node is ready with an empty store"));
+            return;
+        }
+
+        create = create with { By = forced.By };
+        effects.Add(new PolicyEffect.AnswerWith(forced.Token, create));
+        effects.Add(new PolicyEffect.Propose(create));
+    }
+
+    private string? WhyNotBootstrap()
+    {
+        if (_state is not null)
+            return "the formation already exists";
+        if (NodeWithFormation is { } node)
+            return $"{node} holds the data of an existing formation";
+        if (_options.Voters.IsEmpty)
+            return "this node has no failover.voters, because it joins an existing formation";
+        var missing = MissingVoters;
+        return _options.Voters.Length - missing.Length < FormationState.MajorityOf(_options.Voters.Length)
+            ? $"a bootstrap needs a majority of the voters: start {Phrases.List(missing, "or")}"
+            : null;
+    }
+
+    /// <returns>Null while the data nodes are not ready.</returns>
+    private Change.Create? FirstState()
+    {
         // A node with many replicas reports them ready over several heartbeats. It would be left out of the last partitions.
         if (_context.Nodes.Values.Any(n => _context.IsUp(n.Node) && n.Report is { } report && IsPartlyStarted(report)))
-            return;
+            return null;
 
         var views = ImmutableSortedDictionary.CreateBuilder<PartitionId, View>();
         // No data node may be configured for as many partitions as this one. All nodes adopt the count that is committed.
@@ -37,27 +93,19 @@ public sealed partial class MonitorPolicy
             var partition = new PartitionId(i);
             var empty = EmptyReplicas(partition);
             if (empty.Length == 0)
-            {
-                _context.WakeAt(now + _options.FoundingPatience);
-                return;
-            }
+                return null;
 
             // Empty replicas are equal: all are in sync from the start. Primaries go round.
             views.Add(partition, new View(new Epoch(1), empty[i % empty.Length], empty));
         }
 
-        _founding = true;
         var all = Abilities.Of(_options.Voters, _context.ReportOf);
-        effects.Add(
-            new PolicyEffect.Propose(
-                _members.WithMembers(
-                    new Change.Create(_options.NewFormation, _options.Voters, views.ToImmutable())
-                    {
-                        Level = all.Level,
-                        IsSigned = all.Sign,
-                    }
-                )
-            )
+        return _members.WithMembers(
+            new Change.Create(_options.NewFormation, _options.Voters, views.ToImmutable())
+            {
+                Level = all.Level,
+                IsSigned = all.Sign,
+            }
         );
     }
 

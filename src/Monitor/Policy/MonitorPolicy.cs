@@ -84,6 +84,9 @@ public sealed partial class MonitorPolicy : IDecider
             case PolicyInput.FailoverForced forced:
                 OnFailoverForced(forced, now, effects);
                 break;
+            case PolicyInput.BootstrapForced forced:
+                OnBootstrapForced(forced, effects);
+                break;
             case PolicyInput.MoveEnded ended:
                 OnMoveEnded(ended, now);
                 break;

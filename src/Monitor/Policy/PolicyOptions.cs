@@ -23,7 +23,7 @@ public sealed record PolicyOptions
     /// <summary>Whether what a newer release adds is used as soon as all members run it (<c>failover.upgrade</c>).</summary>
     public bool UpgradesItself { get; init; } = true;
 
-    /// <summary>How long to wait for the remaining nodes before a formation is founded without them.</summary>
+    /// <summary>How long a bootstrap waits for replicas that are still starting, once all voters are up.</summary>
     /// <value>Default 2 s.</value>
     public TimeSpan FoundingPatience { get; init; } = TimeSpan.FromSeconds(2);
 

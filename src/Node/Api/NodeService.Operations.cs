@@ -26,6 +26,7 @@ internal sealed partial class NodeService
                 cancellation
             ),
             Operation.ForceFailover m => ForceFailover(m, timeout, cancellation),
+            Operation.Bootstrap => Bootstrap(operation.By, timeout, cancellation),
             Operation.SetMaintenance m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
                 new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
             ),
@@ -149,27 +150,11 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
-        FailoverForced ended;
-        try
-        {
-            ended = await parts
-                .StandIn.Ask<FailoverForced>(
-                    new ForceFailover(partition, force.AcceptDataLoss) { By = force.By },
-                    timeout,
-                    cancellation
-                )
-                .ConfigureAwait(false);
-        }
-        catch (AskTimeoutException)
-        {
-            return new Refusal(
-                RefusalReason.NoPrimary,
-                $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters running?"
-            );
-        }
-
+        var request = new ForceFailover(partition, force.AcceptDataLoss) { By = force.By };
+        var ended = await AskStandIn(request, timeout, cancellation).ConfigureAwait(false);
         return ended switch
         {
+            null => NoDecision(timeout),
             FailoverForced.Done done => DoneWith(done.State, partition),
             FailoverForced.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
             FailoverForced.Healthy => await SwitchOver(
@@ -184,6 +169,40 @@ internal sealed partial class NodeService
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled end: {ended}"),
         };
     }
+
+    private async Task<ServiceAnswer<OperationDone>> Bootstrap(
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    ) =>
+        await AskStandIn(new ForceBootstrap(by), timeout, cancellation).ConfigureAwait(false) switch
+        {
+            FailoverForced.Done done => DoneWith(done.State, new PartitionId(0)) with
+            {
+                Message = "a new formation was bootstrapped",
+            },
+            FailoverForced.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
+            _ => NoDecision(timeout),
+        };
+
+    /// <returns>Null if it did not decide in time.</returns>
+    private async Task<FailoverForced?> AskStandIn(object request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await parts.StandIn.Ask<FailoverForced>(request, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private static Refusal NoDecision(TimeSpan timeout) =>
+        new(
+            RefusalReason.NoPrimary,
+            $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters running?"
+        );
 
     private static OperationDone DoneWith(FormationState? state, PartitionId partition)
     {

@@ -12,6 +12,9 @@ internal abstract record Operation
 
     public sealed record ForceFailover(PartitionId? Partition, bool AcceptDataLoss) : Operation;
 
+    /// <summary>Creates a new formation although some of its voters are missing.</summary>
+    public sealed record Bootstrap : Operation;
+
     public sealed record SetMaintenance(NodeId Node, bool Enabled) : Operation;
 
     public sealed record SetPaused(bool Paused) : Operation;

@@ -205,6 +205,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             HasLease = _services.HasLease,
             Remembered = _memory.Votes.State?.Formation == _memory.Formation ? _memory.Votes.State : null,
+            ConfiguredVoters = _settings.Voters,
             IsDurable = _settings.Replication.Durable,
             BeginRecovery = BeginRecovery,
             Local = _local,

@@ -8,6 +8,7 @@ internal static class OperationEndpoints
         var operations = api.MapGroup("").AsCommands().ProducesProblem(404).ProducesProblem(409);
         operations.MapPost("/switchover", Switchover).Accepts<SwitchoverRequest>("application/json");
         operations.MapPost("/failover", ForceFailover).Accepts<FailoverRequest>("application/json");
+        operations.MapPost("/bootstrap", (HttpRequest request) => Ask(request, new Operation.Bootstrap()));
         operations.MapPost("/rebalance", (HttpRequest request) => Ask(request, new Operation.Rebalance()));
         operations.MapPost("/upgrade", (HttpRequest request) => Ask(request, new Operation.Upgrade()));
         operations.MapPost("/restore", (HttpRequest request, long? highestVersion) =>

@@ -39,6 +39,9 @@ internal sealed record NodeParts(
     /// <summary>The state on disk when this process started. It may not have been committed.</summary>
     public FormationState? Remembered { get; init; }
 
+    /// <summary><c>failover.voters</c>, which applies only until the formation exists.</summary>
+    public ImmutableArray<NodeId> ConfiguredVoters { get; init; } = [];
+
     public bool IsDurable { get; init; }
 
     /// <summary>Restarts this node as the only member of a formation that continues the given state.</summary>

@@ -333,7 +333,10 @@ internal sealed class NodePicture
         if (IsKeptOut())
             problems.AddRange(_parts.Directory.Standing.Refusals);
         if (state is null)
-            problems.Add("the formation's state is not known yet");
+            problems.Add(
+                BootstrapWait.Describe(_parts.ConfiguredVoters.Remove(_parts.Self), _parts.Sights.Peers)
+                    ?? "the formation's state is not known yet"
+            );
         else if (!HasMajority(state))
         {
             var answering = state.Voters.Count(v => Lives(v));

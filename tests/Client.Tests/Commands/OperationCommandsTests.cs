@@ -9,6 +9,7 @@ public sealed class OperationCommandsTests
     [InlineData("POST", "/failover", """{"acceptDataLoss":true}""", "failover", "--accept-data-loss")]
     [InlineData("POST", "/maintenance/app1", "", "maintenance", "enable", "app1")]
     [InlineData("DELETE", "/maintenance/app1", "", "maintenance", "disable", "app1")]
+    [InlineData("POST", "/bootstrap", "", "bootstrap")]
     [InlineData("POST", "/rebalance", "", "rebalance")]
     [InlineData("PUT", "/voters/app1", "", "voters", "add", "app1")]
     [InlineData("DELETE", "/voters/app1", "", "voters", "remove", "app1", "--yes")]

@@ -37,26 +37,40 @@ public sealed class FoundingTests : PolicyStories
     }
 
     [Fact]
-    public void A_missing_voter_is_waited_for_and_then_done_without()
+    public void An_empty_majority_waits_for_the_missing_voter()
     {
         Learns(null);
         Hears(Empty(ReplicaA));
         Spelled.Equal([], Hears(Empty(ReplicaB)));
-        Assert.Equal(Now + Ms(2_000), NextDeadline);
 
-        Spelled.Equal([], After(1_999));
-        Spelled.Equal([Propose(Founding(ViewOf(1, ReplicaA, ReplicaB)))], After(1));
+        Spelled.Equal([], After(3_600_000));
+
+        Spelled.Equal([], Hears(With(Empty(ReplicaC), r => r with { Role = ReplicaRole.Starting })));
+        Spelled.Equal([Propose(Founding(ViewOf(1, ReplicaA, ReplicaB, ReplicaC)))], Hears(Empty(ReplicaC)));
     }
 
     [Fact]
-    public void A_minority_never_founds_a_formation()
+    public void An_operator_bootstraps_with_a_majority_but_not_with_a_minority()
     {
-        Learns(null);
+        Given(OptionsOf(A, Mandate.StandIn));
         Hears(Empty(ReplicaA));
+        Spelled.Equal([Refusal("a bootstrap needs a majority of the voters: start b or c")], Bootstraps());
 
-        Spelled.Equal([], After(2_000));
-        Spelled.Equal([], After(2_000));
-        Assert.Equal(Now + Ms(2_000), NextDeadline);
+        Hears(Empty(ReplicaB));
+
+        var create = Founding(ViewOf(1, ReplicaA, ReplicaB));
+        Spelled.Equal([new PolicyEffect.AnswerWith(Operator, create), Propose(create)], Bootstraps());
+    }
+
+    [Fact]
+    public void An_operator_cannot_bootstrap_over_a_known_formation()
+    {
+        Hears(Empty(ReplicaA));
+        Hears(Empty(ReplicaB) with { Formation = Formation });
+        Spelled.Equal([Refusal("b holds the data of an existing formation")], Bootstraps());
+
+        GivenFormation();
+        Spelled.Equal([Refusal("the formation already exists")], Bootstraps());
     }
 
     [Fact]
@@ -79,7 +93,7 @@ public sealed class FoundingTests : PolicyStories
     }
 
     [Fact]
-    public void A_replica_that_still_starts_is_waited_for_like_a_missing_node()
+    public void A_replica_that_still_starts_is_waited_for()
     {
         Learns(null);
         Hears(Empty(ReplicaA));
@@ -139,6 +153,12 @@ public sealed class FoundingTests : PolicyStories
         Spelled.Equal([], Hears(Empty(ReplicaC)));
         Spelled.Equal([], After(60_000));
     }
+
+    private static OperatorToken Operator => new("an operator");
+
+    private static PolicyEffect.Refuse Refusal(string reason) => new(Operator, reason);
+
+    private ImmutableArray<PolicyEffect> Bootstraps() => Step(new PolicyInput.BootstrapForced(Operator, null));
 
     private static FormationState Next(Change.Create founding) =>
         Assert.IsType<ChangeResult.Next>(founding.ApplyTo(null, SignedByM)).State;

@@ -46,6 +46,7 @@ public sealed class OperationTests : HttpTests
     public async Task Each_path_is_a_command_and_none_is_counted_as_a_check()
     {
         var app2 = new NodeId("app2");
+        await Asks("POST", "/bootstrap", new Operation.Bootstrap());
         await Asks("POST", "/rebalance", new Operation.Rebalance());
         await Asks("POST", "/pause", new Operation.SetPaused(true));
         await Asks("POST", "/resume", new Operation.SetPaused(false));
