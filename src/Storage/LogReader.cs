@@ -49,8 +49,8 @@ internal readonly record struct LogSection(
 /// <item>a torn write, when something follows, but no later frame's header: it is moved to a <c>.torn</c> file;</item>
 /// <item>damage, when a later frame or a later segment follows: acknowledged entries would be missing.</item>
 /// </list>
-/// Damage to exactly the last frame looks like a torn write until a new segment follows it. That is one reason why a
-/// restarted replica's log is compared with the others before a promotion.
+/// Damage to exactly the last frame looks like a torn write, and a truncation like the clean end. After a graceful shutdown,
+/// <see cref="LogEnd"/> reveals both. After a crash, a replica's log is compared with the others before a promotion.
 /// </remarks>
 /// <param name="format">Format 3 is one replica's log and has its id; format 6 is the shared log, which may have recycled segments.</param>
 internal sealed class LogReader(IDisk disk, string directory, int format, DataId id, long firstFrame)

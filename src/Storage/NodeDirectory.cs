@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Failover.Storage;
 
 /// <summary><c>failover.data-dir</c> cannot be used, for a reason that the operator can act on.</summary>
@@ -15,6 +17,7 @@ internal sealed class NodeDirectory : IDisposable
 
     /// <summary>The largest incarnation that is on disk.</summary>
     private long _last;
+    private volatile bool _isStopping;
 
     private NodeDirectory(IDisk disk, string path, NodeId node, FileStream held, TimeProvider time)
     {
@@ -34,6 +37,9 @@ internal sealed class NodeDirectory : IDisposable
 
     /// <summary>The previous process shut down gracefully.</summary>
     public bool WasStopped { get; private set; }
+
+    /// <summary>Where the log ended at the last graceful shutdown; null if that was not recorded.</summary>
+    public LogEnd? LogEnd { get; private set; }
 
     /// <summary>The format of the node's small files.</summary>
     public int Format => _format;
@@ -106,18 +112,39 @@ internal sealed class NodeDirectory : IDisposable
     /// <summary>Records a graceful shutdown for the next process's <see cref="WasStopped"/>.</summary>
     public void NoteStop()
     {
-        try
-        {
-            System.IO.File.WriteAllText(Stopped, $"{_last}\n");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The next start then looks like a crash recovery, which affects only the wording of the history.
-        }
+        _isStopping = true;
+        WriteStopped(() => System.IO.File.WriteAllText(Stopped, $"{_last}\n"));
+    }
+
+    /// <summary>Adds the end of the closed log to the record of a graceful shutdown, if this is one.</summary>
+    public void NoteLogEnd(LogEnd end)
+    {
+        if (_isStopping)
+            WriteStopped(() => Disk.WriteAtomically(Stopped, Encoding.ASCII.GetBytes($"{_last}\n{end}\n")));
+    }
+
+    /// <summary>Call it before a log that fell short of <see cref="LogEnd"/> is used again, or a restart would report that twice.</summary>
+    public void ForgetLogEnd()
+    {
+        Disk.Delete(Stopped);
+        Disk.SyncDirectory(Root);
+        LogEnd = null;
     }
 
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
+
+    private static void WriteStopped(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next start is then a crash recovery.
+        }
+    }
 
     /// <summary>The kernel releases the lock when the process exits, even after a crash.</summary>
     private static FileStream Lock(string path)
@@ -158,7 +185,9 @@ internal sealed class NodeDirectory : IDisposable
             }
 
             // The file names an incarnation, so a stale one does not hide a later crash.
-            WasStopped = System.IO.File.Exists(Stopped) && System.IO.File.ReadAllText(Stopped) == $"{_last}\n";
+            var stopped = System.IO.File.Exists(Stopped) ? System.IO.File.ReadAllLines(Stopped) : [];
+            WasStopped = stopped.FirstOrDefault() == $"{_last}";
+            LogEnd = stopped is [_, var end] ? Storage.LogEnd.Parse(end) : null;
         }
 
         // The clock saves a wiped node one restart. If it is behind, peers report a larger incarnation (Outgrow).

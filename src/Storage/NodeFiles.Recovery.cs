@@ -89,7 +89,41 @@ internal sealed partial class NodeFiles
                 files.Adopt(slots[replica.Entry.Partition], read, replica.Frames);
         }
 
+        if (options.ExpectedEnd is { } end && end.Log == catalog.Log && end.NextFrame > log.NextFrame)
+        {
+            var missing = $"frames {log.NextFrame} to {end.NextFrame - 1} are missing or corrupt";
+            files.Shortfall = new StorageProblem(log.Segments.LastOrDefault()?.Path ?? layout.Store, 0, missing);
+            files.RenewIds();
+        }
+
         return files;
+    }
+
+    /// <summary>
+    /// Continues each replica of the shared log under a new id. No in-sync set lists that id, so only an operator can promote
+    /// the replica before it has caught up, and it then has all the data that is left.
+    /// </summary>
+    private void RenewIds()
+    {
+        PartitionId[] shared = [.. _slots.Where(s => s.Value.Entry.Kind == ReplicaKind.Shared).Select(s => s.Key)];
+        foreach (var partition in shared)
+        {
+            var found = _slots[partition].Found!;
+            Delete(partition);
+            var slot = _slots[partition];
+            slot.Entry = slot.Entry with { Kind = ReplicaKind.Shared };
+            slot.Found = found with { Data = slot.Entry.Id };
+            var job = SharedJob(slot, found.Snapshot, _log.NextFrame);
+            job.Write();
+            job.Finish();
+        }
+
+        foreach (var partition in shared)
+        {
+            var found = _slots[partition].Found!;
+            foreach (var entry in found.Entries.Where(e => e.Position.Sequence > found.Snapshot.At.Sequence))
+                Add(partition, entry);
+        }
     }
 
     private void Adopt(Slot slot, ReplicaReplay replay, (long First, long Last)? frames)

@@ -64,6 +64,11 @@ internal sealed partial class NodeFiles : IDisposable
     /// <summary>Corruption that caused the shared log to be set aside. Its replicas start empty, with new ids.</summary>
     public StorageProblem? Damage { get; private set; }
 
+    /// <summary>The shared log lacks frames that were synced. Its replicas keep the remaining data, under new ids.</summary>
+    public StorageProblem? Shortfall { get; private set; }
+
+    public LogEnd End => new(_id, _log.NextFrame);
+
     /// <summary>The location of a torn last write in the shared log.</summary>
     public StorageProblem? TailCut { get; }
 

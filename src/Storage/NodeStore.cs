@@ -74,6 +74,12 @@ internal sealed partial class NodeStore : IDisposable
     /// <inheritdoc cref="NodeFiles.Damage"/>
     public StorageProblem? Damage => _files.Damage;
 
+    /// <inheritdoc cref="NodeFiles.Shortfall"/>
+    public StorageProblem? Shortfall => _files.Shortfall;
+
+    /// <summary>The end of the shared log. Read it only after <see cref="Dispose"/>.</summary>
+    public LogEnd End => _files.End;
+
     /// <inheritdoc cref="NodeFiles.TailCut"/>
     public StorageProblem? TailCut => _files.TailCut;
 

@@ -11,4 +11,7 @@ internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupByte
 {
     /// <summary>Follows the recovery at start-up, and limits its memory.</summary>
     public LoadProgress? Loading { get; init; }
+
+    /// <inheritdoc cref="NodeDirectory.LogEnd"/>
+    public LogEnd? ExpectedEnd { get; init; }
 }

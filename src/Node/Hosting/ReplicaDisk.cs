@@ -50,6 +50,7 @@ internal sealed partial class ReplicaDisk : IDisposable
             var options = new StorageOptions(LogBytes: settings.Replication.SnapshotAfter.PinnedLogBytes)
             {
                 Loading = loading,
+                ExpectedEnd = disk.LogEnd,
             };
             _store = NodeStore.Open(disk.Root, options, callbacks);
         }
@@ -60,8 +61,15 @@ internal sealed partial class ReplicaDisk : IDisposable
 
         if (_store.Damage is { } damage)
             LogDataLost(log, damage);
-        if (_store.TailCut is { } cut)
+        if (_store.Shortfall is { } shortfall)
+        {
+            LogShortfall(log, shortfall);
+            disk.ForgetLogEnd();
+        }
+        else if (_store.TailCut is { } cut)
+        {
             LogTailCut(log, cut);
+        }
     }
 
     /// <inheritdoc cref="NodeStore.Stored"/>
@@ -103,7 +111,13 @@ internal sealed partial class ReplicaDisk : IDisposable
     /// </summary>
     public Task Delete(PartitionId partition) => _store?.Delete(partition) ?? Task.CompletedTask;
 
-    public void Dispose() => _store?.Dispose();
+    public void Dispose()
+    {
+        if (_store is null)
+            return;
+        _store.Dispose();
+        _disk.NoteLogEnd(_store.End);
+    }
 
     /// <summary>Wakes the event loop once for the whole group.</summary>
     private void Deliver()
@@ -145,4 +159,11 @@ internal sealed partial class ReplicaDisk : IDisposable
         Message = "the last write in the log is incomplete and was set aside ({Cut})"
     )]
     private static partial void LogTailCut(ILogger log, StorageProblem cut);
+
+    [LoggerMessage(
+        EventId = 62,
+        Level = LogLevel.Error,
+        Message = "this node's log has lost writes since its graceful shutdown ({Problem}); its replicas are out of sync until they catch up"
+    )]
+    private static partial void LogShortfall(ILogger log, StorageProblem problem);
 }

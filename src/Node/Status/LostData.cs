@@ -21,12 +21,14 @@ internal static class LostData
         if (lost.Length == 0)
             return null;
         var away = reports.Where(r => r.Report is null).Select(r => r.Replica.Node).Order().ToArray();
-        var came = $"{string.Join(" and ", lost)} restarted without the data";
+        var isPartial = reports.Any(r => r.Report?.Last.Sequence > 0);
+        var came =
+            $"{string.Join(" and ", lost)} restarted {(isPartial ? "with an incomplete log" : "without the data")}";
         return away.Length == 0
             ? new(
                 OutageCause.DataLost,
-                $"no copy of its data is left, {came}",
-                "to start empty, accept the loss with `failover failover --accept-data-loss`"
+                $"no {(isPartial ? "complete " : "")}copy of its data is left, {came}",
+                $"to {(isPartial ? "continue with the remaining data" : "start empty")}, accept the loss with `failover failover --accept-data-loss`"
             )
             : new(
                 OutageCause.DataLost,

@@ -29,6 +29,18 @@ public sealed class LostDataTests
             Described(Replica("app1", 9))
         );
 
+    [Fact]
+    public void A_replica_that_has_lost_the_end_of_its_log_is_not_called_empty() =>
+        Assert.Equal(
+            "partition 0: no complete copy of its data is left, app1 restarted with an incomplete log; to continue with the remaining data, accept the loss with `failover failover --accept-data-loss`",
+            LostData.Describe(P0, new View(new Epoch(3), App1, [App1]), _ =>
+                Report(Replica("app1", 9)) with
+                {
+                    Last = new Position(new Epoch(3), 101),
+                }
+            )
+        );
+
     private static string? Described(params ImmutableArray<ReplicaId> living) =>
         LostData.Describe(P0, new View(new Epoch(3), App1, [App1, App2]), node =>
             living.Where(r => r.Node == node).Select(Report).FirstOrDefault()

@@ -42,6 +42,29 @@ public sealed class NodeDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void Remembers_the_end_of_the_log_from_a_graceful_shutdown_until_told_to_forget_it()
+    {
+        var end = new LogEnd(new DataId(Guid.NewGuid()), 42);
+        using (var first = Open("app1"))
+        {
+            first.NoteStop();
+            first.NoteLogEnd(end);
+        }
+
+        using (var crashing = Open("app1"))
+            Assert.Equal((true, end), (crashing.WasStopped, crashing.LogEnd));
+
+        using (var third = Open("app1"))
+        {
+            Assert.Equal((false, end), (third.WasStopped, third.LogEnd));
+            third.ForgetLogEnd();
+        }
+
+        using var fourth = Open("app1");
+        Assert.Null(fourth.LogEnd);
+    }
+
+    [Fact]
     public void Is_held_by_one_at_a_time_and_names_the_holder()
     {
         var first = Open("app1");

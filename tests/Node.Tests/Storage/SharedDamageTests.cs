@@ -150,6 +150,32 @@ public sealed class SharedDamageTests
         Assert.Equal([At(1, 3), At(1, 3), At(1, 5)], Open().Replicas.Select(r => r.Tail));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_log_that_ends_before_its_recorded_end_keeps_the_remaining_entries_under_new_ids(bool isTruncated)
+    {
+        var options = Options with { ExpectedEnd = Open().Files.End };
+        Assert.Null(NodeFiles.Open(_disk, "/data", options).Shortfall);
+        Assert.Equal(_ids, Open().Replicas.Select(r => r.Data));
+        var last = _disk[_segments[^1]].AsSpan().TrimEnd((byte)0).Length - 1;
+        if (isTruncated)
+            _disk[_segments[^1]] = _disk[_segments[^1]][..last];
+        else
+            Change(_segments[^1], last);
+
+        var files = NodeFiles.Open(_disk, "/data", options);
+
+        Assert.NotNull(files.Shortfall);
+        (DataId Id, Position Tail)[] replicas =
+        [
+            .. Partitions.Select(p => files.Load(p)()).Select(r => (r.Data, r.Tail)),
+        ];
+        Assert.All(replicas, r => Assert.Equal((false, At(1, 3)), (_ids.Contains(r.Id), r.Tail)));
+        _disk = _disk.AfterPowerFailure(new Random(0));
+        Assert.Equal(replicas, Open().Replicas.Select(r => (r.Data, r.Tail)));
+    }
+
     [Fact]
     public void A_replica_whose_own_directory_is_gone_gets_a_new_id()
     {
