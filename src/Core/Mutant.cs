@@ -107,6 +107,8 @@ internal static class Mutant
     public static bool IgnoreCancellation => Is("ignore-cancellation");
     public static bool ExecuteWhileWithheld => Is("execute-while-withheld");
     public static bool RetryOvertakes => Is("retry-overtakes");
+    public static bool TrustAnyRefusal => Is("trust-any-refusal");
+    public static bool TakeOverBehind => Is("take-over-behind");
     public static bool SlowByConstant => Is("slow-by-constant");
     public static bool NoSlowBackOff => Is("no-slow-back-off");
     public static bool EvictLastSpare => Is("evict-last-spare");

@@ -106,6 +106,10 @@ public sealed class FailoverClientTests
         Assert.Equal("overloaded", await ReasonAsync(busy));
         Assert.Equal("no-primary", await ReasonAsync(dying, busy));
 
+        await using var full = await FakeNode.StartAsync(FakeAnswer.Problem(507, "the store is full", "full"));
+        Assert.Equal("full", await ReasonAsync(busy, full));
+        Assert.Equal("no-primary", await ReasonAsync(dying, full));
+
         async Task<string> ReasonAsync(params FakeNode[] nodes)
         {
             using var client = new FailoverClient(

@@ -33,6 +33,10 @@ internal static class MutantTable
             "At most one batch is executed and unanswered",
             "Core.Execution.DeadlineTests.A_primary_that_withholds_replies_executes_nothing_more")
             { Scenario = (nameof(RequestScenarios.Workers_time_out_while_only_the_lease_is_missing), ExecutionCheck.ConsumerRule) },
+        new("trust-any-refusal", Promise: "3",
+            "a write is reported as refused although another attempt may have executed",
+            "A refused write has no effect",
+            "Core.Routing.DeadlineTests.A_refusal_is_not_reported_while_another_attempt_is_unanswered"),
         new("retry-overtakes", Promise: "3",
             "a retry's error is reported while the first attempt's reply is in flight",
             "A write fails only when none of its attempts can succeed",

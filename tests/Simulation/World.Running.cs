@@ -31,6 +31,8 @@ internal sealed partial class World
     /// <summary>The writes whose router has reported a timeout.</summary>
     public HashSet<(Core.Store.Bytes Client, long Request)> TimedOut { get; } = [];
 
+    public RefusalCheck Refusals => field ??= new(this);
+
     public int AcknowledgedWrites => _clients.Sum(c => c.Acknowledged);
 
     public void Run()
@@ -310,6 +312,7 @@ internal sealed partial class World
                 ledger.SameMap(replica);
         }
 
+        Refusals.Run();
         HistoryCheck.Run(this, _clients);
     }
 }

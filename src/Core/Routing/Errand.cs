@@ -48,7 +48,13 @@ public abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan pa
     /// <summary>The number of attempts that have not been answered.</summary>
     internal int Unanswered { get; set; }
 
-    /// <summary>A retry's failure, which is reported unless an earlier attempt succeeds.</summary>
+    /// <summary>Attempts were in flight together, so a refusal may be older than the execution of another one.</summary>
+    internal bool HasOverlappingAttempts { get; set; }
+
+    /// <summary>An attempt was answered with "not primary", which a deposed primary also says of a write that it has logged.</summary>
+    internal bool MayBeLogged { get; set; }
+
+    /// <summary>The failure of one attempt while another was unanswered.</summary>
     internal RequestOutcome? Failure { get; set; }
 
     /// <inheritdoc cref="ReplicaInput.Write.IsAbandoned"/>
@@ -109,6 +115,6 @@ public abstract record RoutedAnswer
         }
     }
 
-    /// <summary>No reply arrived in time. A write may have been executed, but will not be if it has not.</summary>
+    /// <summary>The outcome is unknown, usually because no reply arrived in time. A write may have been executed, but will not be if it has not.</summary>
     public sealed record TimedOut(string Why) : RoutedAnswer;
 }

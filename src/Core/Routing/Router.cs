@@ -131,6 +131,7 @@ public sealed class Router(
             return;
         errand.Waits = false;
         errand.Asked = (to, now, view?.Epoch ?? default);
+        errand.HasOverlappingAttempts = errand.Unanswered > 0 || errand.Failure is not null;
         errand.Unanswered++;
         errand.AttemptDeadline =
             to == self ? new RequestDeadline(incarnation, errand.Deadline) : Clocks.Translate(to, errand.Deadline, now);
@@ -215,8 +216,12 @@ public sealed class Router(
             if (MayOvertake(errand, answered.Outcome))
                 errand.Failure = answered.Outcome;
             else
-                End(errand, new RoutedAnswer.Outcome(answered.Outcome), effects);
+                End(errand, Conclude(errand, answered.Outcome), effects);
             return;
+        }
+        else
+        {
+            errand.MayBeLogged = true;
         }
 
         // Held until the view changes or the next look: the node that was asked does not lead, or not yet.
@@ -235,6 +240,31 @@ public sealed class Router(
         errand is { Kind: ErrandKind.Write, Unanswered: > 0 }
         && outcome is RequestOutcome.Refused or RequestOutcome.Written { Result: CommandResult.SessionExpired }
         && !Mutant.RetryOvertakes;
+
+    /// <summary>A refusal tells the caller that nothing happened, so it is passed on only if that holds for every attempt.</summary>
+    private RoutedAnswer Conclude(Errand errand, RequestOutcome outcome) =>
+        errand.Kind == ErrandKind.Write
+        && outcome is RequestOutcome.Refused refused
+        && !CoversAllAttempts(errand, refused.Kind)
+        && !Mutant.TrustAnyRefusal
+            ? new RoutedAnswer.TimedOut($"the write may have been applied; one attempt was refused: {refused.Reason}")
+            : new RoutedAnswer.Outcome(outcome);
+
+    /// <remarks>
+    /// A primary that executes requests finds a conflict or a full store only after it has searched its sessions, so no
+    /// earlier attempt is in its log. A conflict is also permanent. All other refusals precede that search.
+    /// </remarks>
+    private bool CoversAllAttempts(Errand errand, RefusalKind kind) =>
+        (errand.Unanswered == 0 && !errand.MayBeLogged)
+        || (
+            _state is { Executes: true }
+            && kind switch
+            {
+                RefusalKind.Conflict => true,
+                RefusalKind.Full => errand.Unanswered == 0 && !errand.HasOverlappingAttempts,
+                _ => false,
+            }
+        );
 
     private void End(Errand errand, RoutedAnswer answer, ICollection<RouterEffect> effects)
     {
@@ -279,7 +309,7 @@ public sealed class Router(
                 End(
                     errand,
                     errand.Failure is { } failure
-                        ? new RoutedAnswer.Outcome(failure)
+                        ? Conclude(errand, failure)
                         : new RoutedAnswer.TimedOut(WhyNot(errand)),
                     effects
                 );

@@ -104,7 +104,7 @@ internal sealed partial class FormationClient : IDisposable
         var stamp = StampOf(request);
         var failures = new Dictionary<Uri, string>();
         ApiAnswer? unavailable = null;
-        var (isUncertain, pause) = (false, ShortestPause);
+        var (isUncertain, isInFlight, pause) = (false, false, ShortestPause);
         // Nodes that refuse at once are asked many times.
         for (var round = 0; ; round++)
         {
@@ -133,7 +133,12 @@ internal sealed partial class FormationClient : IDisposable
                         stamp is not { IsRepeated: false }
                         || answer is not { Status: 409, Problem.Reason: "session-expired" }
                     )
-                        return answer;
+                        return stamp is not null && LeavesOutcomeOpen(answer, isUncertain, isInFlight)
+                            ? answer with
+                            {
+                                IsUncertain = true,
+                            }
+                            : answer;
                     // So many others have written since this client last heard of the log that the write may be a forgotten one. But
                     // it was sent once, so it is a new one.
                     stamp = StampOf(request);
@@ -146,6 +151,7 @@ internal sealed partial class FormationClient : IDisposable
                 if (_time.GetElapsedTime(start) < _options.Timeout - ShortestPause || !failures.ContainsKey(endpoint))
                     failures[endpoint] = attempt.Failure ?? "";
                 isUncertain |= attempt.MayHaveHappened && attempt.Answer?.Problem?.Reason is null or "no-primary";
+                isInFlight |= attempt.MayHaveHappened && attempt.Answer?.Problem is null;
                 // A retry that knows no position says that the request may be of any age.
                 if (attempt.MayHaveHappened && stamp is not null)
                     stamp = stamp with { Since = stamp.Since ?? "0:0", IsRepeated = true };
@@ -271,6 +277,12 @@ internal sealed partial class FormationClient : IDisposable
             is 429
                 or 503
         || (answer.Status is 502 or 504 && request.IsRepeatable);
+
+    /// <summary>Whether an error that means "nothing happened" holds only for the last attempt of a write.</summary>
+    /// <param name="isUncertain">An earlier attempt may have been applied. A node checks tokens and limits before it deduplicates.</param>
+    /// <param name="isInFlight">No node has answered an earlier attempt, so it may still be applied once there is room.</param>
+    private static bool LeavesOutcomeOpen(ApiAnswer answer, bool isUncertain, bool isInFlight) =>
+        answer.Status == 507 ? isInFlight : isUncertain && answer.Status is 401 or 403 or 413;
 
     private Stamp? StampOf(ApiRequest request) =>
         request.Session is { } session ? new(session.Id, session.NextRequest(), _positions.Of(request.Slot)) : null;

@@ -1,4 +1,5 @@
 using Failover.Core.Leases;
+using Failover.Core.Membership;
 using Failover.Core.Routing;
 using Failover.Core.Store;
 
@@ -85,13 +86,51 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public void The_failure_of_a_retry_is_reported_at_the_deadline_if_the_first_attempt_was_lost()
+    public void A_refusal_is_not_reported_while_another_attempt_is_unanswered()
     {
+        GivenExecutingPrimary();
         var write = Submit(new Write());
         After(1_000);
-        Step(new RouterInput.Answered(write.Id, Full));
+        Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(RefusalKind.Full, "full")));
 
-        Assert.Equal(new RoutedAnswer.Outcome(Full), EndOf(After(9_000)));
+        Assert.Equal(
+            new RoutedAnswer.TimedOut("the write may have been applied; one attempt was refused: full"),
+            EndOf(After(9_000))
+        );
+    }
+
+    [Theory]
+    [InlineData(RefusalKind.Overloaded, false)]
+    [InlineData(RefusalKind.NotEnoughReplicas, false)]
+    [InlineData(RefusalKind.StandbySite, false)]
+    [InlineData(RefusalKind.Full, true)]
+    [InlineData(RefusalKind.Conflict, true)]
+    public void After_a_primary_was_deposed_only_a_refusal_that_follows_deduplication_is_reported(
+        RefusalKind kind,
+        bool isReported
+    )
+    {
+        GivenExecutingPrimary();
+        var write = Submit(new Write());
+        Step(new RouterInput.Answered(write.Id, RequestOutcome.NotPrimary.Instance));
+        After(1);
+
+        var end = EndOf(Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(kind, "no"))));
+
+        Assert.Equal(isReported, end is RoutedAnswer.Outcome);
+    }
+
+    [Fact]
+    public void A_late_refusal_does_not_cover_the_attempt_that_was_sent_after_it()
+    {
+        GivenExecutingPrimary();
+        var write = Submit(new Write());
+        After(1_000);
+        Step(new RouterInput.Answered(write.Id, RequestOutcome.NotPrimary.Instance));
+
+        var end = EndOf(Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(RefusalKind.Full, "full"))));
+
+        Assert.IsType<RoutedAnswer.TimedOut>(end);
     }
 
     [Fact]
@@ -124,6 +163,9 @@ public sealed class DeadlineTests
         Assert.Same(pop, Assert.Single(effects.OfType<RouterEffect.End>()).Errand);
         Assert.Equal(new RouterEffect.Ask(C, other), Assert.Single(effects.OfType<RouterEffect.Ask>()));
     }
+
+    private void GivenExecutingPrimary() =>
+        Step(new RouterInput.Learned(State(2, ViewOf(1, ReplicaA, ReplicaB)) with { Level = Level.Newest }));
 
     private static RoutedAnswer EndOf(List<RouterEffect> effects) =>
         Assert.IsType<RouterEffect.End>(Assert.Single(effects)).Answer;

@@ -14,6 +14,8 @@ internal sealed class ClientErrand(
     Action<RoutedAnswer> answered
 ) : Errand(command is null or { IsRead: true } ? ErrandKind.Read : ErrandKind.Write, partition, timeout)
 {
+    public Command? Command => command;
+
     public Action<RoutedAnswer> Answered => answered;
 
     /// <summary>The node has seen the client's connection close.</summary>

@@ -288,6 +288,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             case RouterEffect.End { Errand: ClientErrand errand } end:
                 if (Now >= errand.Deadline && errand.Stamp is { } session)
                     _world.TimedOut.Add((session.Client, session.Request));
+                if (
+                    end.Answer is RoutedAnswer.Outcome { Value: RequestOutcome.Refused }
+                    && errand.Command is { } refused
+                )
+                    _world.Refusals.Add(errand.Partition, refused);
                 errand.Answered(end.Answer);
                 break;
         }
