@@ -71,6 +71,9 @@ internal sealed class ReplicatedClock
             ? Steady(map, now.SinceStart.Ticks + (Mutant.StampEarliestWall ? wall.Low : wall.High) - time)
             : map.WallOffset;
 
+    /// <summary>Whether the logged <see cref="StoredMap.WallOffset"/> is outdated.</summary>
+    public bool HasWallClockMoved(StoredMap map, Instant now) => WallOffset(map, Read(map, now), now) != map.WallOffset;
+
     /// <summary>The offset that translates Unix times. Of two clocks that disagree, it uses this node's.</summary>
     public long UnixOffset(StoredMap map, long time, Instant now) =>
         Wall is { } wall

@@ -154,6 +154,7 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
 {
     public ReplicaInput.Write Request => request;
     public Batch Batch => batch;
+    public Instant StartedAt { get; private init; }
     public RequestOutcome? Outcome { get; private set; }
 
     public static DetachedRequest Start(
@@ -163,7 +164,7 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
         bool isAbandoned = false
     )
     {
-        var detached = new DetachedRequest(request, new Batch());
+        var detached = new DetachedRequest(request, new Batch()) { StartedAt = context.Now };
         detached.Batch.Open(context, context.Data.Map.Snapshot(), time);
         (detached.Batch.Keys.IsAbandoned, detached.Batch.Keys.Capacity) = (isAbandoned, context.Memory.Capacity);
         context.Emit(new ReplicaEffect.RunDetached(detached));

@@ -129,6 +129,8 @@ internal sealed class PendingRequests
 
         public bool TryPeek([MaybeNullWhen(false)] out T item) => _items.TryPeek(out item);
 
+        public bool Any(Func<T, bool> matches) => _items.Any(matches);
+
         public T Dequeue()
         {
             _owner.Count--;

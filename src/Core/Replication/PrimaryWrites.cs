@@ -19,6 +19,8 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     /// <summary>Retries of those wait for the next batch. If each ended its batch, retries would cause ever more retries.</summary>
     private readonly Queue<ReplicaInput.Write> _duplicates = new();
 
+    private LateRequest? _late;
+
     /// <summary>The first queued write, while it runs on a worker thread. Nothing is appended meanwhile.</summary>
     public (DetachedRequest Request, bool HasEnded)? Detached { get; set; }
 
@@ -26,7 +28,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         !primary.MayStamp || !_data.IsAllCommitted || Detached is not null ? null
         : !context.LogsEffects ? _data.Map.NextExpiry
         : _data.Entries.EarliestDeadline is not (< long.MaxValue and var deadline) ? null
-        : _data.Entries.Time == 0 ? context.Now
+        : NeedsClockStamp ? context.Now
         : _data.Clock.After(deadline, context.Now);
 
     public bool MustExpire => NextExpiry <= context.Now;
@@ -38,6 +40,13 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     public bool MayExecute => _requests.Withheld.Count == 0 || Mutant.ExecuteWhileWithheld;
 
     public bool HasExecutableWrites => _requests.Writes.Count > 0 && MayExecute;
+
+    /// <summary>
+    /// The clock has not started, or the wall clocks have been set since the last entry. A restart would count that step as
+    /// part of the outage, and expire keys early.
+    /// </summary>
+    private bool NeedsClockStamp =>
+        _data.Entries.Time == 0 || _data.Clock.HasWallClockMoved(_data.Entries, context.Now);
 
     private bool ReadsNeedStamp => _requests.ReadsAwaitingStamp.Count > 0 && primary.MayStamp;
 
@@ -55,10 +64,9 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         {
             context.Answer(write.Token, SiteReplication.RefusalOf(site));
         }
-        else if (write.Term < context.Epoch)
+        else if (!context.LogsEffects && RefusalOfTerm(write) is { } refusal)
         {
-            var reason = $"the service's term in epoch {write.Term} is over: the current epoch is {context.Epoch}";
-            context.Refuse(write.Token, RefusalKind.Conflict, reason);
+            context.Answer(write.Token, refusal);
         }
         else if (!_requests.RefuseIfFull(write))
         {
@@ -93,6 +101,8 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     public void RejectOldestExpired()
     {
         _abandoned.RemoveExpired(context.Now);
+        if (_late?.ForgetAt <= context.Now)
+            _late = null;
         while (Detached is null && _requests.Writes.TryPeek(out var write) && RejectIfExpired(write))
             _requests.Writes.Dequeue();
     }
@@ -118,20 +128,58 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     }
 
     /// <summary>
-    /// The result of a slow request is discarded if it has expired or was abandoned meanwhile, or if other partitions have
-    /// taken the memory that it needs. The request stays queued.
+    /// The result of a slow request is discarded if its caller may have been told of a timeout, if it has consumed data for a
+    /// client that has left, or if other partitions have taken the memory that it needs. The request stays queued.
     /// </summary>
     private DetachedRequest? TakeDetached()
     {
         if (Detached is not var (detached, _))
             return null;
         Detached = null;
-        var isOutdated =
-            _requests.IsExpired(detached.Request)
-            || !context.Memory.Capacity.Admits(detached.Batch.Keys.BatchGrowth)
-            || _abandoned.Contains(detached.Request) != detached.Batch.Keys.IsAbandoned;
-        return isOutdated && !Mutant.KeepLateScript ? null : detached;
+        if (IsLate(detached.Request) && !Mutant.KeepLateScript)
+        {
+            _late = new LateRequest(detached.Request, context.Now - detached.StartedAt, context.Now);
+            return null;
+        }
+
+        return context.Memory.Capacity.Admits(detached.Batch.Keys.BatchGrowth) && !IsCancelled(detached)
+            ? detached
+            : null;
     }
+
+    /// <summary>A forwarded deadline has a margin, which shrinks with each retry. The caller waits as long as any attempt is valid.</summary>
+    private bool IsLate(ReplicaInput.Write write) =>
+        _requests.IsExpired(write)
+        && !_requests.Writes.Any(retry => write.IsSameRequest(retry) && !_requests.IsExpired(retry));
+
+    /// <summary>
+    /// Only the executor knows which units a disconnect cancels. It skips those at once, whereas a trial run of any other unit
+    /// is too slow again.
+    /// </summary>
+    private bool IsCancelled(DetachedRequest detached)
+    {
+        if (detached.Batch.Keys.IsAbandoned || !_abandoned.Contains(detached.Request))
+            return false;
+        var trial = new Batch();
+        trial.Open(context, _data.Entries, detached.Batch.Keys.Now);
+        trial.Keys.IsAbandoned = true;
+        context.Executor?.BeginTurn();
+        return trial.Run(detached.Request.Command, detached.Request.Session, context.Executor) is not null;
+    }
+
+    /// <summary>It follows deduplication, so that the retry of a write from the old term gets its original result.</summary>
+    private RequestOutcome.Refused? RefusalOfTerm(ReplicaInput.Write write) =>
+        write.Term < context.Epoch
+            ? new(
+                RefusalKind.Conflict,
+                $"the service's term in epoch {write.Term} is over: the current epoch is {context.Epoch}"
+            )
+            : null;
+
+    private RequestOutcome? RejectionOfRerun(ReplicaInput.Write write) =>
+        _late?.WouldBeLateAgain(write, context.Now) == true
+            ? new RequestOutcome.Expired(context.Options.Self.Node, context.Options.Run, context.Now)
+            : null;
 
     private void Admit(ReplicaInput.Write write)
     {
@@ -162,7 +210,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     private void ExecuteBatch()
     {
         var (map, clock, expires) = (_data.Entries, _data.Clock, MustExpire);
-        var needsStamp = ReadsNeedStamp || (expires && map.Time == 0);
+        var needsStamp = ReadsNeedStamp || (expires && NeedsClockStamp);
 
         // Only once, even if the first batch logs nothing: followers may have taken a reading since.
         if (map.Time == 0 && !clock.IsSynchronized)
@@ -222,7 +270,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             var first = batch.Entries.Count;
             batch.Keys.IsAbandoned = _abandoned.Contains(write);
             var outcome = known is null
-                ? batch.Run(write.Command, write.Session, executor)
+                ? RefusalOfTerm(write) ?? RejectionOfRerun(write) ?? batch.Run(write.Command, write.Session, executor)
                 : new RequestOutcome.Written(known, context.Epoch);
             if (outcome is null)
                 return write;

@@ -121,6 +121,22 @@ public sealed class ClockTests : ExecutionStories
         Assert.Equal(Ms(10_000), Remaining);
     }
 
+    [Theory]
+    [InlineData(Day)]
+    [InlineData(-Day)]
+    public void An_idle_primary_logs_a_step_of_the_wall_clocks_so_that_it_is_no_part_of_a_later_outage(long step)
+    {
+        var (entries, corrected) = (GivenLocked(), new WallClock(step, step, step));
+        Replica.Wall = corrected;
+
+        var stamp = Assert.Single(Logged(After(1_000)));
+        Commits();
+        Assert.Empty(Logged(After(1_000)));
+        Restarts([.. entries, stamp], corrected);
+
+        Assert.Equal(Ms(8_100), Remaining);
+    }
+
     [Fact]
     public void A_restarted_primary_waits_for_the_wall_time()
     {

@@ -79,6 +79,75 @@ public sealed class DeadlineTests : ExecutionStories
     }
 
     [Fact]
+    public void A_slow_script_takes_effect_while_the_deadline_of_a_queued_retry_has_not_passed()
+    {
+        GivenExecuting();
+        var request = Write("s") with { Session = Session(1), Deadline = In(9_090) };
+        Step(request);
+        var started = Flushes();
+        Step(request with { Deadline = In(9_900) });
+
+        Now += Ms(9_500);
+
+        Assert.Single(Logged(Finishes(started)));
+        Replies(["1", "1"], Commits());
+    }
+
+    [Fact]
+    public void A_late_script_is_not_started_again_for_a_retry_that_would_be_late_too()
+    {
+        GivenExecuting();
+        var request = Write("s") with { Session = Session(1), Deadline = In(900) };
+        Step(request);
+        var started = Flushes();
+        Now += Ms(950);
+        Replies(["Expired"], Finishes(started));
+
+        Step(request with { Deadline = In(45) });
+        var effects = Flushes();
+
+        Replies(["Expired"], effects);
+        Assert.Empty(effects.OfType<ReplicaEffect.RunDetached>());
+        Step(request with { Deadline = In(1_000) });
+        Assert.Single(Logged(Finishes(Flushes())));
+    }
+
+    [Theory]
+    [InlineData("s", "1")]
+    [InlineData("q", "x")]
+    public void A_slow_request_whose_client_leaves_runs_once_and_is_discarded_only_if_it_consumes(
+        string unit,
+        string reply
+    )
+    {
+        GivenExecuting();
+        var request = Write(unit) with { Session = Session(1), Deadline = In(9_000) };
+        Step(request);
+        var started = Flushes();
+
+        Step(request with { IsAbandoned = true });
+
+        Assert.Empty(Finishes(started).OfType<ReplicaEffect.RunDetached>());
+        Replies([reply, reply], Commits());
+    }
+
+    [Fact]
+    public void A_retry_from_an_ended_term_gets_its_result_and_a_new_write_is_refused()
+    {
+        GivenExecuting();
+        var request = Write("+") with { Session = Session(1), Term = new Epoch(1) };
+        Step(request);
+        Flushes();
+        Enters(ViewOf(2, ReplicaA, ReplicaB));
+        Commits();
+
+        Step(request);
+        Step(request with { Session = Session(2) });
+
+        Replies(["1", "Conflict"], Flushes());
+    }
+
+    [Fact]
     public void A_cancellation_skips_the_pops_of_a_queued_request_and_keeps_its_other_writes()
     {
         GivenExecuting();

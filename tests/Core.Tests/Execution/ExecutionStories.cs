@@ -9,7 +9,7 @@ public abstract class ExecutionStories : ReplicaStories
 {
     private long _version = 100;
 
-    /// <summary><c>+</c> increments the key <c>k</c>, <c>s</c> does so slowly, <c>p</c> does so as a consumer, and <c>?</c> reads it.</summary>
+    /// <summary><c>+</c> increments the key <c>k</c>, <c>s</c> does so slowly, <c>p</c> as a consumer, <c>q</c> as a slow consumer, and <c>?</c> reads it.</summary>
     private protected sealed class Counter(bool isDetached = false) : IExecutor
     {
         public bool IsTurnOver { get; init; }
@@ -19,14 +19,14 @@ public abstract class ExecutionStories : ReplicaStories
         public UnitOutcome Execute(ref PackedReader payload, bool isReadOnly, Keyspace keys, PackedBuffer replies)
         {
             var unit = payload.ReadByte();
-            if (unit == 's' && !isDetached)
-                return UnitOutcome.TooSlow;
-
-            if (unit == 'p' && keys.IsAbandoned)
+            if ((char)unit is 'p' or 'q' && keys.IsAbandoned)
             {
                 replies.Write((byte)'x');
                 return UnitOutcome.Done;
             }
+
+            if ((char)unit is 's' or 'q' && !isDetached)
+                return UnitOutcome.TooSlow;
 
             var digit = keys.Find("k").Value.Bytes.Span is [var stored] ? stored : (byte)'0';
             if (unit != '?')
