@@ -48,13 +48,15 @@ public sealed partial class SiteKeeper
         && _other?.Level >= Level.Executed
         && !(state.IsActive && _other.State is { AwaitsUpgrade: true });
 
-    /// <summary>The settings that an operator must correct.</summary>
+    /// <summary>Conditions that need an operator, mostly settings to correct.</summary>
     internal IEnumerable<string> Complaints()
     {
         if (Mismatch is { } mismatch)
             yield return mismatch;
         if (State is { AwaitsUpgrade: false } && _own?.Level >= Level.Executed && _other?.Level < Level.Executed)
             yield return $"site {_other.Name} runs an older release, which cannot copy this site's writes: upgrade it";
+        if (AwaitsOperator)
+            yield return $"site {State!.Active} has failed, but site {Name} was not following it at the time and may lack acknowledged writes: start site {State.Active}, or accept the loss with `failover site takeover`";
         if (Name != options.Name)
             yield return $"failover.site.name is {options.Name} on this node, but its formation is site {Name}: the formation's name is used";
         if (

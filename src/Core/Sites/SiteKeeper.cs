@@ -23,6 +23,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private readonly Instant _startedAt = startedAt;
     private readonly HoldTimer _registerHolds = new();
     private readonly HoldTimer _witnessHolds = new();
+    private readonly CopyProgress _copy = new();
     private SiteReport? _own;
     private SiteReport? _other;
     private Instant? _otherAt;
@@ -30,6 +31,9 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     /// <summary>The site that this formation granted time last, and when.</summary>
     private (SiteState State, Instant Since)? _granted;
     private (WitnessRecord Record, Instant Since)? _witness;
+
+    /// <summary>When this process last found a new record of the other site at the witness.</summary>
+    private Instant? _otherRenewedAt;
 
     /// <summary>When this site asked for the newest time that it was granted, and for which term.</summary>
     private (long Term, Instant AskedAt)? _byOther;
@@ -105,6 +109,8 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
                 throw new UnreachableException($"Unhandled input: {input}");
         }
 
+        if (_own is not null)
+            _copy.Compare(_own);
         if (now >= _nextAsk)
             Ask();
         if (!(now < _proposeAgainAt))
@@ -150,6 +156,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private void OnOther(SiteInput.OtherAnswered answered)
     {
         (_other, _otherAt) = (answered.Other, _now);
+        _copy.OnOther(answered.Other, answered.AskedAt, Silence);
         if (answered.Granted is { } term && !(_byOther?.AskedAt >= answered.AskedAt))
             _byOther = (term, answered.AskedAt);
     }
@@ -163,6 +170,8 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
         {
             _witness = (newest, _now);
             _witnessHolds.Observe(newest.Holds, _now);
+            if (newest.Holder != Name)
+                _otherRenewedAt = _now;
         }
 
         if (answered.IsWritten)
@@ -372,5 +381,25 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private bool MayTakeOver() =>
         _now - _granted!.Value.Since >= options.TakeoverAfter
         && (_registerHolds.AllExpired(_now) || Mutant.IgnoreRegisterHolds)
-        && (IsOrdered || (options.IsAutomatic && _own!.IsCurrent && IsWitnessShared));
+        && (IsOrdered || (options.IsAutomatic && WasFollowing && IsWitnessShared));
+
+    /// <summary>
+    /// Whether this site's copy was complete shortly before the other site's last renewal, here or at the witness. Otherwise it may
+    /// lack any number of acknowledged writes, and only an operator may accept that.
+    /// </summary>
+    private bool WasFollowing =>
+        _own!.IsCurrent
+        && (
+            Mutant.TakeOverBehind
+            || (_copy.CompleteAsOf + Silence is { } recent && _granted?.Since <= recent && !(_otherRenewedAt > recent))
+        );
+
+    /// <summary>An automatic takeover is due, but this site was not following.</summary>
+    private bool AwaitsOperator =>
+        options.IsAutomatic
+        && State is { IsActive: false }
+        && _now - _granted?.Since >= Silence
+        && _now - _witness?.Since >= Silence
+        && !IsOrdered
+        && !WasFollowing;
 }

@@ -48,6 +48,7 @@ public sealed class SiteKeeperTests
     public void A_silent_site_is_replaced_through_the_witness_first_and_the_own_register_second()
     {
         Given("b", Following);
+        Other(askedAt: 0, Active);
         Witness(new WitnessRecord(7, 1, "a"));
         After(9_900);
         Assert.Empty(Takeovers());
@@ -64,6 +65,7 @@ public sealed class SiteKeeperTests
     public void A_site_that_still_asks_the_witness_is_not_replaced()
     {
         Given("b", Following);
+        Other(askedAt: 0, Active);
         Witness(new WitnessRecord(7, 1, "a"));
         After(6_000);
         Witness(new WitnessRecord(8, 1, "a"));
@@ -76,6 +78,7 @@ public sealed class SiteKeeperTests
     public void A_site_that_still_asks_here_is_not_replaced()
     {
         Given("b", Following);
+        Other(askedAt: 0, Active);
         Witness(new WitnessRecord(7, 1, "a"));
         After(6_000);
         Stands(Following with { Grants = 1 });
@@ -88,10 +91,64 @@ public sealed class SiteKeeperTests
     public void An_old_copy_does_not_take_over_by_itself()
     {
         Given("b", Following with { Term = 2 });
+        Other(askedAt: 0, Active with { Term = 2 });
         Witness(new WitnessRecord(7, 2, "a"));
         After(20_000);
 
         Assert.Empty(Takeovers());
+    }
+
+    [Fact]
+    public void A_site_that_starts_after_the_other_has_failed_waits_for_an_operator()
+    {
+        Given("b", Following);
+        Witness(new WitnessRecord(7, 1, "a"));
+        After(9_900);
+        Assert.Empty(_keeper.Complaints());
+
+        After(60_000);
+        Assert.Empty(Takeovers());
+        Assert.Contains("`failover site takeover`", Assert.Single(_keeper.Complaints()), StringComparison.Ordinal);
+
+        Step(SiteInput.TakeoverOrdered.Instance);
+        Assert.IsType<SiteEffect.WriteWitness>(Assert.Single(Takeovers()));
+    }
+
+    [Theory]
+    [InlineData(10_000, true)]
+    [InlineData(10_001, false)]
+    public void A_site_that_was_cut_off_takes_over_only_if_the_other_failed_soon_afterwards(
+        int renewedAt,
+        bool takesOver
+    )
+    {
+        Given("b", Following);
+        Other(askedAt: 0, Active);
+        After(renewedAt);
+        Witness(new WitnessRecord(7, 1, "a"));
+
+        After(10_000);
+
+        Assert.Equal(takesOver, Takeovers().Any());
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(10, false)]
+    public void A_site_in_contact_takes_over_only_if_its_copy_keeps_up(int copiedPerSecond, bool takesOver)
+    {
+        Given("b", Following);
+        for (var second = 1; second <= 30; second++)
+        {
+            After(1_000);
+            Step(new SiteInput.OtherAnswered(_now, Report(Active, 100 * (second + 1)), null));
+            Step(new SiteInput.Observed(Report(Following with { Grants = second }, copiedPerSecond * second)));
+        }
+
+        Witness(new WitnessRecord(7, 1, "a"));
+        After(10_000);
+
+        Assert.Equal(takesOver, Takeovers().Any());
     }
 
     [Fact]
@@ -292,6 +349,6 @@ public sealed class SiteKeeperTests
         _effects.Where(e => e is not (SiteEffect.AskOther or SiteEffect.ReadWitness));
 
     /// <summary>Both hold the same, and something of term 1.</summary>
-    private static SiteReport Report(SiteState state) =>
-        new(state.Name, state, [new SiteReport.Partition(P0, Pos(1_000_001, 5), Settled: true)]);
+    private static SiteReport Report(SiteState state, long last = 5) =>
+        new(state.Name, state, [new SiteReport.Partition(P0, Pos(1_000_001, last), Settled: true)]);
 }

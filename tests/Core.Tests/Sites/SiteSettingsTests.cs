@@ -102,6 +102,11 @@ public sealed class SiteSettingsTests
     {
         _keeper = new SiteKeeper(options, At(0));
         Step(new SiteInput.Observed(Report(state)), At(0));
+        if (!state.IsActive)
+            Step(
+                new SiteInput.OtherAnswered(At(0), Report(state with { Name = "a" }) with { State = null }, null),
+                At(0)
+            );
         if (witness is not null)
             Step(new SiteInput.WitnessAnswered(At(0), witness, IsWritten: false), At(0));
     }

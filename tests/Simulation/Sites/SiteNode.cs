@@ -66,6 +66,10 @@ internal sealed class SiteNode : ISiteHost
                     got => Tell(new SiteInput.OtherAnswered(ask.AskedAt, got.Report, got.Granted))
                 );
                 break;
+            case SiteEffect.Propose { Change: Change.TakeSite take }
+                when take.Reason.Contains("unreachable", StringComparison.Ordinal):
+                _world.CheckAutomaticTakeover(_site, Keeper.Silence);
+                break;
             case SiteEffect.ReadWitness read:
                 AskWitness(read.AskedAt, null);
                 break;

@@ -18,6 +18,7 @@ internal sealed partial class SitesWorld
     private readonly SiteMachine _b;
     private readonly Action<string>? _log;
     private readonly Dictionary<string, (long Version, SessionStamp Session)> _acknowledged = [];
+    private readonly List<(string Key, long Term, TimeSpan At)> _timeline = [];
     private long _newestTerm;
     private long _highestVersion;
     private long _order;
@@ -275,6 +276,23 @@ internal sealed partial class SitesWorld
             _highestVersion = Math.Max(_highestVersion, stored.Version);
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
+        _timeline.Add((key, term, Now));
+    }
+
+    /// <summary>
+    /// A site that takes over by itself lacks only the last writes: its copy may be one silence older than the other site's last
+    /// renewal, on which that site may rely for one more.
+    /// </summary>
+    public void CheckAutomaticTakeover(SiteMachine site, TimeSpan silence)
+    {
+        if (site.State?.Site is not { IsActive: false } state)
+            return;
+        var writes = _timeline.FindAll(write => write.Term == state.Term);
+        foreach (var (key, _, at) in writes)
+        {
+            if (writes[^1].At - at > (silence * 2) + Patience && !site.Replica.Committed.TryGetValue(key, out _))
+                throw new Violation("only a following site takes over by itself", $"{site} lacks {key} from {at}");
+        }
     }
 
     private void CheckEnd()
