@@ -25,7 +25,9 @@ internal sealed class CopyProgress
         var previous = askedAt - _newest?.At <= maxGap ? _newest!.Positions : null;
         _newest = new(
             askedAt,
-            other.Partitions.ToDictionary(p => p.Id, p => p.Last ?? previous?.GetValueOrDefault(p.Id))
+            other
+                .Partitions.DistinctBy(p => p.Id)
+                .ToDictionary(p => p.Id, p => p.Last ?? previous?.GetValueOrDefault(p.Id))
         );
         if (_target is null || _target.Positions.ContainsValue(null))
             _target = _newest;

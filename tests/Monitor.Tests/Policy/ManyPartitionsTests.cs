@@ -66,12 +66,13 @@ public sealed class ManyPartitionsTests : PolicyStories
         Given(OptionsOf(M, Mandate.Monitor, Count));
         Learns(null);
         Hears(Empty(ReplicaA, Count));
+        Hears(Empty(ReplicaC, Count));
         Hears(With(Empty(ReplicaB, Count), r => r.Partition.Value < 9 ? r : r with { Role = ReplicaRole.Starting }));
         Assert.Empty(After(60_000));
 
         var create = Assert.Single(Proposed<Change.Create>(Hears(Empty(ReplicaB, Count))));
 
-        Assert.All(create.Views.Values, view => Assert.Equal(2, view.InSync.Length));
+        Assert.All(create.Views.Values, view => Assert.Equal(3, view.InSync.Length));
     }
 
     [Theory]

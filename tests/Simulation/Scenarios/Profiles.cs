@@ -161,7 +161,7 @@ internal static class Profiles
         b.CommonFaults(3);
     }
 
-    /// <summary>No network fault: empty voters that cannot reach the survivor rightly bootstrap a new formation.</summary>
+    /// <summary>No network fault: a survivor that has never learned of the formation could not prevent a new one.</summary>
     private static void LostMajority(ScenarioBuilder b)
     {
         b.ReliableNetwork();
