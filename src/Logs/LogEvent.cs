@@ -63,7 +63,7 @@ internal sealed record LogEvent
     public static LogEvent? Read(
         ReadOnlySpan<byte> json,
         string partition,
-        long position,
+        string position,
         DateTimeOffset written,
         ICollection<Refused> refused
     )

@@ -4,7 +4,9 @@ using Failover.Logs.Gateway;
 using Failover.Logs.Sources;
 using Failover.Logs.Stores;
 using Failover.Node;
+using Failover.Node.Api;
 using Failover.Node.Http;
+using Failover.Node.Status;
 
 namespace Failover.Logs;
 
@@ -18,6 +20,7 @@ internal static class LogServices
             LogSettings.From(provider.GetRequiredService<ActorSystem>().Settings.Config.GetConfig("failover"))
         );
         services.AddSingleton(provider => SourceOf(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
+        services.AddSingleton(SharedInboxOf);
         services.AddSingleton(provider =>
             StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>())
         );
@@ -30,7 +33,8 @@ internal static class LogServices
         services
             .AddHealthChecks()
             .AddCheck<LogHealth>("logs", tags: ["failover"])
-            .AddCheck<LossHealth>("log-losses", tags: [RoleEndpoints.AdvisoryTag]);
+            .AddCheck<LossHealth>("log-losses", tags: [RoleEndpoints.AdvisoryTag])
+            .AddCheck<SharedInboxHealth>("log-inbox", tags: [RoleEndpoints.AdvisoryTag]);
         services
             .AddSingleton<LogMetrics>()
             .AddSingleton(provider => new ConcurrencyLimiter(
@@ -41,8 +45,38 @@ internal static class LogServices
         return builder.AddPrimaryService<Consumer>();
     }
 
-    private static SetAsideFile SetAsideIn(LogSettings settings, TimeProvider time) =>
-        new(Path.Combine(settings.Directory, "set-aside", $"{settings.Node}.ndjson"), time);
+    private static SetAsideFile SetAsideIn(LogSettings settings, TimeProvider time)
+    {
+        var path = Path.Combine(settings.Directory, "set-aside", $"{settings.Node}.ndjson");
+        SyncedFiles.Restrict(path);
+        return new(path, time);
+    }
+
+    private static SharedInbox SharedInboxOf(IServiceProvider provider)
+    {
+        var settings = provider.GetRequiredService<LogSettings>();
+        var isInbox = provider.GetRequiredService<ISource>() is Sources.Inbox;
+        return new(
+            isInbox ? InboxIn(settings) : null,
+            settings.Node,
+            () => DataNodes(provider.GetRequiredService<INodeService>().Current),
+            TimeProvider.System
+        );
+    }
+
+    private static string[] DataNodes(NodeSnapshot now) =>
+        now.Partitions.SelectMany(partition => partition.InSync).Distinct().ToArray() is [_, ..] inSync
+            ?
+            [
+                .. now
+                    .Nodes.Where(node => node is { Replicas.IsEmpty: false, Stage: not ("not-added" or "removed") })
+                    .Select(node => node.Node)
+                    .Union(inSync)
+                    .Select(node => node.Value),
+            ]
+            : [];
+
+    private static string InboxIn(LogSettings settings) => Path.Combine(settings.Directory, "inbox");
 
     /// <summary>In the data directory: with Kafka and PostgreSQL, no other one has to be writable.</summary>
     private static LossFile LossesIn(LogSettings settings, TimeProvider time) =>
@@ -50,13 +84,7 @@ internal static class LogServices
 
     private static ISource SourceOf(LogSettings settings, TimeProvider time) =>
         settings.Source == "embedded"
-            ? new Sources.Inbox(
-                Path.Combine(settings.Directory, "inbox"),
-                settings.Node,
-                settings.InboxBytes,
-                settings.ReplayBytes,
-                time
-            )
+            ? new Sources.Inbox(InboxIn(settings), settings.Node, settings.InboxBytes, settings.ReplayBytes, time)
             : new KafkaSource(settings.Required("kafka.topic"), settings.KafkaClient());
 
     private static Store StoreOf(LogSettings settings, ILogger log) =>

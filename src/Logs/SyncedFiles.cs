@@ -4,24 +4,41 @@ using Failover.Storage.Disk;
 
 namespace Failover.Logs;
 
-/// <summary>Files whose writes return when they are on disk.</summary>
+/// <summary>Files whose writes return when they are on disk. Only their owner can read them.</summary>
 internal static class SyncedFiles
 {
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+
+    /// <summary>Makes a file private if it exists and everybody can read it, as earlier releases created it.</summary>
+    public static void Restrict(string path)
+    {
+        try
+        {
+            if (!OperatingSystem.IsWindows() && File.Exists(path) && (File.GetUnixFileMode(path) & Others) != 0)
+                File.SetUnixFileMode(path, OwnerOnly);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            // Another user owns it, or the file system has no modes. That must not keep the node from starting.
+        }
+    }
+
     /// <summary>Opens a file for writing, and makes its name survive a power failure.</summary>
     /// <remarks>Each write is synchronous and reports its own error, which <c>Flush(true)</c> would hide.</remarks>
     public static FileStream Open(string path, FileMode mode)
     {
-        var file = new FileStream(
-            path,
-            new FileStreamOptions
-            {
-                Mode = mode,
-                Access = FileAccess.Write,
-                Share = FileShare.Read | FileShare.Delete,
-                Options = FileOptions.WriteThrough,
-                BufferSize = 0,
-            }
-        );
+        var options = new FileStreamOptions
+        {
+            Mode = mode,
+            Access = FileAccess.Write,
+            Share = FileShare.Read | FileShare.Delete,
+            Options = FileOptions.WriteThrough,
+            BufferSize = 0,
+        };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = OwnerOnly;
+        var file = new FileStream(path, options);
         try
         {
             LocalDisk.Instance.SyncDirectory(Path.GetDirectoryName(file.Name)!);

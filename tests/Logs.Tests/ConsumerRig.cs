@@ -77,7 +77,8 @@ internal sealed class ConsumerRig : IAsyncDisposable
 
     public Task Until(Func<bool> condition) => _source.Changed.Until(condition, Timeout);
 
-    public Task HasPositions(int partitions) => Until(() => _source.Partitions.Count == partitions);
+    public Task HasPositions(int partitions) =>
+        Until(() => _source.Partitions.Keys.Count(key => char.IsAsciiDigit(key[^1])) == partitions);
 
     /// <summary>The standby receives everything up to now.</summary>
     public void Replicate() => Copy("logs.db", "standby.db");

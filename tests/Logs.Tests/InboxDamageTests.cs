@@ -1,3 +1,4 @@
+using System.Text;
 using Failover.Logs.Sources;
 using Microsoft.Extensions.Time.Testing;
 
@@ -86,6 +87,68 @@ public sealed class InboxDamageTests : IDisposable
 
         Assert.Equal([new PartitionStatus("app1", 2, 1)], await inbox.Measure(stored, default));
         Assert.All(ReadAll(), batch => Assert.Null(batch.Loss));
+    }
+
+    [Theory]
+    [InlineData("truncated", false)]
+    [InlineData("truncated", true)]
+    [InlineData("deleted", false)]
+    [InlineData("deleted", true)]
+    public async Task Events_missing_from_the_newest_file_are_reported_once(string damage, bool isFollowed)
+    {
+        await Post("1");
+        await Post("2", "3");
+        var newest = Segment.In(Partition)[^1].Path;
+        if (damage == "deleted")
+            File.Delete(newest);
+        else
+            await File.WriteAllBytesAsync(newest, (await File.ReadAllBytesAsync(newest))[..^20]);
+        if (isFollowed)
+            await Post("4");
+
+        var batches = ReadAll();
+
+        Assert.Equal(isFollowed ? ["1", "4"] : ["1"], Ids(batches));
+        Assert.Equal(2, Assert.Single(batches.Select(batch => batch.Loss).OfType<Loss>()).Count);
+        Assert.Empty(ReadAll(batches[^1].Position));
+    }
+
+    [Fact]
+    public async Task No_changed_byte_alters_or_drops_an_event_without_a_report()
+    {
+        await Post("1", "2");
+        var file = Segment.In(Partition)[0].Path;
+        var intact = await File.ReadAllBytesAsync(file);
+
+        for (var at = 0; at < intact.Length; at++)
+        {
+            byte[] damaged = [.. intact];
+            damaged[at] ^= 1;
+            await File.WriteAllBytesAsync(file, damaged);
+
+            var batches = ReadAll();
+
+            var events = batches.SelectMany(batch => batch.Events).ToArray();
+            Assert.All(events, one => Assert.Contains(one, Events.Of("1", "2")));
+            Assert.True(events.Length == 2 || batches.Any(batch => batch.Loss is not null), $"byte {at}");
+        }
+    }
+
+    [Fact]
+    public async Task A_file_of_release_0_4_0_has_no_checksums_and_is_read_whole()
+    {
+        Directory.CreateDirectory(Partition);
+        byte[] line = Encoding.UTF8.GetBytes("""{"level":"INFO","source":"s","message":"m","id":"1"}""" + "\n");
+        await File.WriteAllBytesAsync(
+            new Segment(Partition, 1).Path,
+            [.. Segment.Mark(0), .. line, .. Segment.Mark(1)]
+        );
+        await Post("2");
+
+        var batches = ReadAll();
+
+        Assert.Equal(["1", "2"], Ids(batches));
+        Assert.All(batches, batch => Assert.Null(batch.Loss));
     }
 
     public void Dispose() => _directory.Dispose();

@@ -67,7 +67,7 @@ public sealed class InboxTests : IDisposable
         var (_, positions) = await small.Take(3);
         small.Release("app1", positions["app1"]);
 
-        Assert.Single(Directory.GetFiles(_directory, "*", SearchOption.AllDirectories));
+        Assert.Single(Directory.GetFiles(_directory, "*.ndjson", SearchOption.AllDirectories));
     }
 
     [Fact]

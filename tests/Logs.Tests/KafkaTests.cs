@@ -87,7 +87,7 @@ public sealed class KafkaTests : IDisposable
             new() { Value = new string('x', 1000), Timestamp = new(time, TimestampType.CreateTime) }
         );
 
-        Assert.Equal(["log-events-0:0"], (await _source.Take(1)).Ids);
+        Assert.StartsWith("log-events-0:0:", Assert.Single((await _source.Take(1)).Ids), StringComparison.Ordinal);
     }
 
     /// <summary>Rights to produce at all, to the topic, and for the numbers that a producer without duplicates needs.</summary>

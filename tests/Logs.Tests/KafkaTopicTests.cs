@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Failover.Logs.Sources;
 
 namespace Failover.Logs.Tests;
@@ -18,5 +19,46 @@ public sealed class KafkaTopicTests
 
         Assert.Equal("a", (await other.Take(1, positions)).Ids[0]);
         Assert.Equal(["2"], (await one.Take(1, older)).Ids);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_recreated_topic_is_stored_from_its_beginning_and_reported_once(bool whileConsuming)
+    {
+        using var broker = new MockBroker();
+        await Produce(broker, "old");
+        using var source = new KafkaSource(
+            "events",
+            new() { ["bootstrap.servers"] = broker.Address, ["fetch.wait.max.ms"] = "10" }
+        );
+        await using var rig = new ConsumerRig(source);
+        rig.Start();
+        await rig.StoredUpTo("old");
+        if (!whileConsuming)
+            await rig.Stop();
+
+        broker.Delete("events");
+        await Produce(broker, "new");
+        if (!whileConsuming)
+            rig.Start();
+
+        await rig.Until(() => rig.Losses.All is [_, ..]);
+        Assert.Equal(4, (await rig.StoredUpTo("new")).Length);
+        await rig.Stop();
+        await Produce(broker, "later");
+        rig.Start();
+        Assert.Equal(6, (await rig.StoredUpTo("later")).Length);
+        Assert.Contains("was recreated", Assert.Single(rig.Losses.All).Loss.Reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>Writes a record without an ID, and then an event with this one.</summary>
+    private static async Task Produce(MockBroker broker, string id)
+    {
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker.Address }
+        ).Build();
+        foreach (var record in new[] { $"text {id}", $$"""{"level":"I","source":"s","message":"m","id":"{{id}}"}""" })
+            await producer.ProduceAsync(new TopicPartition("events", 0), new() { Value = record });
     }
 }

@@ -26,6 +26,8 @@ public sealed partial class MockBroker : IDisposable
     public MockBroker()
     {
         _cluster = NewCluster(_owner, 1);
+        // By default it names a controller that does not exist, and admin requests wait for that.
+        SetController(_cluster, 1);
         Address = Marshal.PtrToStringUTF8(Bootstraps(_cluster))!;
     }
 
@@ -42,6 +44,8 @@ public sealed partial class MockBroker : IDisposable
 
     /// <summary>Says of a topic that there is something wrong with it; 0: nothing any more.</summary>
     public void Refuse(string topic, int error) => SetError(_cluster, topic, error);
+
+    public void Delete(string topic) => Assert.Equal(0, DeleteTopic(_cluster, topic));
 
     public void Dispose()
     {
@@ -66,6 +70,12 @@ public sealed partial class MockBroker : IDisposable
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_mock_cluster_bootstraps")]
     private static partial nint Bootstraps(nint cluster);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_mock_set_controller_id")]
+    private static partial void SetController(nint cluster, int broker);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_mock_topic_delete", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int DeleteTopic(nint cluster, string topic);
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_mock_broker_set_down")]
     private static partial int SetDown(nint cluster, int broker);

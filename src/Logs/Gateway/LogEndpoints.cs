@@ -25,6 +25,7 @@ internal static class LogEndpoints
         LogSettings settings,
         ConcurrencyLimiter bytes,
         ISource source,
+        SharedInbox inbox,
         Circuits circuits,
         LogMetrics metrics
     )
@@ -35,6 +36,8 @@ internal static class LogEndpoints
         if (!place.IsAcquired)
             return Problem(429, "overloaded", "too much data is in flight; retry in a moment");
         var events = await EventReader.Read(request, TimeProvider.System.GetUtcNow());
+        if (inbox.Trouble is { } unshared)
+            return Problem(503, "source-unavailable", $"no events were accepted: {unshared.Reason}");
         try
         {
             if (events.Count > 0)

@@ -10,7 +10,8 @@ internal sealed class StatusReport(
     SetAsideFile aside,
     LossFile losses,
     Circuits circuits,
-    LogSettings settings
+    LogSettings settings,
+    SharedInbox? inbox = null
 )
 {
     private Progress? _last;
@@ -35,7 +36,7 @@ internal sealed class StatusReport(
             circuits.All.ToDictionary(each => each.Name, each => each.Circuit.State),
             partitions ?? [],
             problem,
-            [.. circuits.Troubles.Append(losses.Trouble).OfType<Trouble>()],
+            [.. circuits.Troubles.Append(inbox?.Trouble).Append(losses.Trouble).OfType<Trouble>()],
             aside.Count,
             aside.Path
         )

@@ -25,13 +25,15 @@ internal sealed class Inbox(string directory, string node, long limit, long repl
     public Task Append(IReadOnlyList<LogEvent> events, CancellationToken cancellation)
     {
         var lines = new ArrayBufferWriter<byte>(256 * events.Count);
-        using var json = new Utf8JsonWriter(lines, new() { SkipValidation = true });
+        var line = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(line, new() { SkipValidation = true });
         foreach (var one in events)
         {
             JsonSerializer.Serialize(json, one, LogDocuments.Relaxed.LogEvent);
             json.Flush();
+            Segment.WriteEvent(line.WrittenSpan, lines);
             json.Reset();
-            lines.Write("\n"u8);
+            line.ResetWrittenCount();
         }
 
         return _writer.Append(lines.WrittenMemory, events.Count).WaitAsync(cancellation);

@@ -12,12 +12,20 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
     private (long Number, long Offset) _at = Segment.Split(position);
     private SafeFileHandle? _file;
 
+    /// <summary>The current segment has checksums, so a line without one is damaged.</summary>
+    private bool _hasChecksums;
+
     /// <summary>How many events the partition has had up to the position; null if that is unknown.</summary>
-    private long? _count;
+    private long? _count =
+        AcceptedFile.Read(directory) is var end && end.Position == position && position > 0 ? end.Count : null;
+
+    private long Position => Segment.PositionOf(_at.Number, _at.Offset);
 
     /// <returns>Null while there is nothing new.</returns>
     public Batch? Next()
     {
+        // Read before the segments: all that it covers is in them by now.
+        var accepted = AcceptedFile.Read(directory);
         while (true)
         {
             // Looked for before this one is read: once there is a next one, nothing is added to this one.
@@ -31,18 +39,12 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
 
             var text = _file is null ? [] : _buffer.AsSpan(0, RandomAccess.Read(_file, _buffer, _at.Offset));
             if (_at.Offset == 0 && GapBefore(text) is { } gap)
-                return new Batch(_partition, Segment.PositionOf(_at.Number, 0), []) { Loss = gap };
+                return new Batch(_partition, Position, []) { Loss = gap };
             if (Segment.LastMark(text) is { } mark)
             {
-                _count = mark.Count;
-                var refused = new List<Refused>();
-                var events = Parse(text[..mark.End], refused);
-                _at.Offset += mark.End;
-                if (events.Count + refused.Count > 0)
-                    return new Batch(_partition, Segment.PositionOf(_at.Number, _at.Offset), events)
-                    {
-                        Refused = refused,
-                    };
+                var batch = Take(text[..mark.End], mark.Count);
+                if (batch is not { Events: [], Refused: [], Loss: null })
+                    return batch;
             }
             else if (text.Length == _buffer.Length)
             {
@@ -51,16 +53,15 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
             else if (next is [var following])
             {
                 var loss = _file is null ? LossBefore(following) : null;
-                Dispose();
-                _at = (following.Number, 0);
+                MoveTo(Segment.PositionOf(following.Number, 0));
                 if (loss is null)
                     continue;
                 _count = null;
-                return new Batch(_partition, Segment.PositionOf(_at.Number, 0), []) { Loss = loss };
+                return new Batch(_partition, Position, []) { Loss = loss };
             }
             else
             {
-                return null;
+                return accepted.Position > Position ? SkipTo(accepted) : null;
             }
         }
     }
@@ -71,28 +72,51 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
         _file = null;
     }
 
+    private void MoveTo(long to)
+    {
+        Dispose();
+        (_at, _hasChecksums) = (Segment.Split(to), false);
+    }
+
+    /// <summary>The segments end before the last acknowledged event.</summary>
+    private Batch SkipTo(Accepted accepted)
+    {
+        var read = _count ?? (Position == 0 ? 0 : null);
+        var loss =
+            read < accepted.Count
+                ? Missing(read.Value, accepted.Count)
+                : new Loss(
+                    _partition,
+                    null,
+                    $"the inbox lacks the last of the {accepted.Count} events that {_partition} accepted: a file was truncated or deleted"
+                );
+        _count = accepted.Count;
+        MoveTo(accepted.Position);
+        return new Batch(_partition, Position, []) { Loss = loss };
+    }
+
     /// <summary>Compares a segment's first mark with the last one that was read, and skips the difference.</summary>
     private Loss? GapBefore(ReadOnlySpan<byte> segment)
     {
-        if (
-            _count is not { } read
-            || Segment.LastMark(segment[..Math.Min(segment.Length, Segment.Beginning)]) is not (_, var written)
-            || written <= read
-        )
+        if (Segment.LastMark(segment[..Math.Min(segment.Length, Segment.Beginning)]) is not (_, var written))
             return null;
+        var read = _count;
         _count = written;
-        return new Loss(
+        return read < written ? Missing(read.Value, written) : null;
+    }
+
+    private Loss Missing(long read, long written) =>
+        new(
             _partition,
             written - read,
             $"the inbox lacks events {read + 1} to {written} of those that {_partition} accepted: a file was truncated or deleted"
         );
-    }
 
     /// <summary>The segment of the position is gone, and this is the oldest one after it.</summary>
-    /// <returns>Null if the partition begins with it.</returns>
+    /// <returns>Null if no event came between them.</returns>
     private Loss? LossBefore(Segment oldest)
     {
-        if (oldest.CountAt(Segment.Beginning) is not ({ } before and > 0))
+        if (oldest.CountAt(Segment.Beginning) is not ({ } before and > 0) || before == _count)
             return null;
         // The count at the position was in the deleted segment.
         var isKnown = _at.Number == 0;
@@ -103,20 +127,43 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
         );
     }
 
+    /// <summary>Advances over whole groups, and reports the events that they should hold but do not.</summary>
+    /// <param name="count">The number in their last mark.</param>
+    private Batch Take(ReadOnlySpan<byte> groups, long count)
+    {
+        var refused = new List<Refused>();
+        var events = Parse(groups, refused);
+        var damaged = _hasChecksums ? count - _count - events.Count ?? refused.Count : 0;
+        var loss =
+            damaged > 0
+                ? new Loss(
+                    _partition,
+                    damaged,
+                    $"{new Segment(directory, _at.Number).Path} is damaged: it lacks {damaged} of the events up to number {count} that {_partition} accepted"
+                )
+                : null;
+        (_count, _at.Offset) = (count, _at.Offset + groups.Length);
+        return new Batch(_partition, Position, events) { Refused = refused, Loss = loss };
+    }
+
     private List<LogEvent> Parse(ReadOnlySpan<byte> text, List<Refused> refused)
     {
         var events = new List<LogEvent>(text.Length / 128);
-        for (var start = 0; start < text.Length; )
+        _hasChecksums |= Segment.HasChecksums(text);
+        ReadOnlySpan<byte> previous = [];
+        foreach (var range in text.Split((byte)'\n'))
         {
-            var line = text[start..];
-            line = line[..line.IndexOf((byte)'\n')];
-            var position = Segment.PositionOf(_at.Number, _at.Offset + start);
-            if (
-                line is not ([] or [(byte)'#', ..])
-                && LogEvent.Read(line, _partition, position, DateTimeOffset.UnixEpoch, refused) is { } one
-            )
-                events.Add(one);
-            start += line.Length + 1;
+            var line = text[range];
+            var place = Position + range.Start.Value;
+            if (line is not ([] or [(byte)'#', ..]))
+            {
+                if (_hasChecksums && !Segment.IsChecksumOf(line, previous))
+                    refused.Add(new("the record fails its checksum", null, line.ToArray(), $"{_partition}:{place}"));
+                else if (LogEvent.Read(line, _partition, $"{place}", DateTimeOffset.UnixEpoch, refused) is { } one)
+                    events.Add(one);
+            }
+
+            previous = line;
         }
 
         return events;

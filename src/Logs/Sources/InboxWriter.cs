@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
+using Failover.Storage.Disk;
 
 namespace Failover.Logs.Sources;
 
@@ -28,7 +29,10 @@ internal sealed class InboxWriter : IAsyncDisposable
     {
         (_directory, _limit, _time) = (directory, limit, time);
         SyncedFiles.CreateDirectory(directory);
-        _count = Segment.CountAfter(Segment.In(directory)) ?? 0;
+        PrivateFiles.Restrict(directory);
+        var accepted = AcceptedFile.Read(directory);
+        _count = Math.Max(accepted.Count, Segment.CountAfter(Segment.In(directory)) ?? 0);
+        _lastNumber = Segment.Split(accepted.Position).Number;
         _writing = Task.Run(Write);
     }
 
@@ -54,6 +58,7 @@ internal sealed class InboxWriter : IAsyncDisposable
         var group = new ArrayBufferWriter<byte>(GroupBytes);
         var members = new List<Lines>();
         OpenSegment? open = null;
+        AcceptedFile? accepted = null;
         while (await _waiting.Reader.WaitToReadAsync())
         {
             while (group.WrittenCount < GroupBytes && _waiting.Reader.TryRead(out var lines))
@@ -70,10 +75,19 @@ internal sealed class InboxWriter : IAsyncDisposable
                 // The next consumer could not read a file that has been deleted.
                 if (open is not null && !segments.Contains(open.Segment))
                     open = Close(open);
-                open ??= new OpenSegment(new Segment(_directory, NextNumber(segments)));
+                if (open is null || accepted is null)
+                {
+                    // Opened again for each segment, because it may have been deleted with the previous one.
+                    accepted?.Dispose();
+                    accepted = null;
+                    accepted = new AcceptedFile(_directory);
+                    open = new OpenSegment(new Segment(_directory, NextNumber(segments)));
+                }
+
                 var count = _count + members.Sum(lines => lines.Count);
                 open.Append(group, _count, count);
                 _count = count;
+                accepted.Write(new(count, Segment.PositionOf(open.Segment.Number, open.Length)));
                 foreach (var lines in members)
                     lines.Written.SetResult();
                 if (open.Length > SegmentBytes)
@@ -94,6 +108,7 @@ internal sealed class InboxWriter : IAsyncDisposable
         }
 
         Close(open);
+        accepted?.Dispose();
     }
 
     private static OpenSegment? Close(OpenSegment? segment)

@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Failover.Storage.Disk;
 
 namespace Failover.Logs.Sources;
 
@@ -42,7 +43,7 @@ internal sealed class KafkaReader
     /// <summary>One batch, and another one after each loss.</summary>
     private IEnumerable<Batch> Batches(TopicPartition partition, IEnumerable<ConsumeResult<Ignore, byte[]>> results)
     {
-        var (key, name) = (KafkaSource.Key(partition), $"{partition.Topic}-{KafkaSource.Name(partition)}");
+        var (key, name) = (KafkaTopic.Key(partition), $"{partition.Topic}-{KafkaTopic.Number(partition)}");
         var (events, refused) = (new List<LogEvent>(), new List<Refused>());
         var position = _positions[partition];
         long? oldest = null;
@@ -62,7 +63,7 @@ internal sealed class KafkaReader
             position = result.IsPartitionEOF ? offset : offset + 1;
             if (
                 !result.IsPartitionEOF
-                && LogEvent.Read(result.Message.Value, name, offset, TimeOf(result.Message.Timestamp), refused)
+                && LogEvent.Read(result.Message.Value, name, PlaceOf(result), TimeOf(result.Message.Timestamp), refused)
                     is { } one
             )
                 events.Add(one);
@@ -72,6 +73,10 @@ internal sealed class KafkaReader
             yield return new Batch(key, position!.Value, events) { Refused = refused };
         _positions[partition] = position;
     }
+
+    /// <summary>Identifies a record without an ID. The offset alone does not: a recreated or truncated partition reuses it.</summary>
+    private static string PlaceOf(ConsumeResult<Ignore, byte[]> record) =>
+        $"{record.Offset.Value}:{record.Message.Timestamp.UnixTimestampMs:x}:{Checksum.Of(record.Message.Value):x8}";
 
     /// <summary>A producer may give any number, or none. If it is no date, the time of reading stands for it.</summary>
     private static DateTimeOffset TimeOf(Timestamp written) =>

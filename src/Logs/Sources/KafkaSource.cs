@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -12,6 +11,7 @@ internal sealed class KafkaSource : ISource, IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan DescribeEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>What librdkafka allows if it is not told otherwise.</summary>
     private const int LargestMessage = 1_000_000;
@@ -101,16 +101,38 @@ internal sealed class KafkaSource : ISource, IDisposable
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
+        var topic = await Describe(cancellation);
+        foreach (var batch in topic.Adopt(positions))
+            yield return batch;
         using var consumer = NewConsumer();
         var reader = new KafkaReader(
             consumer,
-            (await Partitions(cancellation)).ToDictionary(each => each, each => PositionOf(each, positions)),
+            topic.Partitions.ToDictionary(each => each, each => topic.PositionOf(each, positions)),
             partition => _observer.Value.QueryWatermarkOffsets(partition, Patience).Low
         );
-        while (true)
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var changed = UntilChanged(topic, reading.Token);
+        Task<List<Batch>> next = Task.FromResult<List<Batch>>([]);
+        try
         {
-            foreach (var batch in await Task.Run(() => reader.Next(cancellation), cancellation))
-                yield return batch;
+            while (true)
+            {
+                next = Task.Run(() => reader.Next(reading.Token), reading.Token);
+                if (await Task.WhenAny(changed, next) == changed)
+                {
+                    await changed;
+                    throw new IOException($"the topic {_topic} was recreated, or has new partitions");
+                }
+
+                foreach (var batch in await next)
+                    yield return batch;
+            }
+        }
+        finally
+        {
+            // Neither may use a client after it is disposed.
+            await reading.CancelAsync();
+            await Task.WhenAll(changed, next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -119,14 +141,14 @@ internal sealed class KafkaSource : ISource, IDisposable
         CancellationToken cancellation
     )
     {
-        var partitions = await Partitions(cancellation);
-        return await Task.Run(() => Array.ConvertAll(partitions, Measure), cancellation);
+        var topic = await Describe(cancellation);
+        return await Task.Run(() => topic.Partitions.Select(Measure).ToArray(), cancellation);
 
         PartitionStatus Measure(TopicPartition partition)
         {
             var kept = _observer.Value.QueryWatermarkOffsets(partition, Patience);
-            var read = Math.Max(kept.Low, PositionOf(partition, positions) ?? 0);
-            return new(Name(partition), read, kept.High - read);
+            var read = Math.Max(kept.Low, topic.PositionOf(partition, positions) ?? 0);
+            return new(KafkaTopic.Number(partition), read, kept.High - read);
         }
     }
 
@@ -224,31 +246,33 @@ internal sealed class KafkaSource : ISource, IDisposable
         );
     }
 
-    public static string Name(TopicPartition partition) =>
-        partition.Partition.Value.ToString(CultureInfo.InvariantCulture);
-
-    /// <summary>With the topic: a node that is configured for another one would otherwise skip its events.</summary>
-    public static string Key(TopicPartition partition) => $"{partition.Topic}/{Name(partition)}";
-
-    /// <summary>Older releases stored positions without the topic. Those count until a second topic appears.</summary>
-    private static long? PositionOf(TopicPartition partition, IReadOnlyDictionary<string, long> positions)
+    private async Task UntilChanged(KafkaTopic topic, CancellationToken cancellation)
     {
-        if (positions.TryGetValue(Key(partition), out var position))
-            return position;
-        var hasOtherTopic = positions.Keys.Any(key => key.Split('/') is [var topic, _] && topic != partition.Topic);
-        return !hasOtherTopic && positions.TryGetValue(Name(partition), out position) ? position : null;
+        using var timer = new PeriodicTimer(DescribeEvery);
+        while (await timer.WaitForNextTickAsync(cancellation))
+        {
+            try
+            {
+                if (await Describe(cancellation) != topic)
+                    return;
+            }
+            catch (KafkaException)
+            {
+                // The reader waits for the brokers too, and the status reports them.
+            }
+        }
     }
 
     /// <exception cref="KafkaException">No broker answers, or there is no such topic.</exception>
-    private Task<TopicPartition[]> Partitions(CancellationToken cancellation) =>
-        Task.Run(
-            () =>
-            {
-                var topic = _admin.Value.GetMetadata(_topic, Patience).Topics.Single();
-                return topic.Partitions.Count > 0 && !topic.Error.IsError
-                    ? topic.Partitions.Select(each => new TopicPartition(_topic, each.PartitionId)).ToArray()
-                    : throw new KafkaException(topic.Error);
-            },
-            cancellation
-        );
+    private async Task<KafkaTopic> Describe(CancellationToken cancellation)
+    {
+        // Only this request creates a missing topic, and only the next one returns its ID.
+        var topic = await Task.Run(() => _admin.Value.GetMetadata(_topic, Patience).Topics.Single(), cancellation);
+        if (topic.Partitions.Count == 0 || topic.Error.IsError)
+            throw new KafkaException(topic.Error);
+        var described = await _admin
+            .Value.DescribeTopicsAsync(TopicCollection.OfTopicNames([_topic]), new() { RequestTimeout = Patience })
+            .WaitAsync(cancellation);
+        return new(_topic, topic.Partitions.Count, KafkaTopic.IdentityOf(described.TopicDescriptions.Single().TopicId));
+    }
 }

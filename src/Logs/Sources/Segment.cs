@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Failover.Storage.Disk;
 using Microsoft.Win32.SafeHandles;
 
 namespace Failover.Logs.Sources;
@@ -7,6 +9,7 @@ namespace Failover.Logs.Sources;
 /// <summary>
 /// One file of the inbox. Its lines are events in JSON; behind each group that was written together stands a mark, <c>#N</c>:
 /// so many events have been written to this partition. Lines without a mark behind them were not written to their end, and count as nothing.
+/// A line <c>#=CRC</c> precedes each event. Release 0.4.0 writes none, and skips them.
 /// </summary>
 /// <param name="Number">Grows from file to file, also when the folder was emptied meanwhile: it is the time of its beginning.</param>
 internal readonly record struct Segment(string Directory, long Number)
@@ -15,6 +18,7 @@ internal readonly record struct Segment(string Directory, long Number)
     public const int Beginning = 32;
 
     private const string Extension = ".ndjson";
+    private const int ChecksumBytes = 10;
 
     /// <summary>A position is the segment's number, and the offset within it in the lower bits.</summary>
     private const int OffsetBits = 31;
@@ -62,6 +66,26 @@ internal readonly record struct Segment(string Directory, long Number)
 
     public static byte[] Mark(long count) => Encoding.ASCII.GetBytes($"\n#{count}\n");
 
+    /// <summary>Writes an event's line and its checksum.</summary>
+    public static void WriteEvent(ReadOnlySpan<byte> json, IBufferWriter<byte> lines)
+    {
+        var checksum = lines.GetSpan(ChecksumBytes);
+        FormatChecksum(json, checksum);
+        lines.Advance(ChecksumBytes);
+        lines.Write("\n"u8);
+        lines.Write(json);
+        lines.Write("\n"u8);
+    }
+
+    public static bool HasChecksums(ReadOnlySpan<byte> text) => text.StartsWith("#="u8) || text.IndexOf("\n#="u8) >= 0;
+
+    public static bool IsChecksumOf(ReadOnlySpan<byte> json, ReadOnlySpan<byte> line)
+    {
+        Span<byte> expected = stackalloc byte[ChecksumBytes];
+        FormatChecksum(json, expected);
+        return line.SequenceEqual(expected);
+    }
+
     /// <summary>Finds the last intact mark.</summary>
     /// <returns>Where it ends, and its number; null if there is none.</returns>
     public static (int End, long Count)? LastMark(ReadOnlySpan<byte> text)
@@ -104,4 +128,10 @@ internal readonly record struct Segment(string Directory, long Number)
     /// <summary>How many events a partition has had up to the end of these consecutive segments.</summary>
     public static long? CountAfter(IEnumerable<Segment> segments) =>
         segments.Reverse().Select(segment => segment.CountAt()).FirstOrDefault(count => count is not null);
+
+    private static void FormatChecksum(ReadOnlySpan<byte> json, Span<byte> line)
+    {
+        "#="u8.CopyTo(line);
+        Checksum.Of(json).TryFormat(line[2..], out _, "x8", CultureInfo.InvariantCulture);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Failover.Storage.Disk;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -7,7 +8,7 @@ namespace Failover.Logs.Stores;
 /// <summary>One file, for the nodes of one machine.</summary>
 /// <param name="file">Its folder must be there.</param>
 internal sealed class SqliteStore(string file, ILogger? log = null)
-    : Store(SqliteFactory.Instance.CreateDataSource(ConnectionString(file, pooling: true)))
+    : Store(SqliteFactory.Instance.CreateDataSource(ConnectionString(Prepare(file), pooling: true)))
 {
     private const int Busy = 5;
     private const int SqlError = 1;
@@ -19,6 +20,8 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     protected override async Task<DbConnection> OpenToWrite(CancellationToken cancellation)
     {
         var connection = await base.OpenToWrite(cancellation);
+        // SQLite creates a deleted database again, with the default permissions.
+        Restrict(file);
         // Readers do not wait for the writer, and each transaction is on disk when it ends.
         await Execute(connection, "pragma journal_mode = wal; pragma synchronous = full", cancellation);
         return connection;
@@ -98,6 +101,30 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     /// </summary>
     protected override Task MakeDurable(DbConnection connection, CancellationToken cancellation) =>
         Execute(connection, "pragma wal_checkpoint(truncate)", cancellation);
+
+    /// <summary>SQLite gives its other files the permissions of the database.</summary>
+    private static string Prepare(string file)
+    {
+        try
+        {
+            // Never opens an existing database: closing a descriptor releases all of the process's locks on the file.
+            if (!File.Exists(file))
+                PrivateFiles.Open(file, FileMode.CreateNew, FileShare.ReadWrite).Dispose();
+        }
+        catch (IOException) when (File.Exists(file))
+        {
+            // Another node has just created it.
+        }
+
+        Restrict(file);
+        return file;
+    }
+
+    private static void Restrict(string file)
+    {
+        foreach (var suffix in (ReadOnlySpan<string>)["", "-wal", "-shm"])
+            SyncedFiles.Restrict(file + suffix);
+    }
 
     private static string ConnectionString(string file, bool pooling) =>
         new SqliteConnectionStringBuilder
