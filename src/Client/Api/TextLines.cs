@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -10,7 +11,7 @@ internal sealed record TextLine(int Number, string Text, string? Problem = null)
 
 /// <summary>
 /// Decodes text as people, editors and spreadsheets save it: UTF-8, or UTF-16 with a byte-order mark. Another encoding is
-/// named, not guessed: a guess would put wrong characters into the data.
+/// named, not guessed: a guess would put wrong characters into the data. A line ends with LF or CRLF; a bare CR is content.
 /// </summary>
 internal static class TextLines
 {
@@ -31,22 +32,48 @@ internal static class TextLines
         var utf16 = Utf16Of(begin.FirstSpan);
         // It is read again, from its first byte.
         input.AdvanceTo(begin.Start);
-        var bytes = input.AsStream();
-        if (utf16 is not null)
-            bytes = Encoding.CreateTranscodingStream(bytes, utf16, Encoding.UTF8);
-        // A character for each byte, which finds the ends of the lines. So a wrong byte spoils its own line only.
-        using var lines = new StreamReader(bytes, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
-        for (var number = 1; await lines.ReadLineAsync(cancel) is { } line; number++)
+        // Lines are decoded one by one, so a wrong byte spoils only its own line.
+        var lines = utf16 is null
+            ? input
+            : PipeReader.Create(Encoding.CreateTranscodingStream(input.AsStream(), utf16, Encoding.UTF8));
+        try
         {
-            var decoded = Decode(number, Encoding.Latin1.GetBytes(line));
-            yield return utf16 is not null && decoded.Text.Contains(InvalidUtf16, StringComparison.Ordinal)
-                ? new(number, "", "invalid UTF-16: a character is incomplete")
-                : decoded;
+            for (var number = 1; await ReadLineAsync(lines, cancel) is { } line; number++)
+            {
+                var decoded = Decode(number, line);
+                yield return utf16 is not null && decoded.Text.Contains(InvalidUtf16, StringComparison.Ordinal)
+                    ? new(number, "", "invalid UTF-16: a character is incomplete")
+                    : decoded;
+            }
+        }
+        finally
+        {
+            await lines.CompleteAsync();
         }
     }
 
     public static IAsyncEnumerable<TextLine> ReadAsync(Stream input, CancellationToken cancel = default) =>
         ReadAsync(PipeReader.Create(input), cancel);
+
+    /// <returns>The line without its LF; null at the end of the input.</returns>
+    private static async ValueTask<byte[]?> ReadLineAsync(PipeReader input, CancellationToken cancel)
+    {
+        for (var searched = 0L; ; )
+        {
+            var read = await input.ReadAsync(cancel);
+            var text = read.Buffer;
+            var end = text.Slice(searched).PositionOf((byte)'\n');
+            if (end is not null || read.IsCompleted)
+            {
+                var line = text.IsEmpty ? null : text.Slice(0, end ?? text.End).ToArray();
+                input.AdvanceTo(end is { } feed ? text.GetPosition(1, feed) : text.End);
+                return line;
+            }
+
+            searched = text.Length;
+            input.AdvanceTo(text.Start, text.End);
+        }
+    }
 
     /// <returns>Null if there is no byte-order mark of UTF-16.</returns>
     private static Encoding? Utf16Of(ReadOnlySpan<byte> begin) =>
@@ -62,6 +89,8 @@ internal static class TextLines
     {
         if (number == 1 && line.StartsWith(Encoding.UTF8.Preamble))
             line = line[Encoding.UTF8.Preamble.Length..];
+        // A file that was converted twice has two.
+        line = line.TrimEnd((byte)'\r');
         if (line.Contains((byte)0))
             return new(number, "", "found a NUL character (U+0000); if the file is UTF-16, save it as UTF-8");
         try

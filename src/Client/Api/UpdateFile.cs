@@ -29,7 +29,7 @@ internal static partial class UpdateFile
     /// <param name="warn">Receives the first line of each kind that a .env, INI or properties parser would read differently.</param>
     /// <returns>All entries; never a part of them.</returns>
     public static IReadOnlyDictionary<string, string> Parse(
-        IEnumerable<string> lines,
+        IReadOnlyList<string> lines,
         string? file,
         Action<string>? warn = null
     )
@@ -40,6 +40,9 @@ internal static partial class UpdateFile
         {
             // A value keeps its spaces at the end.
             var text = line.TrimStart().TrimEnd('\r');
+            // In a file with CR line endings, one value or comment would swallow all other entries.
+            if (file is not null && lines.Count == 1 && text.Contains('\r'))
+                throw Problem("lines end with a bare CR; save the file with LF or CRLF line endings");
             if (file is not null && text is [] or ['#', ..])
                 continue;
             string key,

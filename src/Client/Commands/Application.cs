@@ -32,9 +32,15 @@ internal static class Application
         try
         {
             var parsed = Commands(surroundings).Parse(arguments, Parsing);
-            if (parsed.Action is ParseErrorAction)
+            var mistake = parsed.Action switch
+            {
+                HelpAction => null,
+                ParseErrorAction => StrayOption.Describe(parsed) ?? WhatIsWrong(parsed),
+                _ => StrayOption.Describe(parsed),
+            };
+            if (mistake is not null)
                 throw new CommandException(
-                    $"{WhatIsWrong(parsed)}\ntry: {FullName(parsed.CommandResult)} --help",
+                    $"{mistake}\ntry: {FullName(parsed.CommandResult)} --help",
                     ExitCode.BadUsage
                 );
             if (parsed.Action is HelpAction)

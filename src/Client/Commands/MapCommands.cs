@@ -147,7 +147,7 @@ internal static class MapCommands
                 var name = parsed.GetValue(file);
                 var entries = name switch
                 {
-                    null => UpdateFile.Parse((parsed.GetValue(pairs) ?? []).Select(ValueText.Typed), null),
+                    null => UpdateFile.Parse(Array.ConvertAll(parsed.GetValue(pairs) ?? [], ValueText.Typed), null),
                     "-" => await StandardInput.ReadAsync(Read, cancel),
                     _ => await Read(File.OpenRead(Path.Combine(surroundings.WorkingDirectory, name))),
                 };

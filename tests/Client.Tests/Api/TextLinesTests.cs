@@ -39,6 +39,10 @@ public sealed class TextLinesTests
     }
 
     [Fact]
+    public async Task A_bare_carriage_return_ends_no_line() =>
+        Assert.Equal([new(1, "10%\r100%"), new(2, "done")], await Read([.. "10%\r100%\r\ndone\n"u8]));
+
+    [Fact]
     public async Task Invalid_utf_16_spoils_only_its_own_line()
     {
         byte[] unpairedSurrogate = [0x00, 0xD8];

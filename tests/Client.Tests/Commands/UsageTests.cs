@@ -5,6 +5,8 @@ namespace Failover.Client.Tests.Commands;
 
 public sealed class UsageTests
 {
+    private const string Escape = "put -- before an argument that begins with '-'";
+
     [Theory]
     [InlineData("unknown command 'swichover'; did you mean switchover?", "failover --help", "swichover")]
     [InlineData("unknown command 'foo'", "failover --help", "foo")]
@@ -30,9 +32,25 @@ public sealed class UsageTests
     )]
     [InlineData("--set takes KEY=VALUE, not 'x'", "failover up --help", "up", "--set", "x")]
     [InlineData("update takes either --file FILE or KEY=VALUE entries", "failover update --help", "update")]
+    [InlineData("unknown option '-file'; did you mean --file?", "failover update --help", "update", "-file=x")]
+    [InlineData("unknown option '-ttl'; did you mean --ttl?", "failover put --help", "put", "-ttl", "5", "k", "v")]
+    [InlineData("unknown option '--tll'; " + Escape, "failover put --help", "put", "k", "--tll=5")]
+    [InlineData("unknown option '-o'; " + Escape, "failover export --help", "export", "-o")]
+    [InlineData("unknown option '--levl'; " + Escape, "failover logs post --help", "logs", "post", "--levl=ERROR")]
+    [InlineData("unknown option '--leese'; " + Escape, "failover gate --help", "gate", "--leese", "a", "--", "sh")]
     public async Task Bad_usage_is_one_line_and_a_hint(string message, string hint, params string[] arguments)
     {
         (await CommandRun.OfAsync(arguments)).IsBadUsage(message, hint);
+    }
+
+    [Fact]
+    public async Task An_argument_after_a_double_hyphen_may_look_like_an_option()
+    {
+        await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1,"updated":1}""");
+
+        var run = await CommandRun.OfAsync(["update", "-e", $"{node.Endpoint}", "--", "-file=x"]);
+
+        Assert.Equal((0, """{"-file":"x"}"""), (run.ExitCode, node.Requests[^1].Body));
     }
 
     [Fact]
