@@ -26,7 +26,7 @@ public sealed class ExportFaultTests(UsualFormation usual)
 
         var export = await CommandLine.Run(
             "strace",
-            [.. strace, "dotnet", formation.Command, "export", file, "--dir", formation.Directory],
+            [.. strace, "dotnet", formation.Command, "export", file, "--force", "--dir", formation.Directory],
             UsualFormation.Patience
         );
 

@@ -35,7 +35,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task A_truncated_backup_is_refused_and_a_filtered_one_is_imported()
+    public async Task A_truncated_or_filtered_backup_is_imported_only_on_request()
     {
         await using var formation = await LocalFormation.Start("--nodes", "1");
         (await formation.Run("put", "lock", "me", "--ttl", "600")).Succeeded();
@@ -48,11 +48,15 @@ public sealed class RestoreTests
             Assert.Contains("is truncated after", (await Import(lines[..kept])).Error, StringComparison.Ordinal);
         Assert.Contains("is empty", (await Import([])).Error, StringComparison.Ordinal);
         (await Import(lines[..1], "--partial")).Succeeded();
-        (await Import([lines[0], lines[^2]])).Succeeded();
-        (await Import(lines[1..2])).Succeeded();
+        Assert.Contains("was filtered", (await Import([lines[0], lines[^1]])).Error, StringComparison.Ordinal);
+        (await Import([lines[0], lines[^2]], "--partial")).Succeeded();
+        (await Import(lines[1..2], "--partial")).Succeeded();
         (await formation.Run("put", "lock", "for good")).Succeeded();
         (
-            await Import((await Export()).Where(line => !line.Contains("\"ttl\":", StringComparison.Ordinal)))
+            await Import(
+                (await Export()).Where(line => !line.Contains("\"ttl\":", StringComparison.Ordinal)),
+                "--ignore-checksums"
+            )
         ).Succeeded();
 
         async Task<string[]> Export() => (await formation.Run("export")).Succeeded().Output.TrimEnd().Split('\n');
@@ -91,7 +95,7 @@ public sealed class RestoreTests
             file,
             ["""{"key":"b","value":1,"ttl":60,"expiresAt":1}""", "{\"key\":\"old\",\"value\":{ \t \"f\":1}}"]
         );
-        var imported = (await formation.Run("import", file)).Succeeded();
+        var imported = (await formation.Run("import", file, "--ignore-checksums")).Succeeded();
 
         Assert.StartsWith($"exported {keys} keys", exported.Output);
         Assert.StartsWith($"imported {keys + 1} keys", imported.Output);

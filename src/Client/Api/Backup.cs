@@ -5,5 +5,8 @@ internal static class Backup
 {
     public const string LostTypes = "not all nodes are upgraded, so hashes were stored as JSON objects";
 
+    public const string WroteInPlace =
+        "not all nodes are upgraded, so large collections were written in place instead of being replaced atomically";
+
     public static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
 }

@@ -8,6 +8,7 @@ internal sealed class BackupCheck
     private readonly HashSet<string> _groups = [];
     private MapLine? _last;
     private bool _hasGaps;
+    private string? _keyAfterGap;
 
     public long Count { get; private set; }
 
@@ -16,28 +17,45 @@ internal sealed class BackupCheck
     /// <summary>A tail file holds writes of this very formation: importing it is not a restore.</summary>
     public bool IsTail => _last?.PartedAt is not null;
 
-    /// <summary>The lines are the beginning of a backup, and no documented filter explains the missing end.</summary>
-    public bool IsTruncated =>
-        _last is { Next: not null } && !_hasGaps && (_last.Rest is not { } rest || _groups.Contains(rest));
+    /// <summary>Why the file is not a whole backup; null if it is, or if that cannot be known.</summary>
+    public string? Defect =>
+        _last switch
+        {
+            null => "is empty",
+            { Next: null } when Count == 0 => "is empty",
+            { Crc: not null } when _keyAfterGap is not null =>
+                $"was filtered or reordered: the line before key '{_keyAfterGap}' is not the exported one",
+            { Next: not null } when _last.Crc is not null || !MayBeFiltered =>
+                $"is truncated after {Backup.Keys(Count)}",
+            _ => null,
+        };
 
-    /// <summary>Why the file may be incomplete, where a filter or an empty map can be the reason as well.</summary>
-    public string? Doubt =>
-        _last is null ? "is empty: the map had no keys, or the file is truncated"
-        : _last.Next is not null ? "does not end with the backup's last key: it is filtered or truncated"
-        : null;
+    /// <summary>Only the end is known to be missing from a backup without checksums, and a filter may be the reason.</summary>
+    public bool LacksEnd => _last?.Next is not null;
+
+    /// <summary>The key in whose value the file ends; null if its last value is complete.</summary>
+    public string? IncompleteKey =>
+        _last is { Part: not null } && _last.Next == BackupLinks.To(_last.Key) ? _last.Key : null;
+
+    private bool MayBeFiltered => _hasGaps || (_last?.Rest is { } rest && !_groups.Contains(rest));
 
     public void Add(MapLine line)
     {
-        var isInValue = _last is { Part: not null } && _last.Next == BackupLinks.To(_last.Key);
-        if ((isInValue || line.Part > 1) && (_last?.Key, _last?.Part + 1) != (line.Key, line.Part))
+        if ((IncompleteKey is not null || line.Part > 1) && (_last?.Key, _last?.Part + 1) != (line.Key, line.Part))
             throw new CommandException(
-                $"a part of key '{(isInValue ? _last! : line).Key}' is missing or out of order; nothing was applied"
+                $"a part of key '{IncompleteKey ?? line.Key}' is missing or out of order; nothing was applied"
+            );
+        if (_last is not null && _last.Crc is null != line.Crc is null)
+            throw new CommandException(
+                $"key '{(line.Crc is null ? line : _last).Key}' has no checksum, unlike other lines (--ignore-checksums imports an edited backup); nothing was applied"
             );
 
-        _hasGaps = !line.First && (_hasGaps || _last?.Next != BackupLinks.To(line.Key));
+        var isLinked = line.First ? _last?.Next is null : _last?.Next == BackupLinks.To(line.Key);
+        _keyAfterGap ??= isLinked ? null : line.Key;
+        _hasGaps = !line.First && (_hasGaps || !isLinked);
         _groups.UnionWith(BackupLinks.Groups.Where(group => BackupLinks.IsIn(group, line.Key, line.Ttl is not null)));
         HighestVersion = Math.Max(HighestVersion, line.Version ?? 0);
         _last = line;
-        Count += line.Part > 1 ? 0 : 1;
+        Count += line.Part > 1 || line.IsReserved ? 0 : 1;
     }
 }

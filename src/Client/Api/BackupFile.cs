@@ -9,10 +9,12 @@ internal static class BackupFile
     private const int Invalid = 22; // EINVAL
     private const int NotSupported = 95; // EOPNOTSUPP
 
-    /// <summary>Follows a symbolic link, and keeps the permissions of the file that it replaces.</summary>
+    /// <summary>Follows a symbolic link. The file is private, unless it replaces one that was shared with a group.</summary>
+    /// <param name="replace">Allows replacing a file that is not empty, but never with a backup of no keys.</param>
+    /// <param name="write">Returns the number of keys.</param>
     /// <returns>The result of <paramref name="write"/>.</returns>
-    /// <exception cref="CommandException">The path cannot hold a backup; <paramref name="write"/> has not run.</exception>
-    public static async Task<long> SaveAsync(string path, Func<TextWriter, Task<long>> write)
+    /// <exception cref="CommandException">The path cannot hold a backup, or holds one that must stay.</exception>
+    public static async Task<long> SaveAsync(string path, bool replace, Func<TextWriter, Task<long>> write)
     {
         path = Path.GetFullPath(path);
         var previous = FileStatus.Of(path);
@@ -20,12 +22,12 @@ internal static class BackupFile
             throw new CommandException($"{path} is not a regular file; name a file, or omit it to use standard output");
         var file = FollowLinks(path);
         var directory = Path.GetDirectoryName(file)!;
+        if (!replace && HasContent(file))
+            throw Exists(path);
 
         // Unique, because scheduled exports can overlap.
         var unfinished = Path.Join(directory, $"failover-export-{Guid.NewGuid():N}.tmp");
-        var stream = previous is null
-            ? new FileStream(unfinished, FileMode.CreateNew)
-            : PrivateFiles.Open(unfinished, FileMode.CreateNew, FileShare.None);
+        var stream = PrivateFiles.Open(unfinished, FileMode.CreateNew, FileShare.None);
         long count;
         try
         {
@@ -37,7 +39,12 @@ internal static class BackupFile
                 Sync(() => LocalDisk.Sync(stream.SafeFileHandle, file), Invalid, NotSupported);
             }
 
-            File.Move(unfinished, file, overwrite: true);
+            // Checked again, because another export may have finished meanwhile.
+            if (!replace && HasContent(file))
+                throw Exists(path);
+            if (count == 0 && HasContent(file))
+                throw new CommandException($"the formation has no keys, so the backup {path} was not replaced");
+            File.Move(unfinished, file, overwrite: replace || previous is not null);
         }
         catch
         {
@@ -49,6 +56,11 @@ internal static class BackupFile
         Sync(() => LocalDisk.Instance.SyncDirectory(directory), Invalid, NotSupported, AccessDenied);
         return count;
     }
+
+    private static bool HasContent(string file) => new FileInfo(file) is { Exists: true, Length: > 0 };
+
+    private static CommandException Exists(string path) =>
+        new($"{path} already exists; name a new file, or replace it with --force");
 
     private static string FollowLinks(string path)
     {

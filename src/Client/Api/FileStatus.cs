@@ -12,6 +12,8 @@ internal sealed partial record FileStatus(bool IsRegular, UnixFileMode Mode, (ui
     private const int TypeBits = 0xF000;
     private const int RegularFile = 0x8000;
     private const int PermissionBits = 0x1FF;
+    private const UnixFileMode OwnerBits = (UnixFileMode)0b111_000_000;
+    private const UnixFileMode OtherBits = (UnixFileMode)0b000_000_111;
     private const uint Unchanged = uint.MaxValue;
     private const int NotPermitted = 1; // EPERM
     private const int Missing = 2; // ENOENT
@@ -38,6 +40,7 @@ internal sealed partial record FileStatus(bool IsRegular, UnixFileMode Mode, (ui
     }
 
     /// <summary>Gives a file these permissions, and this owner and group as far as the user may.</summary>
+    /// <remarks>Access for everybody comes from a umask rather than a decision, so only the owner's part of it is copied.</remarks>
     public void CopyAccessTo(SafeFileHandle file)
     {
         if (OperatingSystem.IsWindows())
@@ -46,7 +49,7 @@ internal sealed partial record FileStatus(bool IsRegular, UnixFileMode Mode, (ui
             _ = ChangeOwner(file, Unchanged, group);
         try
         {
-            File.SetUnixFileMode(file, Mode);
+            File.SetUnixFileMode(file, (Mode & OtherBits) == 0 ? Mode : Mode & OwnerBits);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using Failover.Storage.Disk;
 
 namespace Failover.Client.Api;
@@ -49,7 +50,7 @@ internal sealed class ImportFile : IDisposable
 
     /// <summary>Reads from the beginning.</summary>
     /// <exception cref="CommandException">The file is not a backup; the message names the line.</exception>
-    public IAsyncEnumerable<MapLine> Lines(bool ignoreUnknownFields, CancellationToken cancel)
+    public IAsyncEnumerable<MapLine> Lines(bool ignoreUnknownFields, bool ignoreChecksums, CancellationToken cancel)
     {
         Span<byte> header = stackalloc byte[GzipHeader.Length];
         if (header[..RandomAccess.Read(_file.SafeFileHandle, header, 0)].SequenceEqual(GzipHeader))
@@ -57,8 +58,26 @@ internal sealed class ImportFile : IDisposable
                 $"{_name} is compressed; use `zcat FILE | failover import -`; nothing was applied"
             );
         _file.Position = 0;
-        return MapLine.ReadAsync(PipeReader.Create(_file, new(leaveOpen: true)), _name, ignoreUnknownFields, cancel);
+        var input = PipeReader.Create(_file, new(leaveOpen: true));
+        return MarkParts(MapLine.ReadAsync(input, _name, ignoreUnknownFields, ignoreChecksums, cancel), cancel);
     }
 
     public void Dispose() => _file.Dispose();
+
+    private static async IAsyncEnumerable<MapLine> MarkParts(
+        IAsyncEnumerable<MapLine> lines,
+        [EnumeratorCancellation] CancellationToken cancel
+    )
+    {
+        MapLine? previous = null;
+        await foreach (var line in lines.WithCancellation(cancel))
+        {
+            if (previous is not null)
+                yield return line.Part > 1 ? previous with { HasMore = true } : previous;
+            previous = line;
+        }
+
+        if (previous is not null)
+            yield return previous;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Failover.Core.Store;
 
 namespace Failover.Client.Api;
 
@@ -11,7 +12,7 @@ internal static class MapExport
     private const int AtOnce = 32;
 
     /// <param name="replica">A node whose own copies are read instead of the primaries; no majority is needed then.</param>
-    /// <returns>How many keys there are.</returns>
+    /// <returns>How many keys there are, without the formation's own.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
     public static async Task<long> WriteAsync(
         FormationApi api,
@@ -32,10 +33,7 @@ internal static class MapExport
             while (await lines.ReadLineAsync(cancel) is { } line)
             {
                 await to.WriteLineAsync(line.AsMemory(), cancel);
-                count +=
-                    line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line, out _)?.Part > 1
-                        ? 0
-                        : 1;
+                count += BeginsKey(line) ? 1 : 0;
             }
             return count;
         }
@@ -49,6 +47,16 @@ internal static class MapExport
         {
             throw new CommandException($"{node} did not send the whole map ({e.Message}); export it again");
         }
+    }
+
+    /// <summary>Parses only the lines that may not. The formation's own keys survive a flush, and must not hide an empty store.</summary>
+    private static bool BeginsKey(string line)
+    {
+        const string Start = "{\"key\":\"";
+        var name = line.StartsWith(Start, StringComparison.Ordinal) ? line.AsSpan(Start.Length) : [];
+        if (name.IndexOf('"') is > 0 and var end && ReservedKeys.Contains(new Bytes($"{name[..end]}").Span))
+            return false;
+        return !(line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line, out _)?.Part > 1);
     }
 
     /// <summary>

@@ -6,7 +6,7 @@ using Failover.Core.Store;
 
 namespace Failover.Client.Api;
 
-/// <summary>Writes the keys of an exported map. It can be repeated: what is there is written again.</summary>
+/// <summary>Writes the keys of an exported map. Each key is replaced atomically, so it can be interrupted and repeated.</summary>
 /// <param name="partitions">Only keys of one partition can be written together.</param>
 internal sealed class MapImport(FormationApi api, int partitions)
 {
@@ -23,6 +23,10 @@ internal sealed class MapImport(FormationApi api, int partitions)
     /// <summary>The further parts of these keys are skipped.</summary>
     private readonly ConcurrentDictionary<string, bool> _refused = [];
     private long _expired;
+    private long _skipped;
+
+    /// <summary>Identifies the parts of the current large value.</summary>
+    private Guid _upload;
 
     /// <summary>If set, receives each key that the formation rejects, with the reason, and the import continues.</summary>
     public Action<string, string>? Refuse { get; init; }
@@ -32,6 +36,9 @@ internal sealed class MapImport(FormationApi api, int partitions)
 
     /// <summary>An older formation has stored hashes as JSON objects.</summary>
     public bool LostTypes { get; private set; }
+
+    /// <summary>An older formation could not hold back the parts of a large value until it was complete.</summary>
+    public bool WroteInPlace { get; private set; }
 
     /// <summary>Raises the formation's epochs and versions above those of the formation that the backup is from.</summary>
     /// <returns>False if an older release prevents it.</returns>
@@ -60,17 +67,24 @@ internal sealed class MapImport(FormationApi api, int partitions)
         var batch = new Dictionary<string, MapLine>(StringComparer.Ordinal);
         await foreach (var line in lines)
         {
-            if (batch.Count == MostKeys || characters > MostCharacters || line.Part > 1)
+            if (batch.Count == MostKeys || characters > MostCharacters || line.IsPart)
                 await WriteBatch();
-            if (_refused.ContainsKey(line.Key))
+            if (_refused.ContainsKey(line.Key) || line.IsReserved)
                 continue;
+            count += line.HasMore ? 0 : 1;
+            if (line.IsPart)
+            {
+                _upload = line.Part > 1 ? _upload : Guid.NewGuid();
+                await WriteAsync(new[] { line }, cancel);
+                continue;
+            }
+
             batch[line.Key] = line;
             characters += line.Key.Length + line.Body.Length;
-            count += line.Part > 1 ? 0 : 1;
         }
 
         await WriteBatch();
-        return count - Expired - _refused.Count;
+        return count - Expired - _skipped;
 
         async Task WriteBatch()
         {
@@ -118,6 +132,11 @@ internal sealed class MapImport(FormationApi api, int partitions)
                 FormationApi.Parse(answer, DocumentsContext.Default.JsonElement).GetProperty("expired").GetInt32()
             );
         }
+        else if (lines[0] is { HasMore: true, Part: 1 } && !WroteInPlace && UntypedImport.IsRequiredBy(answer))
+        {
+            WroteInPlace = true;
+            await WriteAsync(lines, cancel);
+        }
         else if (lines[0].IsTyped && UntypedImport.IsRequiredBy(answer))
         {
             var live = lines
@@ -144,13 +163,16 @@ internal sealed class MapImport(FormationApi api, int partitions)
         }
     }
 
-    /// <summary>An incomplete collection must not pass for the whole one.</summary>
+    /// <summary>A collection that was written in place must not pass for the whole one.</summary>
     private async Task SkipAsync(MapLine line, string why, CancellationToken cancel)
     {
         _refused[line.Key] = true;
+        Interlocked.Add(ref _skipped, line.HasMore ? 0 : 1);
         var delete = new ApiRequest(HttpMethod.Delete, FormationApi.KeyPath(line.Key)) { IsIdempotent = true };
         var remains =
-            line.Part > 1 && await api.Client.SendAsync(delete, cancel) is { IsSuccess: false, IsMissing: false };
+            WroteInPlace
+            && line.Part > 1
+            && await api.Client.SendAsync(delete, cancel) is { IsSuccess: false, IsMissing: false };
         Refuse?.Invoke(line.Key, remains ? $"{why}; the parts already imported remain" : why);
     }
 
@@ -160,7 +182,9 @@ internal sealed class MapImport(FormationApi api, int partitions)
             // Without a session, a late duplicate of a value's first part would discard the later ones.
             [{ IsTyped: true } first, ..] => new(
                 HttpMethod.Post,
-                "/state/import",
+                first.IsPart && !WroteInPlace
+                    ? $"/state/import/part?upload={_upload:N}{(first.HasMore ? "" : "&last=true")}"
+                    : "/state/import",
                 string.Join('\n', lines.Select(line => line.TypedBody)),
                 _sessions.GetOrAdd(HashSlot.PartitionOf(first.Key, partitions), _ => new())
             ),

@@ -2,9 +2,11 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Failover.Core.Store;
+using Failover.Storage;
 
 namespace Failover.Client.Api;
 
@@ -18,6 +20,7 @@ namespace Failover.Client.Api;
 /// <param name="Type">Null for a JSON document.</param>
 /// <param name="ExpiresAt">Unix time in milliseconds. It takes precedence over the TTL.</param>
 /// <param name="Part">Numbers the lines of a large value, from 1.</param>
+/// <param name="Crc">See <see cref="BackupChecksum"/>.</param>
 internal sealed record MapLine(
     string Key,
     [property: JsonConverter(typeof(Messages.VerbatimJsonConverter))] JsonElement Value,
@@ -29,11 +32,20 @@ internal sealed record MapLine(
     string? Rest = null,
     string? Type = null,
     long? ExpiresAt = null,
-    int? Part = null
+    int? Part = null,
+    uint? Crc = null
 )
 {
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? UnknownFields { get; set; }
+
+    /// <summary>The value is incomplete without a further part. It is not a field of the file.</summary>
+    internal bool HasMore { get; init; }
+
+    /// <summary>The formation's own state, which an import skips.</summary>
+    internal bool IsReserved => ReservedKeys.Contains(new Bytes(Key).Span);
+
+    internal bool IsPart => HasMore || Part > 1;
 
     /// <summary>Only <c>POST /state/import</c> restores it exactly.</summary>
     public bool IsTyped => Type is not null || ExpiresAt is not null;
@@ -61,6 +73,7 @@ internal sealed record MapLine(
         PipeReader input,
         string name,
         bool ignoreUnknownFields,
+        bool ignoreChecksums,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
@@ -70,10 +83,21 @@ internal sealed record MapLine(
                 throw Refused(problem);
             if (string.IsNullOrWhiteSpace(line))
                 continue;
-            var read = Parse(line, out var fault) ?? throw Refused(fault);
+            var read = Parse(line, out var fault)
+                ?? throw Refused(
+                    line.Contains("}\r{", StringComparison.Ordinal)
+                        ? "lines end with a bare CR; save the file with LF or CRLF line endings"
+                        : fault
+                );
             // It may be a misspelt "ttl", or change what the value means.
             if (read.UnknownFields?.Keys.FirstOrDefault() is { } field && !ignoreUnknownFields)
                 throw Refused($"unknown field \"{field}\" (--ignore-unknown-fields imports the line without it)");
+            if (ignoreChecksums)
+                read = read with { Crc = null };
+            if (read.Crc is not null && BackupChecksum.Matches(Encoding.UTF8.GetBytes(line.Trim())) is not true)
+                throw Refused(
+                    "the line fails its checksum: it was damaged, edited or converted (--ignore-checksums imports an edited backup)"
+                );
             yield return read;
 
             CommandException Refused(string? why) => new($"{name}:{number}: {why}; nothing was applied");

@@ -23,7 +23,9 @@ internal static class BackupCommands
             "FILE",
             "a file written by export; - reads standard input; redis://HOST:PORT copies from a Redis server"
         );
-        var partial = Symbols.Flag("--partial", "accept a truncated backup");
+        var force = Symbols.Flag("--force", "replace FILE if it exists, unless there are no keys");
+        var partial = Symbols.Flag("--partial", "accept a truncated, filtered or empty backup");
+        var ignoreChecksums = Symbols.Flag("--ignore-checksums", "accept a backup whose lines were edited");
         var noBump = Symbols.Flag(
             "--no-bump",
             "do not raise epochs and versions; for a file that is not from another formation"
@@ -47,13 +49,15 @@ internal static class BackupCommands
                         return;
                     }
 
-                    var count = await BackupFile.SaveAsync(Path.Combine(surroundings.WorkingDirectory, file), writer =>
+                    var path = Path.Combine(surroundings.WorkingDirectory, file);
+                    var count = await BackupFile.SaveAsync(path, parsed.GetValue(force), writer =>
                         MapExport.WriteAsync(api, node, writer, cancel)
                     );
                     surroundings.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },
                 to,
-                replica
+                replica,
+                force
             ),
             remote.Command(
                 "import",
@@ -75,12 +79,18 @@ internal static class BackupCommands
                     var check = new BackupCheck();
                     await foreach (var line in Lines())
                         check.Add(line);
-                    if (check.IsTruncated && !parsed.GetValue(partial))
+                    if (check.Defect is { } defect && !parsed.GetValue(partial))
                         throw new CommandException(
-                            $"{name} is truncated after {Keys(check.Count)} (--partial imports what is there); nothing was applied"
+                            $"{name} {defect} (--partial imports what is there); nothing was applied"
                         );
-                    if (check.Doubt is { } doubt && !parsed.GetValue(partial))
-                        surroundings.Error.WriteLine($"failover: warning: {name} {doubt}");
+                    if (check.LacksEnd && !parsed.GetValue(partial))
+                        surroundings.Error.WriteLine(
+                            $"failover: warning: {name} does not end with the backup's last key: it is filtered or truncated"
+                        );
+                    if (check.IncompleteKey is { } incomplete)
+                        surroundings.Error.WriteLine(
+                            $"failover: warning: skipped key '{incomplete}', because {name} ends within its value"
+                        );
                     if (
                         !check.IsTail
                         && !parsed.GetValue(noBump)
@@ -91,7 +101,7 @@ internal static class BackupCommands
                         );
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
                     var import = new MapImport(api, partitions);
-                    var count = await import.WriteAsync(Lines(), cancel);
+                    var count = await import.WriteAsync(Lines().Where(line => line.Key != check.IncompleteKey), cancel);
                     surroundings.Out.WriteLine($"imported {Keys(count)}");
                     if (import.Expired > 0)
                         surroundings.Error.WriteLine(
@@ -99,12 +109,16 @@ internal static class BackupCommands
                         );
                     if (import.LostTypes)
                         surroundings.Error.WriteLine($"failover: warning: {LostTypes}");
+                    if (import.WroteInPlace)
+                        surroundings.Error.WriteLine($"failover: warning: {WroteInPlace}");
 
-                    IAsyncEnumerable<MapLine> Lines() => file.Lines(parsed.GetValue(ignoreUnknown), cancel);
+                    IAsyncEnumerable<MapLine> Lines() =>
+                        file.Lines(parsed.GetValue(ignoreUnknown), parsed.GetValue(ignoreChecksums), cancel);
                 },
                 from,
                 partial,
                 noBump,
+                ignoreChecksums,
                 ignoreUnknown
             ),
         ];

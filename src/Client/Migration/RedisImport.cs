@@ -43,6 +43,8 @@ internal static class RedisImport
 
         if (import.LostTypes)
             error.WriteLine($"failover: warning: {Backup.LostTypes}");
+        if (import.WroteInPlace)
+            error.WriteLine($"failover: warning: {Backup.WroteInPlace}");
         if (refused > 0)
             throw new CommandException($"{Backup.Keys(refused)} could not be imported");
         if (permanent > 0)

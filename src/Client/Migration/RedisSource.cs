@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -103,7 +104,7 @@ internal sealed class RedisSource : IAsyncDisposable
     private async Task<IServer[]> MastersAsync(IServer first, string? target)
     {
         var fields = (await first.InfoAsync("server")).SelectMany(section => section).ToArray();
-        // Writing the first part of a collection would replace the one that is still being read.
+        // The import would replace the keys that it is still reading.
         if (fields.Any(field => field.Key == "failover_formation" && field.Value == target))
             throw new CommandException(
                 "that is an address of the target formation itself; specify the Redis server to copy from"
@@ -176,7 +177,8 @@ internal sealed class RedisSource : IAsyncDisposable
     )
     {
         var bytes = (byte[]?)key ?? [];
-        var name = $"{new Bytes((byte[])[.. Encoding.ASCII.GetBytes(KeyList.PrefixOf(database)), .. bytes])}";
+        var name =
+            $"{(database < KeyList.Databases ? KeyList.KeyIn(database, bytes) : new Bytes((byte[])[.. Encoding.ASCII.GetBytes(KeyList.PrefixOf(database)), .. bytes]))}";
         if (database >= KeyList.Databases || bytes is [])
         {
             refuse(name, bytes is [] ? "the key is empty" : $"there are only {KeyList.Databases} databases");
@@ -187,7 +189,7 @@ internal sealed class RedisSource : IAsyncDisposable
         {
             ChecksFieldTtls = losesFieldTtls is not null,
         };
-        var part = 0;
+        var (part, started) = (0, Stopwatch.GetTimestamp());
         if (await Describe() is not var (type, ttl))
             yield break;
         if (value.Parts(type) is not { } parts)
@@ -197,8 +199,23 @@ internal sealed class RedisSource : IAsyncDisposable
         }
 
         await using var reader = parts.GetAsyncEnumerator();
-        while (await Next())
-            yield return new MapLine(name, reader.Current, ttl, Type: type, Part: ++part > 1 ? part : null);
+        for (var hasMore = await Next(); hasMore is true; )
+        {
+            var json = reader.Current;
+            // After a failure no line is the last one, so the key keeps its old value.
+            if ((hasMore = await Next()) is null)
+                yield break;
+            var isPart = ++part > 1 || hasMore.Value;
+            // The TTL of a large value starts with its last part.
+            var left =
+                isPart && ttl is { } seconds
+                    ? Math.Max(0.001, seconds - Stopwatch.GetElapsedTime(started).TotalSeconds)
+                    : ttl;
+            yield return new MapLine(name, json, left, Type: type, Part: isPart ? part : null)
+            {
+                HasMore = hasMore.Value,
+            };
+        }
 
         if (value.HasFieldTtls)
             losesFieldTtls?.Invoke(name);
@@ -218,7 +235,7 @@ internal sealed class RedisSource : IAsyncDisposable
         }
 
         // The key may have been replaced or deleted meanwhile, or the user may not read its type.
-        async Task<bool> Next()
+        async Task<bool?> Next()
         {
             try
             {
@@ -226,8 +243,8 @@ internal sealed class RedisSource : IAsyncDisposable
             }
             catch (RedisServerException error)
             {
-                refuse(name, part == 0 ? error.Message : $"{error.Message}; the parts already imported remain");
-                return false;
+                refuse(name, error.Message);
+                return null;
             }
         }
     }

@@ -65,8 +65,12 @@ internal static class MapCommands
         return new CommandResult.Updated(keys.Version, update.Entries.Length);
     }
 
-    private static CommandResult.Updated Import(Command.Import import, Keyspace keys) =>
-        new(keys.Version, ImportedItem.ReadAll(import.Items).Count(item => item.Restore(keys)));
+    private static CommandResult Import(Command.Import import, Keyspace keys) =>
+        ImportedItem.ReadAll(import.Items) switch
+        {
+            [{ Upload.Length: > 0 } part] => part.Stage(keys),
+            var items => new CommandResult.Updated(keys.Version, items.Count(item => item.Restore(keys))),
+        };
 
     private static CommandResult Transact(Command.Transaction transaction, Keyspace keys)
     {

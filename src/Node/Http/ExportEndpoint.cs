@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Failover.Core.Membership;
 
 namespace Failover.Node.Http;
 
@@ -7,6 +8,7 @@ namespace Failover.Node.Http;
 internal static class ExportEndpoint
 {
     private const int FlushBytes = 32 << 10;
+    private const string First = ",\"first\":true";
 
     public static void MapExport(this IEndpointRouteBuilder api) =>
         api.MapGet("/state/export", Get)
@@ -15,7 +17,7 @@ internal static class ExportEndpoint
             .ProducesProblem(503);
 
     /// <summary>A snapshot of each partition, in key order.</summary>
-    /// <param name="linked">Adds types, deadlines and links, and splits large values. The import of older releases rejects these.</param>
+    /// <param name="linked">Adds types, deadlines, links and checksums, and splits large values. The import of older releases rejects these.</param>
     private static Task Get(
         HttpContext context,
         bool? linked,
@@ -27,8 +29,12 @@ internal static class ExportEndpoint
     {
         var (asked, timeout) = StateEndpoints.Source(context, replica, settings, node);
         var lastKeys = linked is true ? new Dictionary<string, Bytes>() : null;
+        // The import of 0.4.0, to which the formation can still roll back, rejects a checksum.
+        var hasChecksums = linked is true && node.Current.Level >= Level.SafeDefaults.Value;
         context.Response.ContentType = "application/x-ndjson; charset=utf-8";
-        return responses.Send(context, node.SnapshotGroups, Read, lines => Write(context, lines, lastKeys));
+        return responses.Send(context, node.SnapshotGroups, Read, lines =>
+            Write(context, lines, lastKeys, hasChecksums)
+        );
 
         async Task<ExportLines> Read(PartitionId[]? partitions)
         {
@@ -44,32 +50,47 @@ internal static class ExportEndpoint
     private static async Task Write(
         HttpContext context,
         IEnumerable<ExportLine> lines,
-        Dictionary<string, Bytes>? lastKeys
+        Dictionary<string, Bytes>? lastKeys,
+        bool hasChecksums
     )
     {
         var body = context.Response.BodyWriter;
-        var (count, previous) = (0L, default(ExportLine));
+        var (count, previous, checksum) = (0L, default(ExportLine), 0u);
         foreach (var line in lines)
         {
             // An object stays open until the next key is known.
             if (count > 0 && !previous.Continues)
-                Encoding.UTF8.GetBytes($"{LinksOf(previous, line.Key, isFirst: count == 1, lastKeys)}}}\n", body);
-            body.Write(line.Continues ? line.Json.Span : line.Json.Span[..^1]);
+                Close(LinksOf(previous, line.Key, isFirst: count == 1, lastKeys));
+            Append(line.Continues ? line.Json.Span : line.Json.Span[..^1]);
             (count, previous) = (count + 1, line);
             if (body.UnflushedBytes >= FlushBytes)
                 await body.FlushAsync(context.RequestAborted);
         }
 
         if (count > 0)
-            body.Write("}\n"u8);
+            Close(count == 1 && hasChecksums ? First : "");
         await body.FlushAsync(context.RequestAborted);
+
+        void Append(ReadOnlySpan<byte> json)
+        {
+            body.Write(json);
+            if (hasChecksums)
+                checksum = Checksum.Of(json, checksum);
+        }
+
+        void Close(string links)
+        {
+            Append(Encoding.UTF8.GetBytes(links));
+            Encoding.UTF8.GetBytes(hasChecksums ? $"{BackupChecksum.End(checksum)}\n" : "}\n", body);
+            checksum = 0;
+        }
     }
 
     private static string LinksOf(ExportLine line, Bytes next, bool isFirst, Dictionary<string, Bytes>? lastKeys)
     {
         if (lastKeys is null)
             return "";
-        var links = $"{(isFirst ? ",\"first\":true" : "")},\"next\":{BackupLinks.To($"{next}")}";
+        var links = $"{(isFirst ? First : "")},\"next\":{BackupLinks.To($"{next}")}";
         foreach (var group in line.IsLastPart ? BackupLinks.Groups : [])
         {
             if (lastKeys.TryGetValue(group, out var last) && last == line.Key)

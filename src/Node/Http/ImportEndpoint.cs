@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Failover.Core.Membership;
 
 namespace Failover.Node.Http;
 
@@ -18,16 +19,38 @@ internal sealed record ImportLine(
 
 internal sealed record ImportDone(int Imported, int Expired);
 
-/// <summary><c>POST /state/import</c>: atomically restores exported lines of one partition.</summary>
+/// <summary>
+/// <c>POST /state/import</c> atomically restores exported lines of one partition. <c>POST /state/import/part</c> uploads a large
+/// collection line by line, and replaces the key with the last one.
+/// </summary>
 internal static class ImportEndpoint
 {
-    public static void MapImport(this IEndpointRouteBuilder api) =>
-        api.MapPost("/state/import", Post)
-            .WithMetadata(new NodeEndpoint(BodyLimit(api.ServiceProvider.GetRequiredService<NodeSettings>())))
-            .CountAs("update")
-            .Accepts<ImportLine>("application/x-ndjson", "application/json")
-            .ProducesProblem(400)
-            .ProducesProblem(507);
+    public static void MapImport(this IEndpointRouteBuilder api)
+    {
+        // The level never falls, and a snapshot of the formation is too slow for each part.
+        var canStage = false;
+        Describe(api.MapPost("/state/import", Post));
+        Describe(
+                api.MapPost(
+                    "/state/import/part",
+                    (HttpContext context, string? upload, bool? last, NodeSettings settings, INodeService node) =>
+                        (canStage = canStage || node.Current.Level >= Level.SafeDefaults.Value)
+                            ? PostPart(context, upload, last is true, settings, node)
+                            : throw new ProblemException(
+                                new(409, "conflict", "an upload in parts requires all nodes to be upgraded")
+                            )
+                )
+            )
+            .ProducesProblem(409);
+
+        RouteHandlerBuilder Describe(RouteHandlerBuilder route) =>
+            route
+                .WithMetadata(new NodeEndpoint(BodyLimit(api.ServiceProvider.GetRequiredService<NodeSettings>())))
+                .CountAs("update")
+                .Accepts<ImportLine>("application/x-ndjson", "application/json")
+                .ProducesProblem(400)
+                .ProducesProblem(507);
+    }
 
     /// <summary>
     /// An element is exported on one line, which escapes can make six times as long as the changes that stored it. Parsing copies a
@@ -44,13 +67,52 @@ internal static class ImportEndpoint
 
     private static async Task<ImportDone> Post(HttpContext context, NodeSettings settings, INodeService node)
     {
+        var (result, keys) = await Write(context, settings, node, Parse);
+        var imported = ((CommandResult.Updated)result).Count;
+        return new ImportDone(imported, keys - imported);
+    }
+
+    private static async Task<ImportDone> PostPart(
+        HttpContext context,
+        string? upload,
+        bool isLast,
+        NodeSettings settings,
+        INodeService node
+    )
+    {
+        if (!Guid.TryParse(upload, out var id))
+            throw new ProblemException(
+                Problem.BadRequest("bad-query", "?upload must be a UUID, the same for all parts of a value")
+            );
+        var (result, _) = await Write(context, settings, node, ParsePart);
+        return result is CommandResult.Updated { Count: var imported }
+            ? new ImportDone(imported, isLast ? 1 - imported : 0)
+            : throw new ProblemException(
+                new(409, "upload-expired", "the earlier parts of the value have expired, so the key is unchanged")
+            );
+
+        (Command.Import, int) ParsePart(ReadOnlySequence<byte> json, HttpSettings limits)
+        {
+            if (ImportedItem.ReadAll(Parse(json, limits).Import.Items) is not [{ Content.Kind: EffectKind.Edit } part])
+                throw RequestBody.Invalid("a part is one line of a collection");
+            var items = new PackedBuffer();
+            (part with { Upload = $"{id:N}", IsLast = isLast }).WriteTo(items);
+            return (new Command.Import(items.Take()), 1);
+        }
+    }
+
+    private static async Task<(CommandResult Result, int Keys)> Write(
+        HttpContext context,
+        NodeSettings settings,
+        INodeService node,
+        Func<ReadOnlySequence<byte>, HttpSettings, (Command.Import, int)> parse
+    )
+    {
         RequestHeaders.RefuseConditions(context.Request);
         var stamp = RequestHeaders.Stamp(context.Request);
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
-        var (import, keys) = await RequestBody.Read(context.Request, settings.Http, Parse);
-        var done = (await node.Write(import, stamp, timeout, context.RequestAborted)).OrProblem();
-        var imported = ((CommandResult.Updated)done.Result).Count;
-        return new ImportDone(imported, keys - imported);
+        var (import, keys) = await RequestBody.Read(context.Request, settings.Http, parse);
+        return ((await node.Write(import, stamp, timeout, context.RequestAborted)).OrProblem().Result, keys);
     }
 
     private static (Command.Import Import, int Keys) Parse(ReadOnlySequence<byte> json, HttpSettings limits)
@@ -66,7 +128,14 @@ internal static class ImportEndpoint
                 throw new ProblemException(
                     Problem.TooLarge("update-entries", lines, $"the import has more than {lines} lines")
                 );
+            var start = reader.TokenStartIndex;
             var item = ItemOf(JsonSerializer.Deserialize(ref reader, Documents.Default.ImportLine), limits);
+            var text = json.Slice(start, reader.BytesConsumed - start);
+            if (BackupChecksum.Matches(text.IsSingleSegment ? text.FirstSpan : text.ToArray()) is false)
+                throw RequestBody.Invalid($"line {lines + 1} fails its checksum; remove \"crc\" from an edited line");
+            // An old in-sync list would promote the wrong server.
+            if (ReservedKeys.Contains(item.Content.Key.Span))
+                continue;
             item.WriteTo(items);
             keys += item.Continues ? 0 : 1;
         }

@@ -12,15 +12,16 @@ public sealed class BackupFileTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Theory]
-    [InlineData("600")]
-    [InlineData("640")]
-    [InlineData("444")]
-    public async Task A_replaced_backup_keeps_its_permissions_and_is_private_until_then(string mode)
+    [InlineData("600", "600")]
+    [InlineData("640", "640")]
+    [InlineData("644", "600")]
+    [InlineData("444", "400")]
+    public async Task A_replaced_backup_keeps_its_permissions_unless_everybody_could_read_it(string before, string mode)
     {
         var file = _directory.Write("map", "old");
-        await Run("chmod", mode, file);
+        await Run("chmod", before, file);
 
-        await BackupFile.SaveAsync(file, async writer =>
+        await BackupFile.SaveAsync(file, replace: true, async writer =>
         {
             Assert.Equal("600", await Run("stat", "-c", "%a", _directory[Assert.Single(Names(), n => n != "map")]));
             return await Write(writer, "new");
@@ -30,11 +31,11 @@ public sealed class BackupFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_first_backup_has_the_permissions_of_any_new_file()
+    public async Task A_first_backup_is_private()
     {
         await Save("map", "new");
 
-        Assert.Equal(File.GetUnixFileMode(_directory.Write("other", "")), File.GetUnixFileMode(_directory["map"]));
+        Assert.Equal("600", await Run("stat", "-c", "%a", _directory["map"]));
     }
 
     [Fact]
@@ -131,7 +132,7 @@ public sealed class BackupFileTests : IDisposable
     {
         var (file, neighbor) = (_directory["map"], _directory.Write("map.tmp", "mine"));
 
-        await BackupFile.SaveAsync(file, async writer =>
+        await BackupFile.SaveAsync(file, replace: true, async writer =>
         {
             await Save("map", "second");
             Assert.Equal("second", await File.ReadAllTextAsync(file));
@@ -143,7 +144,7 @@ public sealed class BackupFileTests : IDisposable
     }
 
     private Task<long> Save(string name, string content) =>
-        BackupFile.SaveAsync(_directory[name], writer => Write(writer, content));
+        BackupFile.SaveAsync(_directory[name], replace: true, writer => Write(writer, content));
 
     private string[] Names() =>
         [.. new DirectoryInfo(_directory.Path).GetFileSystemInfos().Select(entry => entry.Name).Order()];

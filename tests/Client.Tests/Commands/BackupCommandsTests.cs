@@ -72,7 +72,7 @@ public sealed class BackupCommandsTests : IDisposable
             }
         );
 
-        var run = await CommandRun.AgainstAsync(node, "export", file);
+        var run = await CommandRun.AgainstAsync(node, "export", file, "--force");
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
         Assert.Contains("did not send the whole map", run.Error, StringComparison.Ordinal);
@@ -220,6 +220,7 @@ public sealed class BackupCommandsTests : IDisposable
     [InlineData("""{"key":"a","val""", NotAnObject + """'{"key":"a","val' (invalid JSON at byte 16)""")]
     [InlineData("[1]", NotAnObject + "'[1]'")]
     [InlineData("""{"key":"","value":1}""", "\"key\" must be a non-empty string")]
+    [InlineData("""{"key":"\ud800","value":1}""", "\"key\" must be a non-empty string")]
     [InlineData("""{"key":7,"value":1}""", "\"key\" must be a non-empty string")]
     [InlineData("""{"Key":"a","value":1}""", """ "key" is missing (found "Key")""")]
     [InlineData("""{"key":"a"}""", "\"value\" is missing")]

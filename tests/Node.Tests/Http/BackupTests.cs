@@ -28,7 +28,34 @@ public sealed class BackupTests : HttpTests
     }
 
     [Theory]
+    [InlineData(4, """{"key":"a","value":1,"version":1}""")]
+    [InlineData(5, """{"key":"a","value":1,"version":1,"first":true,"crc":2789796368}""")]
+    public async Task A_backup_has_checksums_once_the_formation_cannot_roll_back(int level, string line)
+    {
+        Service.Current = Service.Current with { Level = level };
+        Service.Put("a", "1");
+
+        Assert.Equal(line + "\n", await Body("/state/export?linked=true"));
+    }
+
+    [Fact]
+    public async Task An_upload_in_parts_waits_until_all_nodes_are_upgraded()
+    {
+        Service.Current = Service.Current with { Level = 4 };
+        var part = Json("""{"key":"a","value":["x"],"type":"list","part":1}""");
+
+        await IsProblem(
+            await Send(HttpMethod.Post, $"/state/import/part?upload={Guid.NewGuid()}", part),
+            409,
+            "conflict"
+        );
+
+        Assert.Null(Service.LastCommand);
+    }
+
+    [Theory]
     [InlineData("null")]
+    [InlineData("""{"key":"k","value":1,"crc":7}""")]
     [InlineData("""{"key":"k"}""")]
     [InlineData("""{"key":"k","value":1,"type":"tree"}""")]
     [InlineData("""{"key":"k","value":[],"type":"hash"}""")]
