@@ -54,8 +54,8 @@ internal static partial class FormationFiles
 
     [GeneratedRegex(
         """
-            ^( lock | pid | stopped | node | acceptor | formation | peers | recovery | store | partition-\d+ | tails
-             | incoming-\d+ | (outgoing|export|watch)-[0-9a-f]{32} | handler-ca\.pem | lost-events\.ndjson )
+            ^( lock | pid | stopped | authenticated | node | acceptor | formation | peers | recovery | store | partition-\d+ | tails
+             | incoming-\d+ | (outgoing|export|watch|upload)-[0-9a-f]{32} | handler-ca\.pem | lost-events\.ndjson )
             ( \.tmp | \.new | \.damaged-\d+ )*$
             """,
         RegexOptions.IgnorePatternWhitespace

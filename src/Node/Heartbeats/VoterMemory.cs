@@ -64,7 +64,8 @@ internal sealed class VoterMemory
             // The former release would drop what such a state says.
             if (votes.State?.Level > Level.Unnamed)
                 _directory.Upgrade(
-                    votes.State.Level >= Level.Executed ? 6
+                    votes.State.Level >= Level.SafeDefaults ? FileFormat.Level5
+                    : votes.State.Level >= Level.Executed ? FileFormat.Shared
                     : votes.State.Level >= Level.Measured ? 5
                     : 4
                 );

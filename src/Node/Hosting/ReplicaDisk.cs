@@ -89,7 +89,7 @@ internal sealed partial class ReplicaDisk : IDisposable
             return (null, empty, _ => { });
         }
 
-        if (_disk.Format == FileFormat.Shared)
+        if (_disk.Format >= FileFormat.Shared)
             _store.UseSharedLog();
         // Nothing is written, so nothing is answered, before the actor exists.
         IActorRef actor = ActorRefs.Nobody;

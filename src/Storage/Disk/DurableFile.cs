@@ -82,7 +82,10 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
         if (HasValidChecksum(bytes, ChecksumBytes))
             return (FileFormat.Legacy, ChecksumBytes);
         if (HasValidChecksum(bytes, ChecksumAt + ChecksumBytes))
-            return (FileFormat.Detect(Path, bytes, Kind, 4, 5, 6), ChecksumAt + ChecksumBytes);
+            return (
+                FileFormat.Detect(Path, bytes, Kind, 4, 5, FileFormat.Shared, FileFormat.Level5),
+                ChecksumAt + ChecksumBytes
+            );
 
         // Format 1 has the length between the magic number and the checksum.
         const int first = 12;

@@ -17,6 +17,9 @@ internal static class FileFormat
     /// <summary>Only for a segment of the shared log that overwrites an obsolete one.</summary>
     public const int Recycled = 7;
 
+    /// <summary>Only for the node's small files. It marks a directory whose log or votes may need protocol level 5.</summary>
+    public const int Level5 = 8;
+
     public const int MagicBytes = 8;
 
     /// <summary>
@@ -34,6 +37,7 @@ internal static class FileFormat
             4 => "0.2.0\0\0\0",
             5 or 6 => "0.3.0\0\0\0",
             Recycled => "0.4.0\0\0\0",
+            Level5 => "0.5.0\0\0\0",
             _ => throw new ArgumentOutOfRangeException(nameof(format)),
         };
         return Encoding.ASCII.GetBytes($"{kind}{format}{release}");

@@ -13,7 +13,7 @@ public sealed class ReleaseTests : IDisposable
     private readonly TemporaryDirectory _directory = new();
 
     /// <summary>The fixtures with one partition and a list of its keys and versions.</summary>
-    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0", "0.4.0"];
+    public static TheoryData<string> Releases => ["b218f3a", "3f90a65", "ae7d4e1", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
 
     public void Dispose() => _directory.Dispose();
 
