@@ -66,7 +66,7 @@ internal sealed class AccessGuard(
         if (tokens.AreRequired || needed == AccessRole.None || HasApplicationPolicy(endpoint))
             return credential;
 
-        if (IsOnClosedPort(context.Connection) && !IsApplications(endpoint) && !IsDirectAndLocal(context))
+        if (IsOnClosedPort(context.Connection) && !IsDirectAndLocal(context))
             throw Forbidden(
                 "public-port",
                 "on the application's port this route serves only direct local callers; set failover.http.token-file and send a token (`failover init` generates them), or give the node and the application separate ports"

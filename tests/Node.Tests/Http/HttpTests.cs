@@ -16,6 +16,8 @@ namespace Failover.Node.Tests.Http;
 /// <summary>The whole HTTP interface on a free port, over a <see cref="FakeService"/>.</summary>
 public abstract class HttpTests(params string[] settings) : IAsyncLifetime
 {
+    private readonly TemporaryDirectory _data = new();
+
     private protected FakeService Service { get; init; } = new();
 
     private protected WebApplication App { get; private set; } = null!;
@@ -32,7 +34,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
         builder.Logging.ClearProviders().AddFakeLogging().SetMinimumLevel(LogLevel.Error);
         builder.WebHost.ConfigureKestrel(Listen);
         builder
-            .Services.AddSingleton(SettingsTests.Read(settings))
+            .Services.AddSingleton(SettingsTests.Read([$"failover.data-dir={_data.Path}", .. settings]))
             .AddSingleton<INodeService>(Service)
             .AddHttpInterface();
         Configure(builder.Services);
@@ -47,6 +49,7 @@ public abstract class HttpTests(params string[] settings) : IAsyncLifetime
     {
         Client.Dispose();
         await App.DisposeAsync();
+        _data.Dispose();
     }
 
     /// <summary>The path below which all of it lies.</summary>

@@ -63,6 +63,7 @@ public abstract class PublicPortTests(params string[] settings) : HttpTests(sett
 
         Assert.Contains("failover.http.token-file", Detail(refused), StringComparison.Ordinal);
         (await Get("/readiness", (header, value))).EnsureSuccessStatusCode();
+        await IsProblem(await Get("/guarded", (header, value)), 403, "public-port");
         (await Get("/own", (header, value))).EnsureSuccessStatusCode();
     }
 
@@ -92,7 +93,8 @@ public abstract class PublicPortTests(params string[] settings) : HttpTests(sett
             }
         );
         app.MapFailover();
-        app.MapGuardedGroup("/own").MapGet("", () => "the application's");
+        app.MapGuardedGroup("/guarded").MapGet("", () => "like the log pipeline's");
+        app.MapGet("/own", () => "the application's");
     }
 }
 
