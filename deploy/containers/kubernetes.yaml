@@ -140,7 +140,7 @@ spec:
             - --set
             - "failover.secret-file=/etc/failover/credentials/secret"
             - --set
-            - "failover.http.host=0.0.0.0"
+            - "failover.http.host=*"
             - --set
             - "failover.http.certificate.path=/etc/failover/tls"
             - --set

@@ -19,7 +19,7 @@ public sealed class ListenerSpecs
             _ => { },
             $"failover.secret = {Credential}",
             $"failover.http.auth-token = {Credential}",
-            "failover.http.host = \"::\"",
+            "failover.http.host = *",
             $"failover.http.port = {http}",
             "failover.redis.host = \"::\"",
             $"failover.redis.port = {redis}",

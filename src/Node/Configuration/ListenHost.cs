@@ -9,7 +9,7 @@ internal static class ListenHost
     public static IPAddress Resolve(string section, string host)
     {
         if (host == "*")
-            return IPAddress.Any;
+            return Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
         if (IPAddress.TryParse(host, out var address))
             return address;
         try

@@ -172,7 +172,7 @@ public sealed class KubernetesTests(ApiServer server) : IClassFixture<ApiServer>
                 .Where(argument => argument != "--set")
                 .Select(each => each.Replace("=/etc/", $"={mounts}/etc/", StringComparison.Ordinal))
                 .Select(each => each.Replace("node-0:4053", $"127.0.0.1:{remoting}", StringComparison.Ordinal))
-                .Select(each => each.Replace("0.0.0.0", "127.0.0.1", StringComparison.Ordinal));
+                .Select(each => each.Replace("host=*", "host=127.0.0.1", StringComparison.Ordinal));
             var token = container["env"]!
                 .AsArray()
                 .Single(variable => variable!["valueFrom"]?["secretKeyRef"] is not null);

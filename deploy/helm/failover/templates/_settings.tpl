@@ -17,7 +17,7 @@
 {{- if $tls }}
   {{- /* With a wildcard host the node advertises its name. A certificate cannot list pod addresses. */}}
   {{- $settings = concat $settings (list
-    "failover.http.host=0.0.0.0"
+    "failover.http.host=*"
     "failover.http.certificate.path=/etc/failover/tls"
     "failover.redis.tls=on"
     "akka.remote.dot-netty.tcp.enable-ssl=on"
