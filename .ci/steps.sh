@@ -134,7 +134,7 @@ install_conda() {
     [ -e "$tools/$1/bin/$2" ] || timeout 600 micromamba create -y -q -p "$tools/$1" -c conda-forge "${@:3}"
 }
 
-# upgrade_from COMMIT: a rolling upgrade under load, and back.
+# upgrade_from COMMIT [OPTION…]: a rolling upgrade under load, and back.
 upgrade_from() {
-    program bench/Failover upgrade --rounds 1 --from "$1"
+    program bench/Failover upgrade --rounds 1 --from "$@"
 }

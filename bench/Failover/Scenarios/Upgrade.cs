@@ -38,7 +38,10 @@ internal sealed class Upgrade
         var options = order.Options.ToList();
         var from = await Release.Build(Release.TakeCommit(options, "--from") ?? PreviousRelease);
         var to = Release.TakeCommit(options, "--to") is { } commit ? await Release.Build(commit) : CommandLine.Assembly;
-        return await Stage.On(from, [.. options], formation => Run(order, formation, from, to));
+        using var tls = options.Remove("--tls") ? new FormationTls() : null;
+        return await Stage.On(from, [.. options, .. tls?.UpOptions ?? []], formation =>
+            Run(order, formation, from, to)
+        );
     }
 
     private static async Task<Row> Run(Order order, LocalFormation formation, string from, string to)
