@@ -210,6 +210,8 @@ internal static class Arbitrary
             HasNoVotes = !stops,
             SyncTime = time,
             HasCluster = monitoring,
+            RequestsLinkCheck = stops,
+            WorkingLinks = [.. texts.Select(text => new NodeId(text))],
             Profile = stops
                 ? null
                 : new(node.Value, signs, monitoring)
@@ -231,7 +233,7 @@ internal static class Arbitrary
             from sync in Maybe(Duration)
             from paused in Duration
             from acks in Many(Node.Zip(Duration, (node, mean) => new AckDelay(node, mean)))
-            select new LatencyReport(sync, paused, [.. acks.DistinctBy(ack => ack.Follower)])
+            select new LatencyReport(sync, paused, [.. acks.DistinctBy(ack => ack.Follower)]) { AddedDelay = sync / 2 }
         )
         select new Heartbeat(report, new Instant(sent)) { Terms = terms, Latency = latency };
 

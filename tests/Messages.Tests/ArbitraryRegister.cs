@@ -26,6 +26,8 @@ internal static class ArbitraryRegister
             Unclean = unclean,
             Placement = [.. inSync.Select(replica => replica.Node)],
             PlacedAt = run / 2,
+            Floor = new(run / 3),
+            WritableFrom = new(run / 4),
         };
 
     private static readonly Gen<PhaseTimes> Phases =

@@ -176,7 +176,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             )
             : null;
 
-    private RequestOutcome? RejectionOfRerun(ReplicaInput.Write write) =>
+    private RequestOutcome.Expired? RejectionOfRerun(ReplicaInput.Write write) =>
         _late?.WouldBeLateAgain(write, context.Now) == true
             ? new RequestOutcome.Expired(context.Options.Self.Node, context.Options.Run, context.Now)
             : null;

@@ -37,6 +37,18 @@ public sealed class SlowNodeDetectorTests
     }
 
     [Fact]
+    public void A_node_is_slow_if_only_its_own_links_are_all_delayed()
+    {
+        var (delayed, prompt) = (Healthy with { AddedDelay = Ms(60) }, Healthy with { AddedDelay = Ms(1) });
+        Reports(5_000, delayed, delayed, delayed);
+        Assert.Empty(Outliers);
+
+        Reports(2_250, delayed, prompt, prompt);
+
+        Assert.Equal([A], Outliers);
+    }
+
+    [Fact]
     public void Equally_slow_disks_make_no_outlier()
     {
         Reports(5_000, Healthy, Healthy, Healthy);

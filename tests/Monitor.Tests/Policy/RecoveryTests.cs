@@ -24,6 +24,7 @@ public sealed class RecoveryTests : PolicyStories
 
         Assert.Equal(ReplicaA, promotion.Target);
         Assert.Empty(promotion.Lost);
+        Assert.False(promotion.MayLackWrites);
     }
 
     [Fact]
@@ -38,6 +39,7 @@ public sealed class RecoveryTests : PolicyStories
         var promotion = Promotion(After(1));
 
         Assert.Equal([ReplicaA, ReplicaC], promotion.Lost.ToArray());
+        Assert.True(promotion.MayLackWrites);
         Assert.Contains("b has restarted, and a, c may have writes that it lacks", promotion.Evidence.ToArray());
     }
 
@@ -61,6 +63,18 @@ public sealed class RecoveryTests : PolicyStories
         Assert.IsType<ChangeResult.Refused>(
             promotion.ApplyTo(State(2, ViewOf(1, ReplicaA, ReplicaB, ReplicaC, unknown)), SignedByM)
         );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_only_replica_may_lack_writes_unless_it_was_stopped_gracefully(bool wasStopped)
+    {
+        Given(OptionsOf(M, Mandate.Monitor));
+        Learns(State(1, ViewOf(1, ReplicaA)));
+        var restarted = With(Report(ReplicaA, ReplicaRole.Candidate), report => report with { IsUnconfirmed = true });
+
+        Assert.Equal(!wasStopped, Promotion(Hears(restarted with { WasStopped = wasStopped })).MayLackWrites);
     }
 
     private ImmutableArray<PolicyEffect> Restarts(ReplicaId replica, ReplicaRole role, long last) =>
