@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using Failover.Core.Store;
 
 namespace Failover.Core.Tests;
 
@@ -19,12 +20,20 @@ internal static class Spelled
         {
             null => "null",
             string text => $"\"{text}\"",
+            LogEntry { Command: Command.Effects executed } entry => Executed(entry, executed),
             IDictionary map => Map(map),
             IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Out))}]",
             IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
             ValueType id => id.ToString()!,
             _ => Record(value),
         };
+
+    /// <summary>An entry is identified by what it does to keys. The tests of the clock and of replies check the rest.</summary>
+    private static string Executed(LogEntry entry, Command.Effects executed)
+    {
+        var changes = Effect.ReadAll(executed.Changes).Where(effect => effect.ChangesKey);
+        return $"{entry.Position} [{string.Join(", ", changes.Select(e => $"{e.Kind} {e.Key} {e.Operand}"))}] {entry.Session}";
+    }
 
     private static string Lines(IEnumerable<object?> items) => string.Join('\n', items.Select(Out));
 

@@ -40,7 +40,7 @@ internal sealed class Expirations
             _order.Remove((former, key));
         if (!IsDue(ttl, now))
             return;
-        var due = (Mutant.ExpireEarly ? Instant.Zero : now) + ttl;
+        var due = now + ttl;
         key = Own(key);
         _due.Add(key, due);
         _order.Add((due, key));

@@ -93,10 +93,11 @@ internal static class MapCommands
 
     private static void Set(Keyspace keys, Bytes key, Bytes json, TimeSpan ttl)
     {
+        var now = Mutant.ExpireEarly ? 0 : keys.Now;
         if (keys.Reclaim(key).Deadline != 0 && TimeToLive.GoesOn(ttl))
             keys.Replace(key, JsonValues.Parse(json));
         else
-            keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(keys.Now, TimeToLive.Anew(ttl)));
+            keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(now, TimeToLive.Anew(ttl)));
         keys.Notify(KeyEvents.String, "set", key);
     }
 }

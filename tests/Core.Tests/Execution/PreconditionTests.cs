@@ -20,7 +20,11 @@ public sealed class PreconditionTests : ExecutionStories
     public void Effects_are_logged_only_once_the_protocol_level_allows_them()
     {
         var put = new Command.Put("k", "1");
-        GivenPrimary(ReplicaB);
+        GivenStarted();
+        Reads(null);
+        Step(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, ReplicaB), 1));
+        Commits();
+        Holds(lease: 300);
 
         Assert.False(EntryCodec.IsExecuted(Assert.Single(Logged(Submits(put)))));
 

@@ -117,14 +117,21 @@ public sealed class CatchUpTests : ReplicaStories
     [Fact]
     public void A_replica_that_has_more_to_get_gets_it_batch_by_batch()
     {
-        Options = Options with { BatchEntries = 2 };
-        GivenPrimaryWithTwoWrites();
+        Options = Options with { BatchEntries = 1 };
+        GivenPrimary();
+        for (var sequence = 2; sequence <= 5; sequence++)
+        {
+            Writes(sequence);
+            Flushes();
+            Persisted(1, sequence);
+        }
 
+        // A message holds four batches.
         Spelled.Equal(
-            [Send(C, Replicate(1, Position.Zero, [Barrier(1, 1), Put(1, 2)], 3, confirm: true))],
+            [Send(C, Replicate(1, Position.Zero, [Barrier(1, 1), Put(1, 2), Put(1, 3), Put(1, 4)], 5, confirm: true))],
             Attaches(ReplicaC, Position.Zero)
         );
-        Spelled.Equal([Send(C, Replicate(1, Pos(1, 2), [Put(1, 3)], 3))], Acks(ReplicaC, 2));
+        Spelled.Equal([Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 5))], Acks(ReplicaC, 4));
     }
 
     private void GivenPrimaryWithTwoWrites()

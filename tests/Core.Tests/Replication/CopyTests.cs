@@ -42,10 +42,10 @@ public sealed class CopyTests : ReplicaStories
     {
         GivenCopy();
 
-        var turning = Step(new ReplicaInput.ViewCommitted(Copying, 20, Follows with { Term = 2, Active = "b" }));
+        var turning = Step(Committed(Copying, 20, Follows with { Term = 2, Active = "b" }));
         Assert.Contains(Propose(new Change.BeginEpoch(P0, new(4), Alone: false)), turning);
         Assert.Empty(Writes(1));
-        Step(new ReplicaInput.ViewCommitted(ViewOf(2_000_001, ReplicaA), 21, Follows with { Term = 2, Active = "b" }));
+        Step(Committed(ViewOf(2_000_001, ReplicaA), 21, Follows with { Term = 2, Active = "b" }));
 
         Assert.Equal(Pos(2_000_001, 3), Replica.Last);
     }
@@ -65,7 +65,7 @@ public sealed class CopyTests : ReplicaStories
             Propose(new Change.BeginEpoch(P0, new(4), Alone: true)),
             Step(new ReplicaInput.Adopt(new(7), other))
         );
-        var effects = Step(new ReplicaInput.ViewCommitted(Copying with { Epoch = new(5) }, 20, Follows));
+        var effects = Step(Committed(Copying with { Epoch = new(5) }, 20, Follows));
 
         var kept = Assert.Single(effects.OfType<ReplicaEffect.KeepTail>()).Tail;
         Assert.Equal((1, Put(Term1, 2)), (kept.Shared, Assert.Single(kept.Entries)));
@@ -80,7 +80,7 @@ public sealed class CopyTests : ReplicaStories
     {
         GivenStarted(Barrier(Term1, 1), Put(Term1, 2));
         Step(new ReplicaInput.FormationRead(null, 0));
-        Step(new ReplicaInput.ViewCommitted(Copying, 10, Follows));
+        Step(Committed(Copying, 10, Follows));
         Assert.Equal((ReplicaRole.Primary, 2), (Replica.Role, Replica.Commit));
     }
 

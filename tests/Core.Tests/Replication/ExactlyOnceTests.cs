@@ -14,9 +14,8 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Flushes();
         Persisted(1, 2);
         Writes(8, "k", Session(1));
-        Flushes();
 
-        Spelled.Equal([Created(8, 2)], Persisted(1, 3));
+        Spelled.Equal([Created(8, 2)], Flushes());
         Assert.Equal(2, Replica.Committed["k"].Version);
     }
 
@@ -28,7 +27,7 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Writes(8, "k", Session(1));
         Flushes();
 
-        Spelled.Equal([Created(7, 2), Created(8, 2)], Persisted(1, 3));
+        Spelled.Equal([Created(7, 2), Created(8, 2)], Persisted(1, 2));
     }
 
     [Fact]
@@ -41,7 +40,7 @@ public sealed class ExactlyOnceTests : ReplicaStories
 
         Spelled.Equal(
             [Created(7, 2), Answer(8, new RequestOutcome.Written(CommandResult.RequestReused.Instance, new(1)))],
-            Persisted(1, 3)
+            Persisted(1, 2)
         );
         Assert.DoesNotContain("other", Replica.Committed.Keys);
     }
@@ -57,9 +56,8 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Holds(lease: 300);
 
         Writes(8, "k", Session(1));
-        Flushes();
 
-        Spelled.Equal([Created(8, 2, epoch: 2)], Persisted(2, 4));
+        Spelled.Equal([Created(8, 2, epoch: 2)], Flushes());
         Assert.Equal(2, Replica.Committed["k"].Version);
     }
 
@@ -89,13 +87,12 @@ public sealed class ExactlyOnceTests : ReplicaStories
         List<ReplicaEffect> effects = [];
 
         restarted.Step(new ReplicaInput.FormationRead(ViewOf(1, ReplicaA), 5), Now, effects);
-        restarted.Step(new ReplicaInput.ViewCommitted(ViewOf(2, ReplicaA), 6), Now, effects);
+        restarted.Step(Committed(ViewOf(2, ReplicaA), 6), Now, effects);
         restarted.Step(new ReplicaInput.Persisted(Pos(2, 3)), Now, effects);
         lease.Publish(new Lease(new(2), Now + Ms(300)));
         restarted.Step(new ReplicaInput.Write(new(8), new Command.Put("k", "1"), Session(1)), Now, effects);
-        restarted.Step(ReplicaInput.Flush.Instance, Now, effects);
         effects.Clear();
-        restarted.Step(new ReplicaInput.Persisted(Pos(2, 4)), Now, effects);
+        restarted.Step(ReplicaInput.Flush.Instance, Now, effects);
 
         Spelled.Equal([Created(8, 2, epoch: 2)], effects);
         Assert.Equal(2, restarted.Committed["k"].Version);
@@ -113,9 +110,8 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Persisted(1, 3);
 
         CompareAndSet(9, expected: 3, request: 1);
-        Flushes();
 
-        Spelled.Equal([Mismatch(9)], Persisted(1, 4));
+        Spelled.Equal([Mismatch(9)], Flushes());
         Assert.Equal(3, Replica.Committed["k"].Version);
     }
 
@@ -124,13 +120,11 @@ public sealed class ExactlyOnceTests : ReplicaStories
     {
         GivenPrimary();
         Writes(7, "k", new SessionStamp("x", 5, CompletedBelow: 5));
-        Writes(8, "other", Session(4));
         Flushes();
+        Persisted(1, 2);
+        Writes(8, "other", Session(4));
 
-        Spelled.Equal(
-            [Created(7, 2), Answer(8, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1)))],
-            Persisted(1, 3)
-        );
+        Spelled.Equal([Answer(8, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1)))], Flushes());
         Assert.DoesNotContain("other", Replica.Committed.Keys);
     }
 
@@ -139,21 +133,15 @@ public sealed class ExactlyOnceTests : ReplicaStories
     {
         Options = Options with { SessionCapacity = 2 };
         GivenPrimary();
-        LogEntry[] entries =
-        [
-            Put(1, 2, "k", Session(1, "x")),
-            Put(1, 3, "k", Session(1, "y")),
-            Put(1, 4, "k", Session(2, "x")),
-            Put(1, 5, "k", Session(1, "z")),
-        ];
-        foreach (var entry in entries)
-            Writes(entry.Sequence, "k", entry.Session);
-        Flushes();
+        foreach (var session in (SessionStamp[])[Session(1, "x"), Session(1, "y"), Session(2, "x"), Session(1, "z")])
+            Writes(7, "k", session);
+        var entries = Assert.Single(Flushes().OfType<ReplicaEffect.Append>()).Entries;
         Persisted(1, 5);
         var primarys = Replica.TakeSnapshot();
 
         GivenStandby();
-        Receives(B, Replicate(1, Pos(1, 1), entries, 5));
+        Receives(B, Replicate(1, Pos(1, 1), [.. entries], 5));
+        Flushes();
 
         Spelled.Same(primarys, Replica.TakeSnapshot());
         Assert.Equal(["x", "z"], primarys.Sessions.Select(s => s.Client));
@@ -173,11 +161,10 @@ public sealed class ExactlyOnceTests : ReplicaStories
 
         Writes(10, "k", first);
         Writes(11, "new", new SessionStamp("new", 17, 0, Since: Pos(1, 4)));
-        Flushes();
 
         Spelled.Equal(
-            [Answer(10, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1))), Created(11, 6)],
-            Persisted(1, 6)
+            [Answer(10, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1))), Created(11, 5)],
+            Flushes().Concat(Persisted(1, 5)).OfType<ReplicaEffect.Answer>()
         );
         Assert.Equal(4, Replica.Committed["k"].Version);
     }

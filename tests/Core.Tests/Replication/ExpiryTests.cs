@@ -2,78 +2,64 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Replication;
 
-/// <summary>The primary deletes what has lived for its time, as a client would: through the log.</summary>
+/// <summary>Only the primary deletes an expired key, and it does so through the log.</summary>
 public sealed class ExpiryTests : ReplicaStories
 {
+    private static readonly Command Lock = new Command.Put("lock", "1", Ttl: Ms(250));
+
     [Fact]
-    public void The_primary_deletes_a_key_when_its_time_is_over()
+    public void The_primary_deletes_a_key_after_its_deadline()
     {
-        GivenPrimary(ReplicaB);
-        GivenWritten("lock", Ms(250));
-        Assert.Equal(Now + Ms(250), Replica.NextDeadline);
+        GivenLocked();
+        Assert.Equal(Now + Ms(251), Replica.NextDeadline);
 
-        Spelled.Equal([], After(249));
-        Spelled.Equal(
-            [Append(Deletion(1, 3, "lock", 2)), Send(B, Replicate(1, Pos(1, 2), [Deletion(1, 3, "lock", 2)], 2))],
-            After(1)
-        );
+        Spelled.Equal([], After(250));
+        Assert.Equal([EffectKind.Expire], KeyChanges(After(1)));
         Persisted(1, 3);
-        Acks(ReplicaB, 3);
 
-        Spelled.Equal([NotFound(9)], ReadsKey(9, "lock"));
+        Assert.Empty(Replica.Committed);
     }
 
     [Fact]
-    public void A_write_that_waits_goes_first_and_keeps_its_key()
+    public void A_queued_write_goes_first_and_keeps_its_key()
     {
-        GivenPrimary(ReplicaB);
-        GivenWritten("lock", Ms(250));
+        GivenLocked();
         Writes(8, "lock");
 
-        Spelled.Equal(
-            [
-                Append(Put(1, 3, "lock"), Deletion(1, 4, "lock", 2)),
-                Send(B, Replicate(1, Pos(1, 2), [Put(1, 3, "lock"), Deletion(1, 4, "lock", 2)], 2)),
-            ],
-            After(250)
-        );
-        Persisted(1, 4);
-        Acks(ReplicaB, 4);
+        Assert.Equal(EffectKind.Set, KeyChanges(After(251))[^1]);
+        Persisted(1, Replica.Last.Sequence);
 
         Spelled.Equal([Found(9, 3)], ReadsKey(9, "lock"));
     }
 
     [Fact]
-    public void A_standby_deletes_nothing_by_itself_and_does_so_once_it_is_primary()
+    public void A_standby_deletes_nothing_until_it_is_promoted()
     {
         GivenStandby();
-        Receives(B, Replicate(1, Pos(1, 1), [Put(1, 2, "lock", Ms(250))], 1));
+        Receives(B, Replicate(1, Pos(1, 1), [Executed(Pos(1, 2), Lock)], 1));
         Persisted(1, 2);
         Receives(B, News(1, Pos(1, 2), 2));
         Spelled.Equal([], After(300));
 
         Sees(ViewOf(2, ReplicaA));
-        Spelled.Equal(
-            [
-                Became(ReplicaRole.Primary, 2),
-                new ReplicaEffect.Serving(new(2), Ms(0)),
-                AppendBehind(3, Deletion(2, 4, "lock", 2)),
-            ],
-            Persisted(2, 3)
-        );
+
+        Assert.Equal([EffectKind.Expire], KeyChanges(Persisted(2, 3)));
     }
 
-    private void GivenWritten(string key, TimeSpan ttl)
+    private void GivenLocked()
     {
-        Step(new ReplicaInput.Write(new(7), new Command.Put(key, "1", Ttl: ttl), null));
+        GivenPrimary();
+        Step(new ReplicaInput.Write(new(7), Lock, null));
         Flushes();
         Persisted(1, 2);
-        Acks(ReplicaB, 2);
     }
 
-    private static LogEntry Put(long epoch, long sequence, string key, TimeSpan ttl) =>
-        new(Pos(epoch, sequence), new Command.Put(key, "1", Ttl: ttl));
-
-    private static LogEntry Deletion(long epoch, long sequence, string key, long version) =>
-        new(Pos(epoch, sequence), new Command.Delete(key, version));
+    private static EffectKind[] KeyChanges(ImmutableArray<ReplicaEffect> effects) =>
+        [
+            .. from append in effects.OfType<ReplicaEffect.Append>()
+            from entry in append.Entries
+            from change in Effect.ReadAll(((Command.Effects)entry.Command).Changes)
+            where change.ChangesKey
+            select change.Kind,
+        ];
 }

@@ -70,15 +70,15 @@ public sealed class FencingTests : ReplicaStories
         Sees(ViewOf(2, ReplicaA, ReplicaB));
         Persisted(2, 2);
         Acks(ReplicaB, 2, epoch: 2);
+        Holds(lease: 300);
 
+        Step(new ReplicaInput.Write(new(7), new Command.Put("k", "1"), null, new(1)));
         Spelled.Equal(
             [Refused(7, RefusalKind.Conflict, "the service's term in epoch 1 is over: the current epoch is 2")],
-            Step(new ReplicaInput.Write(new(7), new Command.Delete("k"), null, new(1)))
+            Flushes()
         );
-        Spelled.Equal(
-            [ReplicaEffect.ScheduleFlush.Instance],
-            Step(new ReplicaInput.Write(new(8), new Command.Delete("k"), null, new(2)))
-        );
+        Step(new ReplicaInput.Write(new(8), new Command.Put("k", "1"), null, new(2)));
+        Spelled.Same(Append(Put(2, 3)), Flushes()[0]);
     }
 
     [Fact]

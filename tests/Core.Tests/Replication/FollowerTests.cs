@@ -51,6 +51,7 @@ public sealed class FollowerTests : ReplicaStories
         GivenStandby();
 
         Receives(B, Replicate(1, Pos(1, 1), [Put(1, 2)], commit: 9));
+        Flushes();
 
         Assert.Equal(2, Replica.Commit);
     }

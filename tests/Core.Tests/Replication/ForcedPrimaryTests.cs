@@ -11,6 +11,7 @@ public sealed class ForcedPrimaryTests : ReplicaStories
     {
         GivenStandby();
         Receives(B, Replicate(1, Pos(1, 1), [Put(1, 2), Put(1, 3)], 3));
+        Flushes();
         Persisted(1, 3);
         Sees(ViewOf(2, ReplicaC));
         Assert.Equal((ReplicaRole.Joining, 3), (Replica.Role, Replica.Commit));

@@ -9,10 +9,8 @@ public sealed class LargeWriteTests : ReplicaStories
     private static readonly Command Large = new Command.Put("large", $"\"{Text}\"");
 
     /// <summary>The command as it stands in an entry: kind, key, value, no version, no time to live.</summary>
-    private static readonly int Length = new LogEntry(Pos(1, 2), Large).Record.Length - Place;
-
-    /// <summary>Epoch, sequence, no session: a byte each.</summary>
-    private const int Place = 3;
+    private static readonly ReadOnlyMemory<byte> Content = new ChunkedEntry(1, new(default, Large, null)).Content;
+    private static readonly int Length = Content.Length;
 
     public LargeWriteTests() => Options = Options with { PartBytes = 100 };
 
@@ -29,8 +27,9 @@ public sealed class LargeWriteTests : ReplicaStories
         Spelled.Equal([Created(8, 2), Send(B, News(1, Pos(1, 2), 2))], Acks(ReplicaB, 2));
 
         Assert.Equal([(200, Length - 200)], Parts(Takes(ReplicaB, 200)));
-        var entry = new LogEntry(Pos(1, 3), Large);
-        Spelled.Equal([Append(entry), Send(B, Placed(entry, 2))], Takes(ReplicaB, Length));
+        var entry = Executed(Pos(1, 3), Large);
+        var placed = Takes(ReplicaB, Length);
+        Spelled.Equal([Append(entry), Send(B, Placed(Appended(placed), 2))], placed);
         Persisted(1, 3);
         Spelled.Equal([Created(7, 3), Send(B, News(1, Pos(1, 3), 3))], Acks(ReplicaB, 3));
     }
@@ -39,10 +38,10 @@ public sealed class LargeWriteTests : ReplicaStories
     public void A_follower_puts_it_together_and_stores_it()
     {
         GivenStandby();
-        var entry = new LogEntry(Pos(1, 2), Large);
-        Spelled.Equal([Taken(150)], Receives(B, Part(entry, 0, 150)));
-        Spelled.Equal([Taken(150)], Receives(B, Part(entry, 0, 150)));
-        Spelled.Equal([Taken(Length)], Receives(B, Part(entry, 150, Length - 150)));
+        var entry = Executed(Pos(1, 2), Large);
+        Spelled.Equal([Taken(150)], Receives(B, Part(0, 150)));
+        Spelled.Equal([Taken(150)], Receives(B, Part(0, 150)));
+        Spelled.Equal([Taken(Length)], Receives(B, Part(150, Length - 150)));
 
         Spelled.Equal([Append(entry)], Receives(B, Placed(entry, 1)));
         Spelled.Equal([Send(B, new ReplicaMessage.Ack(new(1), ReplicaA, 2))], Persisted(1, 2));
@@ -54,8 +53,8 @@ public sealed class LargeWriteTests : ReplicaStories
     public void A_follower_that_lacks_a_part_asks_for_the_whole_entry()
     {
         GivenStandby();
-        var entry = new LogEntry(Pos(1, 2), Large);
-        Receives(B, Part(entry, 0, 150));
+        var entry = Executed(Pos(1, 2), Large);
+        Receives(B, Part(0, 150));
 
         var asks = Assert.Single(Receives(B, Placed(entry, 1)));
         Assert.IsType<ReplicaMessage.Attach>(Assert.IsType<ReplicaEffect.Send>(asks).Message);
@@ -68,7 +67,7 @@ public sealed class LargeWriteTests : ReplicaStories
         WritesLarge(7);
         Takes(ReplicaB, Length);
 
-        var whole = Replicate(1, Pos(1, 1), [new LogEntry(Pos(1, 2), Large)], 1);
+        var whole = Replicate(1, Pos(1, 1), [Executed(Pos(1, 2), Large)], 1);
         Attaches(ReplicaB, Pos(1, 1), new EpochStart(new(1), 1));
         Spelled.Equal([Send(B, whole)], Acks(ReplicaB, 1));
     }
@@ -93,10 +92,11 @@ public sealed class LargeWriteTests : ReplicaStories
         for (var asked = 0; asked < 4; asked++)
             After(110);
 
-        var entry = new LogEntry(Pos(1, 2), Large);
+        var entry = Executed(Pos(1, 2), Large);
+        var placed = After(110);
         Spelled.Equal(
-            [Append(entry), Send(B, Placed(entry, 1)), Send(C, Replicate(1, Pos(1, 1), [entry], 1))],
-            After(110)
+            [Append(entry), Send(B, Placed(Appended(placed), 1)), Send(C, Replicate(1, Pos(1, 1), [entry], 1))],
+            placed
         );
     }
 
@@ -138,7 +138,7 @@ public sealed class LargeWriteTests : ReplicaStories
     public void A_follower_of_an_earlier_release_gets_the_whole_entry()
     {
         GivenPrimary(ReplicaB);
-        var entry = new LogEntry(Pos(1, 2), Large);
+        var entry = Executed(Pos(1, 2), Large);
 
         Spelled.Equal([Append(entry), Send(B, Replicate(1, Pos(1, 1), [entry], 1))], WritesLarge(7));
     }
@@ -183,13 +183,16 @@ public sealed class LargeWriteTests : ReplicaStories
     private ImmutableArray<ReplicaEffect> Takes(ReplicaId from, int held) =>
         Receives(from.Node, new ReplicaMessage.PartTaken(new(1), from, 1, held));
 
+    private static LogEntry Appended(ImmutableArray<ReplicaEffect> effects) =>
+        Assert.Single(Assert.Single(effects.OfType<ReplicaEffect.Append>()).Entries);
+
     private static ReplicaEffect Taken(int held) => Send(B, new ReplicaMessage.PartTaken(new(1), ReplicaA, 1, held));
 
-    private static ReplicaMessage.Part Part(LogEntry entry, int offset, int length) =>
-        new(new(1), 1, Length, offset, new Bytes(entry.Record.Slice(offset, length)));
+    private static ReplicaMessage.Part Part(int offset, int length) =>
+        new(new(1), 1, Length, offset, new Bytes(Content.Slice(offset, length)));
 
     private static ReplicaMessage.Placed Placed(LogEntry entry, long commit) =>
-        new(new(1), Pos(1, entry.Sequence - 1), entry.Position, 1, new Bytes(entry.Record[Length..]), commit);
+        new(new(1), Pos(1, entry.Sequence - 1), entry.Position, 1, new Bytes(Delta.Encode(Content.Span, entry.Record)), commit) { IsDelta = true };
 
     /// <summary>Where they begin, and how long they are.</summary>
     private static (int Offset, int Length)[] Parts(ImmutableArray<ReplicaEffect> effects) =>

@@ -7,6 +7,7 @@ public sealed class PromotionTests : ReplicaStories
     {
         GivenStandby();
         Receives(B, Replicate(1, Pos(1, 1), [Put(1, 2), Put(1, 3)], 2));
+        Flushes();
         Persisted(1, 3);
 
         Spelled.Equal(
@@ -123,7 +124,7 @@ public sealed class PromotionTests : ReplicaStories
     {
         GivenPromoting();
 
-        Spelled.Equal([], Step(new ReplicaInput.ViewCommitted(ViewOf(2, ReplicaA, ReplicaC), 1)));
+        Spelled.Equal([], Step(Committed(ViewOf(2, ReplicaA, ReplicaC), 1)));
         Assert.Equal(Pos(2, 4), Replica.Last);
     }
 

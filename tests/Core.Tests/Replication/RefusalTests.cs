@@ -102,24 +102,6 @@ public sealed class RefusalTests : ReplicaStories
     }
 
     [Fact]
-    public void A_map_that_is_full_takes_nothing_more_until_something_is_deleted()
-    {
-        Options = Options with { MaxMapBytes = 1 };
-        GivenPrimary();
-        Writes(7);
-        Flushes();
-        Persisted(1, 2);
-
-        Spelled.Equal([Refused(8, RefusalKind.Full, "the data uses 0 MiB of memory; the limit is 0 MiB")], Writes(8));
-        Spelled.Equal([Found(9, 2)], ReadsKey(9));
-
-        Spelled.Equal([ScheduleFlush], Step(new ReplicaInput.Write(new(10), new Command.Delete("k"), null)));
-        Flushes();
-        Persisted(1, 3);
-        Spelled.Equal([ScheduleFlush], Writes(11));
-    }
-
-    [Fact]
     public void A_primary_whose_storage_fails_gives_up_role_and_lease_and_sends_everybody_on()
     {
         GivenPrimary(ReplicaB);

@@ -2,7 +2,7 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Replication;
 
-public sealed class ReplayTests
+public sealed class ReplayTests : ReplicaStories
 {
     private readonly Replay _replay = new(Snapshot.Empty, sessionCapacity: 10);
 
@@ -19,6 +19,17 @@ public sealed class ReplayTests
         Assert.False(_replay.TruncateAfter(1));
         Assert.True(_replay.TruncateAfter(2));
         Assert.Equal(Pos(1, 2), _replay.Last);
+    }
+
+    [Fact]
+    public void Commands_in_a_log_of_format_3_are_executed()
+    {
+        _replay.Append(new LogEntry(Pos(1, 1), new Command.Put("n", "1")));
+        _replay.Append(new LogEntry(Pos(1, 2), new Command.Add("n", 2)));
+
+        _replay.CommitThrough(2);
+
+        Assert.Equal(new StoredValue("3", 2), _replay.Committed.Entries["n"]);
     }
 
     [Fact]
@@ -40,7 +51,7 @@ public sealed class ReplayTests
     {
         for (var sequence = 1; sequence <= 300_000; sequence++)
         {
-            _replay.Append(new LogEntry(Pos(1, sequence), new Command.Put($"k{sequence % 10}", "1")));
+            _replay.Append(Put(1, sequence, $"k{sequence % 10}"));
             if (sequence % 100 == 0)
                 _replay.CommitThrough(sequence - 50);
         }
@@ -51,11 +62,9 @@ public sealed class ReplayTests
         Assert.Equal((299_950, Pos(1, 300_000)), (replica.Commit, replica.Last));
     }
 
-    private static ReplicaOptions Options => new() { Self = ReplicaA, Partition = P0 };
-
     private void Read(params Command[] commands)
     {
         foreach (var command in commands)
-            _replay.Append(new LogEntry(Pos(1, _replay.Last.Sequence + 1), command));
+            _replay.Append(Executed(Pos(1, _replay.Last.Sequence + 1), command));
     }
 }

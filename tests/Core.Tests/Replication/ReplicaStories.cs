@@ -1,4 +1,6 @@
+using Failover.Core.Execution;
 using Failover.Core.Leases;
+using Failover.Core.Sites;
 using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Replication;
@@ -61,6 +63,7 @@ public abstract class ReplicaStories
     {
         GivenStandby();
         Receives(B, Replicate(1, Pos(1, 1), [Put(1, 2), Put(1, 3)], 2));
+        Flushes();
         Persisted(1, 3);
         Sees(ViewOf(2, ReplicaA, ReplicaC));
         Assert.Equal((ReplicaRole.Promoting, 2), (Replica.Role, Replica.Commit));
@@ -72,7 +75,10 @@ public abstract class ReplicaStories
         Step(new ReplicaInput.FormationRead(view, view is null ? 0 : ++_version));
 
     private protected ImmutableArray<ReplicaEffect> Sees(View view) =>
-        Step(new ReplicaInput.ViewCommitted(view, ++_version));
+        Step(Committed(view, ++_version));
+
+    private protected static ReplicaInput Committed(View view, long version, SiteState? site = null) =>
+        new ReplicaInput.ViewCommitted(view, version, site) { Executes = true };
 
     private protected ImmutableArray<ReplicaEffect> Receives(NodeId from, ReplicaMessage message) =>
         Step(new ReplicaInput.Received(from, message));
@@ -187,7 +193,16 @@ public abstract class ReplicaStories
         new(Pos(epoch, sequence), Command.Barrier.Instance);
 
     private protected static LogEntry Put(long epoch, long sequence, string key = "k", SessionStamp? session = null) =>
-        new(Pos(epoch, sequence), new Command.Put(key, "1"), session);
+        Executed(Pos(epoch, sequence), new Command.Put(key, "1"), session);
+
+    /// <summary>The entry that a primary with an empty map logs for the command, when its clock has just started.</summary>
+    private protected static LogEntry Executed(Position position, Command command, SessionStamp? session = null)
+    {
+        var batch = new Batch();
+        batch.Open(StoredMap.Empty, ReplicatedClock.Resolution, position, wallOffset: 0);
+        batch.Run(command, session, executor: null);
+        return batch.Entries.Single();
+    }
 
     private protected static EpochStart Starts(long epoch, long first) => new(new(epoch), first);
 
@@ -200,5 +215,5 @@ public abstract class ReplicaStories
     private protected static ProposalOutcome Done => new ProposalOutcome.Done(null);
 
     /// <summary>The outcome of a proposal whose commit made this the newest view.</summary>
-    private protected ProposalOutcome DoneWith(View view) => new ProposalOutcome.Done(State(++_version, view));
+    private protected ProposalOutcome DoneWith(View view) => new ProposalOutcome.Done(State(++_version, view) with { Level = Core.Membership.Level.Executed });
 }

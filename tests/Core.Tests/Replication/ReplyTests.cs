@@ -51,11 +51,15 @@ public sealed class ReplyTests : ReplicaStories
     {
         GivenPrimary();
         Holds(lease: 60_000);
-        Step(new ReplicaInput.Write(new(7), new Command.Put("k", "1", Ttl: Ms(250)), null));
+        Writes(6, "starts-the-clock");
         Flushes();
         Persisted(1, 2);
+        After(1_000);
+        Step(new ReplicaInput.Write(new(7), new Command.Put("k", "1", Ttl: Ms(250)), null));
+        Flushes();
+        Persisted(1, 3);
 
-        Assert.NotNull(ValueAfter(249));
+        Assert.NotNull(ValueAfter(250));
         Assert.Null(ValueAfter(1));
     }
 

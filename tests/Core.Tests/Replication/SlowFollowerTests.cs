@@ -73,7 +73,6 @@ public sealed class SlowFollowerTests : ReplicaStories
     {
         Options = Options with { BatchBytes = 1 };
         GivenPrimary();
-        Step(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA), 50) { Executes = true });
         for (var token = 1; token <= 3; token++)
             Appends(token);
         Attaches(ReplicaB, Pos(1, 1), Starts(1, 1));

@@ -1,3 +1,4 @@
+using Failover.Core.Execution;
 using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Replication;
@@ -13,11 +14,13 @@ public sealed class SnapshotTests : ReplicaStories
     public void A_replica_that_needs_what_is_no_longer_kept_gets_a_snapshot_and_the_entries_behind_it()
     {
         GivenPrimaryThatKeepsLittle();
+        var (copy, part) = (new IncomingSnapshot(Pos(1, 4)), SentPart(Attaches(ReplicaC, Position.Zero)));
 
-        Spelled.Equal([Send(C, Part(0, false, K))], Attaches(ReplicaC, Position.Zero));
-        Spelled.Equal([Send(C, FinalPart(1))], AcksPart(0));
-        Spelled.Equal([], AcksPart(1));
+        for (copy.Add(part); !part.Final; copy.Add(part))
+            part = SentPart(AcksPart(part.Index));
 
+        Spelled.Same(Replica.TakeSnapshot(), copy.Complete(part.Epochs));
+        Spelled.Equal([], AcksPart(part.Index));
         Writes(9);
         Flushes();
         Spelled.Equal([Propose(Add(ReplicaC)), Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 4))], Acks(ReplicaC, 4));
@@ -38,12 +41,13 @@ public sealed class SnapshotTests : ReplicaStories
     public void A_lost_part_is_sent_again()
     {
         GivenPrimaryThatKeepsLittle();
-        Attaches(ReplicaC, Position.Zero);
+        var first = SentPart(Attaches(ReplicaC, Position.Zero));
 
-        Spelled.Equal([Send(C, Part(0, false, K))], After(100));
-        Spelled.Equal([Send(C, FinalPart(1))], AcksPart(0));
+        Assert.Same(first, SentPart(After(100)));
+        var second = SentPart(AcksPart(0));
+        Assert.Equal(1, second.Index);
         Spelled.Equal([], AcksPart(0));
-        Spelled.Equal([Send(C, FinalPart(1))], After(100));
+        Assert.Same(second, SentPart(After(100)));
     }
 
     [Fact]
@@ -61,8 +65,7 @@ public sealed class SnapshotTests : ReplicaStories
     {
         GivenPrimaryThatKeepsLittle();
         Attaches(ReplicaC, Position.Zero);
-        AcksPart(0);
-        AcksPart(1);
+        AcksAllParts();
 
         Spelled.Equal([Send(C, Replicate(1, Pos(1, 4), [], 4, confirm: true))], After(100));
         Spelled.Equal([Send(C, Replicate(1, Pos(1, 4), [], 4, confirm: true))], After(5_000));
@@ -74,8 +77,7 @@ public sealed class SnapshotTests : ReplicaStories
     {
         GivenPrimaryThatKeepsLittle();
         Attaches(ReplicaC, Position.Zero);
-        AcksPart(0);
-        AcksPart(1);
+        AcksAllParts();
 
         Spelled.Equal([], After(10_000));
         Spelled.Equal([], Acks(ReplicaC, 4));
@@ -93,10 +95,9 @@ public sealed class SnapshotTests : ReplicaStories
             Persisted(1, i);
         }
 
-        AcksPart(0);
-        AcksPart(1);
+        AcksAllParts();
 
-        Assert.Contains(Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 9)), Acks(ReplicaC, 4));
+        Spelled.Same(Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 9)), Acks(ReplicaC, 4).OfType<ReplicaEffect.Send>().Single());
     }
 
     [Fact]
@@ -112,8 +113,7 @@ public sealed class SnapshotTests : ReplicaStories
             Persisted(1, i);
         }
 
-        AcksPart(0);
-        AcksPart(1);
+        AcksAllParts();
 
         Assert.IsType<ReplicaMessage.SnapshotPart>(Acks(ReplicaC, 4).OfType<ReplicaEffect.Send>().Single().Message);
     }
@@ -135,7 +135,7 @@ public sealed class SnapshotTests : ReplicaStories
                     new Snapshot(
                         Pos(1, 4),
                         [Starts(1, 1)],
-                        StoredMap.Empty.With(KeyValuePair.Create<Bytes, StoredValue>(K.Key, K.Value)),
+                        MapOf(K),
                         []
                     )
                 ),
@@ -185,7 +185,7 @@ public sealed class SnapshotTests : ReplicaStories
     {
         GivenJoining();
         Receives(B, Part(0, false, new KeyValuePair<Bytes, StoredValue>("old", new("1", 2))));
-        var later = new ReplicaMessage.SnapshotPart(new(1), Pos(1, 9), 0, true, [K], [Starts(1, 1)], []);
+        var later = FinalPart(0, K) with { At = Pos(1, 9) };
 
         Receives(B, later);
 
@@ -220,13 +220,24 @@ public sealed class SnapshotTests : ReplicaStories
             [new(1, new Command.Put("k", "1").Fingerprint, new CommandResult.Stored(4, true))],
             Position.Zero
         );
-        Receives(B, new ReplicaMessage.SnapshotPart(new(1), Pos(1, 4), 0, true, [K], [Starts(1, 1)], [session]));
+        Receives(B, FinalPart(0, K) with { Sessions = [session] });
 
         Sees(ViewOf(2, ReplicaA));
         Holds(lease: 300);
         Writes(7, "k", Session(1));
 
         Spelled.Equal([Created(7, 4, epoch: 2)], Flushes());
+    }
+
+    /// <summary>Release 0.4.0 sends them for a partition that has not been written to since format 6.</summary>
+    [Fact]
+    public void A_part_with_untyped_entries_is_installed()
+    {
+        GivenJoining();
+
+        Receives(B, FinalPart(0) with { Entries = [K] });
+
+        Assert.Equal(K.Value, Replica.Committed["k"]);
     }
 
     private void GivenJoining()
@@ -251,6 +262,16 @@ public sealed class SnapshotTests : ReplicaStories
     private ImmutableArray<ReplicaEffect> AcksPart(int index) =>
         Receives(C, new ReplicaMessage.SnapshotAck(new(1), ReplicaC, Pos(1, 4), index));
 
+    private void AcksAllParts()
+    {
+        var index = 0;
+        while (!SentPart(AcksPart(index++)).Final) { }
+        AcksPart(index);
+    }
+
+    private static ReplicaMessage.SnapshotPart SentPart(ImmutableArray<ReplicaEffect> effects) =>
+        Assert.IsType<ReplicaMessage.SnapshotPart>(Assert.IsType<ReplicaEffect.Send>(Assert.Single(effects)).Message);
+
     private static ReplicaEffect ConfirmPart(int index) =>
         Send(B, new ReplicaMessage.SnapshotAck(new(1), ReplicaA, Pos(1, 4), index));
 
@@ -258,7 +279,18 @@ public sealed class SnapshotTests : ReplicaStories
         int index,
         bool final,
         params KeyValuePair<Bytes, StoredValue>[] entries
-    ) => new(new(1), Pos(1, 4), index, final, [.. entries], final ? [Starts(1, 1)] : [], []);
+    ) => new(new(1), Pos(1, 4), index, final, [], final ? [Starts(1, 1)] : [], []) { Chunk = Encode(entries) };
+
+    private static StoredMap MapOf(params KeyValuePair<Bytes, StoredValue>[] entries)
+    {
+        var map = new StoredMap { Time = ReplicatedClock.Resolution };
+        foreach (var (key, value) in entries)
+            map.Set(key, value);
+        return map;
+    }
+
+    private static Bytes Encode(KeyValuePair<Bytes, StoredValue>[] entries) =>
+        entries is [] ? default : new Bytes(MapCodec.Encode(MapOf(entries), int.MaxValue).Single());
 
     private static ReplicaMessage.SnapshotPart FinalPart(
         int index,

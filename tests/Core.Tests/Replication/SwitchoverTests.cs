@@ -242,11 +242,12 @@ public sealed class SwitchoverTests : ReplicaStories
             [
                 Conflicts("the switchover was aborted: b did not catch up within 5 s"),
                 Became(ReplicaRole.Primary, 1),
-                ScheduleFlush,
                 NotFound(10),
             ],
             After(0).Where(e => e is not (ReplicaEffect.Send or ReplicaEffect.Noted or ReplicaEffect.Propose))
         );
+        Persisted(1, 2);
+        Spelled.Same(AppendBehind(2, Put(1, 3)), Assert.Single(Acks(ReplicaB, 2).OfType<ReplicaEffect.Append>()));
     }
 
     [Fact]

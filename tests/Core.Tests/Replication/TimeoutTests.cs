@@ -106,7 +106,8 @@ public sealed class TimeoutTests : ReplicaStories
         Flushes();
         Writes(8);
         Persisted(1, 2);
-        Assert.Contains(Send(B, Replicate(1, Pos(1, 2), [Put(1, 3)], 2)), Acks(ReplicaB, 2));
+        var sent = Assert.Single(Acks(ReplicaB, 2).OfType<ReplicaEffect.Send>());
+        Spelled.Same(Send(B, Replicate(1, Pos(1, 2), [Put(1, 3)], 2)), sent);
 
         // The first copy was slow, so it was sent again; this answers the other copy.
         Spelled.Equal([], Acks(ReplicaB, 2));

@@ -65,7 +65,9 @@ public sealed class WritePathTests : ReplicaStories
             ],
             Flushes()
         );
-        Spelled.Equal([ScheduleFlush], Writes(9));
+
+        // The commit of this batch starts the next one.
+        Spelled.Equal([], Writes(9));
     }
 
     [Fact]
@@ -108,10 +110,14 @@ public sealed class WritePathTests : ReplicaStories
         Writes(9);
 
         Spelled.Equal(
-            [Append(Put(1, 2), Put(1, 3), Put(1, 4)), Send(B, Replicate(1, Pos(1, 1), [Put(1, 2), Put(1, 3)], 1))],
+            [Append(Put(1, 2), Put(1, 3)), Send(B, Replicate(1, Pos(1, 1), [Put(1, 2), Put(1, 3)], 1))],
             Flushes()
         );
-        Spelled.Equal([Send(B, Replicate(1, Pos(1, 3), [Put(1, 4)], 1))], Acks(ReplicaB, 3));
+        Persisted(1, 3);
+        Spelled.Equal(
+            [AppendBehind(3, Put(1, 4)), Send(B, Replicate(1, Pos(1, 3), [Put(1, 4)], 3))],
+            Acks(ReplicaB, 3).Where(effect => effect is not ReplicaEffect.Answer)
+        );
     }
 
     [Fact]
