@@ -11,7 +11,7 @@ internal enum ReplicaKind : byte
     /// <summary>The replica has written nothing, and has no files.</summary>
     Empty = 1,
 
-    /// <summary>In its own directory, in format 3.</summary>
+    /// <summary>In its own directory, in format 1 or 3.</summary>
     Private = 2,
 
     /// <summary>In the shared log.</summary>
@@ -31,7 +31,11 @@ internal readonly record struct CatalogEntry(
     long Snapshot = 0,
     long FirstFrame = 0,
     long PrivateEnd = 0
-);
+)
+{
+    /// <summary>The replica depends on a directory of its own, which the start-up migration replaces.</summary>
+    public bool IsLegacy => Kind == ReplicaKind.Private || PrivateEnd > 0;
+}
 
 /// <summary>
 /// Lists a node's replicas and the files that they need. Replacing it is the commit point of every snapshot and deletion,
@@ -99,6 +103,6 @@ internal sealed record Catalog(DataId Log, long FirstSegment, long LastSegment, 
             writer.Write7BitEncodedInt64(entry.FirstFrame);
             writer.Write7BitEncodedInt64(entry.PrivateEnd);
         }
-        new DurableFile(PathIn(directory), disk) { Format = FileFormat.Shared }.Save(content.ToArray());
+        new DurableFile(PathIn(directory), disk).Save(content.ToArray());
     }
 }

@@ -17,18 +17,8 @@ internal sealed class LogSegment(string path, long firstFrame)
     /// <summary>This process has created the file, with the usual size.</summary>
     public bool IsRecyclable { get; init; }
 
-    /// <summary>The largest sequence ever written to it; 0 when there is none. Meaningless in the shared log.</summary>
-    /// <remarks>
-    /// Truncations do not lower it. Say this segment ends with 61, and the next one begins with 62 and then truncates
-    /// after 49. If this one counted as ending with 49, a snapshot at 49 would delete it, and replaying the next one would
-    /// begin with 62.
-    /// </remarks>
-    public long LargestSequence { get; private set; }
-
     public static string PathIn(string directory, long firstFrame) =>
         System.IO.Path.Combine(directory, $"{firstFrame:D20}{Extension}");
-
-    public void Contains(long sequence) => LargestSequence = Math.Max(LargestSequence, sequence);
 }
 
 /// <summary>One replica's records in one frame.</summary>
@@ -56,8 +46,6 @@ internal readonly record struct LogSection(
 internal sealed class LogReader(IDisk disk, string directory, int format, DataId id, long firstFrame)
 {
     public string Directory => directory;
-
-    public int Format => format;
 
     public DataId Id => id;
 

@@ -13,7 +13,7 @@ internal sealed class NodeDirectory : IDisposable
     private readonly FileStream _lock;
     private readonly NodeId _node;
     private readonly DurableFile _identity;
-    private volatile int _format = FileFormat.Legacy;
+    private volatile int _format = FileFormat.Shared;
 
     /// <summary>The largest incarnation that is on disk.</summary>
     private long _last;
@@ -196,7 +196,7 @@ internal sealed class NodeDirectory : IDisposable
         return new Incarnation(next);
     }
 
-    private void Save(long incarnation, int format = FileFormat.Legacy)
+    private void Save(long incarnation, int format = FileFormat.Shared)
     {
         lock (_identity)
         {

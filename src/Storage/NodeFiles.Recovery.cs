@@ -24,7 +24,8 @@ internal sealed partial class NodeFiles
             files.Damage = damage.Problem;
         }
 
-        files.RecoverPrivate();
+        files.Commit();
+        files.Migrate();
         files.Commit();
         files.Sweep();
         return files;
@@ -40,11 +41,6 @@ internal sealed partial class NodeFiles
         slot.Found = null;
         if (slot.Entry.Kind == ReplicaKind.Absent)
             (slot.Entry, HasUnlisted) = (slot.Entry with { Kind = ReplicaKind.Empty }, true);
-        if (found is null && slot.Private is { } files)
-        {
-            files.Dispose();
-            found = OpenPrivate(slot);
-        }
         if (found is not null)
             return () => found;
 
@@ -111,7 +107,6 @@ internal sealed partial class NodeFiles
             var found = _slots[partition].Found!;
             Delete(partition);
             var slot = _slots[partition];
-            slot.Entry = slot.Entry with { Kind = ReplicaKind.Shared };
             slot.Found = found with { Data = slot.Entry.Id };
             var job = SharedJob(slot, found.Snapshot, _log.NextFrame);
             job.Write();
@@ -120,8 +115,7 @@ internal sealed partial class NodeFiles
 
         foreach (var partition in shared)
         {
-            var found = _slots[partition].Found!;
-            foreach (var entry in found.Entries.Where(e => e.Position.Sequence > found.Snapshot.At.Sequence))
+            foreach (var entry in _slots[partition].Found!.Uncommitted)
                 Add(partition, entry);
         }
     }
@@ -167,7 +161,7 @@ internal sealed partial class NodeFiles
         try
         {
             if (entry.PrivateEnd > 0)
-                return PartitionFiles.Read(disk, layout.Retired(entry), entry.PrivateEnd);
+                return PartitionDirectory.Read(disk, layout.Retired(entry), entry.PrivateEnd);
             if (entry.Snapshot == 0)
                 return new ReplicaReplay(entry.Id, Snapshot.Empty, memory);
             var file = SnapshotFile.Read(disk, layout.Snapshot(entry), progress);
@@ -208,14 +202,23 @@ internal sealed partial class NodeFiles
         _disk.SyncDirectory(_layout.Root);
         foreach (var path in _layout.BaseOf(entry).Intersect(_disk.List(_layout.Store)))
             _disk.Move(path, Path.Combine(aside, Path.GetFileName(path)));
-        var slot = _slots[entry.Partition] = Slot.Absent(entry.Partition);
+        StartEmpty(entry.Partition, problem);
+    }
+
+    private void StartEmpty(PartitionId partition, StorageProblem problem)
+    {
+        var slot = _slots[partition] = Slot.Absent(partition);
         slot.Entry = slot.Entry with { Kind = ReplicaKind.Empty };
         slot.Found = new Recovered(slot.Entry.Id, Snapshot.Empty, [], [problem], TailCut: null);
         _mustSave = true;
     }
 
-    /// <summary>The directories decide, not the catalog: an older release may have created or replaced them.</summary>
-    private void RecoverPrivate()
+    /// <summary>Replaces each replica's directory of format 1 or 3 with a checkpoint, and keeps its id.</summary>
+    /// <remarks>
+    /// The catalog that names the new snapshot is the commit point; until then, a restart begins again. Uncommitted entries
+    /// are logged unchanged, because they may have been acknowledged, and only a primary can commit them.
+    /// </remarks>
+    private void Migrate()
     {
         var (inStore, inRoot) = (_disk.List(_layout.Store).ToHashSet(), _disk.List(_layout.Root).ToHashSet());
         foreach (var entry in _slots.Values.Select(s => s.Entry).Where(e => e.Kind == ReplicaKind.Private).ToArray())
@@ -229,14 +232,52 @@ internal sealed partial class NodeFiles
                 Delete(entry.Partition);
         }
 
-        foreach (var slot in _layout.PrivatePartitions(_disk).Select(SlotOf))
+        // The directories decide, not the catalog: a release without one may have created or replaced them.
+        foreach (var partition in _layout.PrivatePartitions(_disk))
+            Retire(partition);
+
+        foreach (var slot in _slots.Values.Where(s => s.Entry.IsLegacy))
         {
-            var path = _layout.Private(slot.Entry.Partition);
-            if (slot.Entry.Kind == ReplicaKind.Shared)
-                _disk.Move(path, _disk.DamagedName(path));
-            else
-                slot.Found = OpenPrivate(slot);
+            var job = Checkpoint(slot.Entry.Partition, slot.Found!.Snapshot, slot.Found.Uncommitted);
+            Commit();
+            job.Write();
+            job.Finish();
         }
+    }
+
+    /// <summary>Reads a replica's own directory and moves it into the store, where it becomes garbage with the next snapshot.</summary>
+    private void Retire(PartitionId partition)
+    {
+        var (slot, path) = (SlotOf(partition), _layout.Private(partition));
+        if (slot.Entry.Kind == ReplicaKind.Shared)
+        {
+            _disk.Move(path, _disk.DamagedName(path));
+            return;
+        }
+
+        try
+        {
+            slot.Found = PartitionDirectory.Recover(_disk, path);
+        }
+        catch (CorruptFileException damage)
+        {
+            // One atomic rename: files left behind could be mistaken for a shorter log.
+            _disk.Move(path, _disk.DamagedName(path));
+            StartEmpty(partition, damage.Problem);
+            return;
+        }
+
+        if (slot.Found is null)
+        {
+            _disk.Delete(path);
+            if (slot.Entry.Kind == ReplicaKind.Private)
+                Delete(partition);
+            return;
+        }
+
+        slot.Entry = new CatalogEntry(partition, slot.Found.Data, ReplicaKind.Private);
+        Save();
+        _disk.Move(path, _layout.Retired(slot.Entry));
     }
 
     /// <summary>Deletes what the catalog does not name: unfinished files, and garbage that a crash has left.</summary>

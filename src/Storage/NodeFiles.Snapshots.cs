@@ -13,10 +13,7 @@ internal sealed partial class NodeFiles
     public SnapshotJob Checkpoint(PartitionId partition, Snapshot snapshot, IReadOnlyList<LogEntry> tail)
     {
         Invariant.Holds(PendingBytes == 0);
-        var slot = Writable(partition, needsShared: snapshot.Entries.Time != 0);
-        if (slot.Private is { } files)
-            return PrivateJob(slot, files.Checkpoint(snapshot));
-
+        var slot = Writable(partition);
         var (first, covered) = (_log.NextFrame, slot.Bytes);
         // One frame holds all of this, so it changes nothing if recovery starts from the older snapshot.
         if (tail.Count > 0)
@@ -35,13 +32,9 @@ internal sealed partial class NodeFiles
     public SnapshotJob Install(PartitionId partition, Snapshot snapshot)
     {
         Invariant.Holds(PendingBytes == 0);
-        var slot = Writable(partition, needsShared: snapshot.Entries.Time != 0);
+        var slot = Writable(partition);
         slot.CancelSnapshots();
-        if (slot.Private is not { } files)
-            return SharedJob(slot, snapshot, _log.NextFrame);
-        // Renaming the snapshot commits it, so the catalog must already say that the replica has files.
-        Commit();
-        return PrivateJob(slot, _ => files.Install(snapshot));
+        return SharedJob(slot, snapshot, _log.NextFrame);
     }
 
     /// <summary>The replicas that keep too much of the shared log alive. They are reported once for each new segment.</summary>
@@ -69,15 +62,9 @@ internal sealed partial class NodeFiles
                 > Math.Max(_options.LogBytes, Math.Min(total, slot.SnapshotBytes * _slots.Count) / 2);
     }
 
-    private static SnapshotJob PrivateJob(Slot slot, Action<CancellationToken> write)
-    {
-        var superseded = slot.Superseded;
-        return new SnapshotJob(() => write(superseded), () => true);
-    }
-
     private SnapshotJob SharedJob(Slot slot, Snapshot snapshot, long firstFrame)
     {
-        var entry = slot.Entry with { Snapshot = ++_lastSnapshot, FirstFrame = firstFrame, PrivateEnd = 0 };
+        var entry = new CatalogEntry(slot.Entry.Partition, slot.Entry.Id, ReplicaKind.Shared, ++_lastSnapshot, firstFrame);
         var (path, superseded, covered) = (_layout.Snapshot(entry), slot.Superseded, slot.Bytes);
         long length = 0;
         return new SnapshotJob(

@@ -13,10 +13,7 @@ namespace Failover.Storage;
 /// </param>
 internal sealed record SnapshotJob(Action Write, Func<bool> Finish);
 
-/// <summary>
-/// The files of all of a node's replicas: a catalog, one shared log, and a snapshot for each replica. While older releases
-/// must be able to read them, replicas write to directories of their own instead (<see cref="PartitionFiles"/>).
-/// </summary>
+/// <summary>The files of all of a node's replicas: a catalog, one shared log, and a snapshot for each replica.</summary>
 /// <remarks>
 /// Synchronous and not thread-safe; <see cref="NodeStore"/> provides the threads. Changes become durable with
 /// <see cref="Commit"/>. An exception leaves the instance unusable.
@@ -29,13 +26,11 @@ internal sealed partial class NodeFiles : IDisposable
     private readonly DataId _id;
     private readonly SegmentedLog _log;
     private readonly Dictionary<PartitionId, Slot> _slots;
-    private readonly HashSet<PartitionFiles> _uncommitted = [];
 
     /// <summary>Files that the next catalog no longer names.</summary>
     private readonly List<string> _obsolete = [];
     private readonly List<string> _garbage = [];
     private long _lastSnapshot;
-    private int _privateBytes;
     private bool _mustSave;
     private bool _hasRolled;
 
@@ -52,6 +47,7 @@ internal sealed partial class NodeFiles : IDisposable
         TailCut = log.TailCut;
         _log = new SegmentedLog(disk, log, options.SegmentBytes)
         {
+            MaxSpares = (int)Math.Clamp(options.LogBytes / options.SegmentBytes, 1, 8),
             // The catalog names a segment before it holds frames, so that its loss is noticed.
             Rolled = () =>
             {
@@ -72,52 +68,33 @@ internal sealed partial class NodeFiles : IDisposable
     /// <summary>The location of a torn last write in the shared log.</summary>
     public StorageProblem? TailCut { get; }
 
-    /// <summary>Whether replicas move to the shared log with their next write. Executed entries go there regardless.</summary>
-    public bool Shares { get; set; }
-
-    /// <summary>Called before a replica moves to the shared log. It must make older releases refuse the directory.</summary>
-    public Action BeforeSharing { get; set; } = () => { };
-
     /// <summary>The partitions that have a replica, in order.</summary>
     public ImmutableArray<PartitionId> Stored =>
         [.. _slots.Where(s => s.Value.Entry.Kind != ReplicaKind.Absent).Select(s => s.Key).OrderBy(p => p.Value)];
 
     /// <summary>Content bytes added and not yet committed.</summary>
-    public int PendingBytes => _log.PendingBytes + _privateBytes;
+    public int PendingBytes => _log.PendingBytes;
 
     /// <summary>Whether there are empty replicas that the catalog does not list yet. Their ids are durable already.</summary>
     public bool HasUnlisted { get; private set; }
 
     /// <summary>Log bytes that the replica has added since its latest snapshot.</summary>
-    public long BytesSinceSnapshot(PartitionId partition) =>
-        _slots[partition] is var slot && slot.Private is { } files ? files.BytesSinceSnapshot : slot.Bytes;
+    public long BytesSinceSnapshot(PartitionId partition) => _slots[partition].Bytes;
 
-    /// <summary>The size of the replica's snapshot file; 0 if it has none, or does not use the shared log.</summary>
+    /// <summary>The size of the replica's snapshot file; 0 if it has none.</summary>
     public long SnapshotBytes(PartitionId partition) => _slots[partition].SnapshotBytes;
 
-    public void Add(PartitionId partition, LogEntry entry)
-    {
-        var slot = Writable(partition, needsShared: EntryCodec.IsExecuted(entry));
-        LogOf(slot, entry.Record.Length).Add(entry);
-    }
+    public void Add(PartitionId partition, LogEntry entry) => LogOf(partition, entry.Record.Length).Add(entry);
 
-    public void Add(PartitionId partition, LogMark mark) =>
-        LogOf(Writable(partition, needsShared: false), LogMark.UsualBytes).Add(mark);
+    public void Add(PartitionId partition, LogMark mark) => LogOf(partition, LogMark.UsualBytes).Add(mark);
 
-    /// <summary>From now on, the shared log overwrites its obsolete segments, in a format that older releases cannot read.</summary>
-    public void RecycleSegments() => _log.MaxSpares = (int)Math.Clamp(_options.LogBytes / _options.SegmentBytes, 1, 8);
-
-    /// <summary>Makes all changes durable: with one write and one sync, if they are records in the shared log.</summary>
+    /// <summary>Makes all changes durable: with one write and one sync, if they are only records.</summary>
     /// <param name="listAll">Also lists new empty replicas in the catalog.</param>
     public void Commit(bool listAll = false)
     {
         // The catalog goes first: recovery skips the sections of replicas that it does not name.
         if (_mustSave || (listAll && HasUnlisted))
             Save();
-        foreach (var files in _uncommitted)
-            files.Log.Commit();
-        _uncommitted.Clear();
-        _privateBytes = 0;
         _log.Commit();
     }
 
@@ -126,11 +103,6 @@ internal sealed partial class NodeFiles : IDisposable
     {
         var slot = SlotOf(partition);
         slot.CancelSnapshots();
-        if (slot.Private is not null)
-        {
-            Retire(slot);
-            _obsolete.Add(_layout.Retired(slot.Entry));
-        }
         _obsolete.AddRange(_layout.BaseOf(slot.Entry));
         _slots[partition] = Slot.Absent(partition);
         _mustSave = true;
@@ -158,68 +130,21 @@ internal sealed partial class NodeFiles : IDisposable
         return slot;
     }
 
-    /// <summary>Gives the replica a log to write to.</summary>
-    private Slot Writable(PartitionId partition, bool needsShared)
+    /// <summary>Recovery reads a replica's sections only if the catalog says that it has any.</summary>
+    private Slot Writable(PartitionId partition)
     {
         var slot = _slots[partition];
-        if (slot.Entry.Kind == ReplicaKind.Shared)
-            return slot;
-        if (Shares || needsShared)
-        {
-            BeforeSharing();
-            slot.Bytes = BytesSinceSnapshot(partition);
-            var end = slot.Private is null ? 0 : Retire(slot);
-            slot.Entry = slot.Entry with { Kind = ReplicaKind.Shared, FirstFrame = _log.NextFrame, PrivateEnd = end };
-            _mustSave = true;
-        }
-        else if (slot.Private is null)
-        {
-            OpenPrivate(slot);
-        }
+        if (slot.Entry.Kind is ReplicaKind.Absent or ReplicaKind.Empty)
+            (slot.Entry, _mustSave) = (slot.Entry with { Kind = ReplicaKind.Shared, FirstFrame = _log.NextFrame }, true);
         return slot;
     }
 
-    private SegmentedLog LogOf(Slot slot, int bytes)
+    private SegmentedLog LogOf(PartitionId partition, int bytes)
     {
-        if (slot.Private is { } files)
-        {
-            _uncommitted.Add(files);
-            _privateBytes += bytes;
-            return files.Log;
-        }
-
+        var slot = Writable(partition);
         slot.Wrote(_log.NextFrame, bytes);
         _log.Select(slot.Entry.Id);
         return _log;
-    }
-
-    private Recovered OpenPrivate(Slot slot)
-    {
-        // Only a replica that has written nothing may find its directory empty and keep its id.
-        var id = slot.Entry.Kind == ReplicaKind.Private ? (DataId?)null : slot.Entry.Id;
-        (slot.Private, var recovered) = PartitionFiles.Open(_disk, _layout.Private(slot.Entry.Partition), _options, id);
-        var entry = new CatalogEntry(slot.Entry.Partition, recovered.Data, ReplicaKind.Private);
-        _mustSave |= entry != slot.Entry;
-        slot.Entry = entry;
-        return recovered;
-    }
-
-    /// <summary>
-    /// Moves a replica's own directory into the store, where it is set aside together with the shared log that continues
-    /// it. Recovery moves it back as long as the catalog calls the replica private.
-    /// </summary>
-    /// <returns>The frame before which its log ends.</returns>
-    private long Retire(Slot slot)
-    {
-        var files = slot.Private!;
-        if (_mustSave)
-            Save();
-        _uncommitted.Remove(files);
-        files.Log.Commit();
-        slot.Dispose();
-        slot.Private = null;
-        _disk.Move(_layout.Private(slot.Entry.Partition), _layout.Retired(slot.Entry));
-        return files.Log.NextFrame;
     }
 
     private void Save()
@@ -238,8 +163,6 @@ internal sealed partial class NodeFiles : IDisposable
         private CancellationTokenSource? _superseded;
 
         public CatalogEntry Entry { get; set; } = entry;
-
-        public PartitionFiles? Private { get; set; }
 
         /// <summary>The recovered state, kept until the replica is opened.</summary>
         public Recovered? Found { get; set; }
@@ -273,10 +196,6 @@ internal sealed partial class NodeFiles : IDisposable
             _superseded = null;
         }
 
-        public void Dispose()
-        {
-            CancelSnapshots();
-            Private?.Dispose();
-        }
+        public void Dispose() => CancelSnapshots();
     }
 }

@@ -23,9 +23,6 @@ internal sealed partial class NodeStore
         List<StoreOperation> batch = [];
         while (Take(ref batch))
         {
-            _files.Shares = _shares;
-            if (_callbacks.MayRecycle())
-                _files.RecycleSegments();
             foreach (var operation in batch)
                 Dispatch(operation);
             TryCommit(listAll: batch.Count == 0);

@@ -3,12 +3,6 @@ namespace Failover.Storage;
 /// <summary>Connects a <see cref="NodeStore"/> to its node. All must return quickly.</summary>
 internal sealed record NodeStoreCallbacks
 {
-    /// <inheritdoc cref="NodeFiles.BeforeSharing"/>
-    public Action BeforeSharing { get; init; } = () => { };
-
-    /// <summary>Whether every node can read recycled segments. Called on the writer thread before each group.</summary>
-    public Func<bool> MayRecycle { get; init; } = () => false;
-
     /// <summary>
     /// Runs an action once the caller has queued all operations that belong together, so that they form one group.
     /// </summary>
@@ -59,12 +53,10 @@ internal sealed partial class NodeStore : IDisposable
     private readonly Thread _writer;
     private readonly Worker _checkpoints = new("failover-checkpoints");
     private readonly Worker _installs = new("failover-installs");
-    private volatile bool _shares;
 
     private NodeStore(TimedDisk disk, NodeFiles files, StorageOptions options, NodeStoreCallbacks callbacks)
     {
         (_disk, _files, _groupBytes, _callbacks) = (disk, files, options.GroupBytes, callbacks);
-        _files.BeforeSharing = callbacks.BeforeSharing;
         _stored = [.. files.Stored.Select(p => p.Value)];
         _release = Release;
         _writer = new Thread(Run) { Name = "failover-log", IsBackground = true };
@@ -118,9 +110,6 @@ internal sealed partial class NodeStore : IDisposable
             throw new StorageException("open", root, e.Message, e);
         }
     }
-
-    /// <summary>No older release needs to read this node's files any more: replicas may move to the shared log.</summary>
-    public void UseSharedLog() => _shares = true;
 
     /// <summary>Opens or creates a replica, and closes the partition's previous store. It waits for the writer thread.</summary>
     /// <exception cref="StorageException">An I/O error, now or earlier.</exception>

@@ -18,6 +18,9 @@ internal sealed record Recovered(
     StorageProblem? TailCut
 )
 {
+    /// <summary>The entries after the snapshot.</summary>
+    public LogEntry[] Uncommitted => [.. Entries.Where(entry => entry.Sequence > Snapshot.At.Sequence)];
+
     /// <summary>The last entry held.</summary>
     public Position Tail => Entries is [.., var last] ? last.Position : Snapshot.At;
 }

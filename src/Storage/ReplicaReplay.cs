@@ -33,7 +33,6 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccoun
             }
 
             var entry = TakeEntry(path, ref rest);
-            section.Segment.Contains(entry.Sequence);
             // An entry of an older epoch was truncated before the snapshot was taken; the mark follows later.
             if (entry.Sequence <= _start.Sequence || entry.Position.Epoch < _start.Epoch)
                 continue;

@@ -42,9 +42,6 @@ internal sealed class ReplicaStore(NodeStore node, StoreSession session, Recover
     /// <inheritdoc cref="NodeStore.LastSyncTime"/>
     public TimeSpan LastSyncTime => node.LastSyncTime;
 
-    /// <inheritdoc cref="NodeStore.UseSharedLog"/>
-    public void UseSharedLog() => node.UseSharedLog();
-
     /// <exception cref="ArgumentException">The entries are not contiguous with the log.</exception>
     /// <param name="committed">See <see cref="ReplicaEffect.Append.Committed"/>.</param>
     public void Append(ImmutableArray<LogEntry> entries, long committed = 0)

@@ -1,15 +1,11 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Failover.Core.Replication;
 
 namespace Failover.Storage;
 
-/// <summary>Appends to a log. Records are buffered and become durable one frame at a time.</summary>
-/// <remarks>
-/// Not thread-safe, except for <see cref="DropBefore"/> in a log without <see cref="MaxSpares"/>. After an exception the
-/// end of the log on disk is unknown, and nothing more may be committed.
-/// </remarks>
+/// <summary>Appends to the shared log. Records are buffered and become durable one frame at a time.</summary>
+/// <remarks>Not thread-safe. After an exception the end of the log on disk is unknown, and nothing more may be committed.</remarks>
 internal sealed class SegmentedLog : IDisposable
 {
     /// <summary>
@@ -25,11 +21,10 @@ internal sealed class SegmentedLog : IDisposable
     private readonly IDisk _disk;
     private readonly string _directory;
     private readonly DataId _id;
-    private readonly int _format;
     private readonly int _segmentBytes;
     private readonly MemoryStream _group = new();
     private readonly BinaryWriter _writer;
-    private readonly ConcurrentQueue<LogSegment> _segments;
+    private readonly Queue<LogSegment> _segments;
     private readonly Queue<string> _spares = new();
 
     private LogSegment _active;
@@ -39,8 +34,6 @@ internal sealed class SegmentedLog : IDisposable
     private long _offset;
     private long _length;
     private long _zeroedTo;
-    private long _bytes;
-    private long _groupLargest;
 
     /// <summary>The replica of the open section, and where that begins in the group.</summary>
     private (DataId Replica, int At)? _section;
@@ -49,9 +42,8 @@ internal sealed class SegmentedLog : IDisposable
     public SegmentedLog(IDisk disk, LogReader recovered, int segmentBytes)
     {
         (_disk, _segmentBytes) = (disk, segmentBytes);
-        (_directory, _id, _format) = (recovered.Directory, recovered.Id, recovered.Format);
+        (_directory, _id) = (recovered.Directory, recovered.Id);
         _writer = new BinaryWriter(_group);
-        _bytes = recovered.Segments.Sum(s => s.Bytes);
         NextFrame = recovered.NextFrame;
         _segments = new(recovered.Segments);
         _active = recovered.Segments.LastOrDefault() ?? new LogSegment("none", 0);
@@ -63,9 +55,9 @@ internal sealed class SegmentedLog : IDisposable
 
     /// <summary>
     /// How many obsolete segments are kept, to be overwritten by later ones. Their blocks are allocated, so they need no
-    /// zeros ahead of the frames. Older releases cannot read a recycled segment.
+    /// zeros ahead of the frames.
     /// </summary>
-    public int MaxSpares { get; set; }
+    public int MaxSpares { get; init; }
 
     /// <summary>The frame that the buffered records will be in.</summary>
     public long NextFrame { get; private set; }
@@ -75,12 +67,9 @@ internal sealed class SegmentedLog : IDisposable
     /// <summary>Content bytes collected and not yet committed.</summary>
     public int PendingBytes => (int)_group.Length - FrameHeader.Bytes;
 
-    /// <summary>The length of all frames read and written. Any thread may read it.</summary>
-    public long Bytes => Volatile.Read(ref _bytes);
-
     private Span<byte> Buffered => _group.GetBuffer().AsSpan(0, (int)_group.Length);
 
-    /// <summary>In the shared log, names the replica of the records that follow in this frame.</summary>
+    /// <summary>Names the replica of the records that follow in this frame.</summary>
     public void Select(DataId replica)
     {
         if (_section?.Replica == replica)
@@ -90,11 +79,7 @@ internal sealed class SegmentedLog : IDisposable
         _group.Write(_zeros, 0, SectionHeader.Bytes);
     }
 
-    public void Add(LogEntry entry)
-    {
-        _group.Write(entry.Record.Span);
-        _groupLargest = Math.Max(_groupLargest, entry.Sequence);
-    }
+    public void Add(LogEntry entry) => _group.Write(entry.Record.Span);
 
     public void Add(LogMark mark) => mark.WriteTo(_writer);
 
@@ -117,26 +102,9 @@ internal sealed class SegmentedLog : IDisposable
 
         _offset += frame.Length;
         NextFrame++;
-        Volatile.Write(ref _bytes, _bytes + frame.Length);
-        _active.Contains(_groupLargest);
         _active.Bytes += frame.Length;
         BeginGroup();
     }
-
-    /// <summary>Starts a new segment, so that all earlier ones can be deleted.</summary>
-    /// <returns>Its first frame.</returns>
-    public long StartSegment()
-    {
-        Invariant.Holds(PendingBytes == 0);
-        if (_file is null || NextFrame != _active.FirstFrame)
-            Roll(0);
-        return NextFrame;
-    }
-
-    /// <summary>Which frames are still needed when a snapshot covers all entries up to <paramref name="sequence"/>.</summary>
-    /// <returns>The first frame of the first segment that must stay.</returns>
-    public long FirstNeededFrame(long sequence) =>
-        _segments.SkipWhile(s => s != _active && s.LargestSequence <= sequence).First().FirstFrame;
 
     /// <returns>The first frame of the segment that holds <paramref name="frame"/>, or of the newest one.</returns>
     public long SegmentOf(long frame) => _segments.LastOrDefault(s => s.FirstFrame <= frame)?.FirstFrame ?? NextFrame;
@@ -164,7 +132,6 @@ internal sealed class SegmentedLog : IDisposable
     {
         _group.SetLength(FrameHeader.Bytes);
         _group.Position = FrameHeader.Bytes;
-        _groupLargest = 0;
     }
 
     private void EndSection()
@@ -198,16 +165,15 @@ internal sealed class SegmentedLog : IDisposable
     private void Roll(int frameBytes)
     {
         _file?.Dispose();
-        var header = new SegmentHeader(_format, _id, NextFrame);
+        var header = new SegmentHeader(FileFormat.Shared, _id, NextFrame);
         _length = Math.Max(_segmentBytes, header.Bytes.Length + frameBytes);
         var path = LogSegment.PathIn(_directory, NextFrame);
         _isRecycled = _length == _segmentBytes && _spares.Count > 0;
         // Either way the header is durable before the name, so that a bad header always means corruption.
-        // Only the shared log is preallocated: a node may have a thousand of the others.
         if (_isRecycled)
             header = Recycle(_spares.Dequeue(), path);
         else
-            _disk.WriteAtomically(path, header.Bytes, reserve: _format == FileFormat.Legacy ? 0 : _length);
+            _disk.WriteAtomically(path, header.Bytes, reserve: _length);
 
         _file = _disk.Open(path, FileMode.Open);
         _segmentSum = header.Sum;

@@ -37,11 +37,10 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         return disk.LengthOf(path);
     }
 
-    /// <summary>Writes and syncs the file: in format 3 until the partition has applied an executed entry.</summary>
+    /// <summary>Writes and syncs the file.</summary>
     public void Write(IDisk disk, string path, CancellationToken cancellation = default)
     {
-        var isLegacy = Snapshot.Entries.Time == 0;
-        var preamble = FileFormat.Preamble(Kind, isLegacy ? FileFormat.Legacy : FileFormat.Shared);
+        var preamble = FileFormat.Preamble(Kind, FileFormat.Shared);
         using var file = disk.Open(path, FileMode.Create);
         using var buffer = new MemoryStream();
         using var writer = new BinaryWriter(buffer);
@@ -55,10 +54,7 @@ internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snaps
         writer.Write(Snapshot.Epochs.Length);
         foreach (var start in Snapshot.Epochs)
             writer.Write(new Position(start.Epoch, start.First));
-        if (isLegacy)
-            Format3Codec.WriteMap(writer, Snapshot.Entries, FlushIfFull);
-        else
-            WriteMap(writer, Snapshot.Entries, FlushIfFull);
+        WriteMap(writer, Snapshot.Entries, FlushIfFull);
         SessionCodec.Write(writer, Snapshot.Sessions, FlushIfFull);
         Flush();
         file.Write([.. preamble, .. BitConverter.GetBytes(checksum)], 0);

@@ -19,10 +19,10 @@ internal sealed partial record StoreLayout(string Root)
     public static string[] Own(IDisk disk, string directory, string extension) =>
         Array.FindAll(disk.List(directory, extension), IsOwn);
 
-    /// <summary>A replica's own directory, which older releases read.</summary>
+    /// <summary>A replica's own directory, in format 1 or 3.</summary>
     public string Private(PartitionId partition) => Path.Combine(Root, $"{Prefix}{partition}");
 
-    /// <summary>A replica's own directory after it has moved to the shared log.</summary>
+    /// <summary>A replica's own directory until a snapshot replaces it.</summary>
     public string Retired(CatalogEntry entry) =>
         Path.Combine(Store, $"{Prefix}{entry.Partition}.{entry.Id.Value:N}{RetiredExtension}");
 
@@ -31,7 +31,7 @@ internal sealed partial record StoreLayout(string Root)
 
     /// <summary>The snapshot or directory that a replica's sections of the shared log continue, if any.</summary>
     public string[] BaseOf(CatalogEntry entry) =>
-        entry.PrivateEnd > 0 ? [Retired(entry)]
+        entry.IsLegacy ? [Retired(entry)]
         : entry.Snapshot > 0 ? [Snapshot(entry)]
         : [];
 

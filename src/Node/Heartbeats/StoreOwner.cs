@@ -18,7 +18,6 @@ internal sealed class StoreOwner
     {
         var store = new StoreLayout(directory.Root).Store;
         (_directory, _file) = (directory, directory.File(Path.Combine(store, "formation")));
-        _file.Format = FileFormat.Shared;
         _hasStore = File.Exists(Catalog.PathIn(store));
         try
         {

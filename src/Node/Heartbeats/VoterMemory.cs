@@ -13,8 +13,6 @@ internal sealed class VoterMemory
     private readonly DurableFile _votes;
     private readonly DurableFile _formation;
     private readonly StoreOwner _store;
-    private FormationId? _savedFormation;
-    private FormationState? _savedState;
 
     /// <exception cref="StorageException">A file cannot be read, or is damaged: a voter must not forget, so the node must not start.</exception>
     /// <exception cref="DataDirectoryException">The store belongs to another formation.</exception>
@@ -40,9 +38,10 @@ internal sealed class VoterMemory
         if (Formation is null && _store.Formation is { } owner)
             Save(_formation, (Formation = owner).Value.Value.ToByteArray());
         if (Formation is { } formation)
+        {
             _store.Require(formation);
-        (_savedFormation, _savedState) = (Formation, Votes.State);
-        ClaimStore();
+            _store.Claim(formation);
+        }
     }
 
     /// <summary>The promises and the accepted state from before this process.</summary>
@@ -61,17 +60,10 @@ internal sealed class VoterMemory
         _directory.Disk.BeginCommit();
         try
         {
-            // The former release would drop what such a state says.
-            if (votes.State?.Level > Level.Unnamed)
-                _directory.Upgrade(
-                    votes.State.Level >= Level.SafeDefaults ? FileFormat.Level5
-                    : votes.State.Level >= Level.Executed ? FileFormat.Shared
-                    : votes.State.Level >= Level.Measured ? 5
-                    : 4
-                );
+            // Release 0.4.0 would drop what such a state says.
+            if (votes.State?.Level >= Level.SafeDefaults)
+                _directory.Upgrade(FileFormat.Level5);
             Save(_votes, content);
-            _savedState = votes.State;
-            ClaimStore();
         }
         finally
         {
@@ -84,18 +76,10 @@ internal sealed class VoterMemory
     {
         _store.Release();
         Save(_formation, formation.Value.ToByteArray());
-        _savedFormation = formation;
-        ClaimStore();
+        _store.Claim(formation);
     }
 
-    /// <summary>Not while a rollback is possible: an older release's recovery would change the formation, but not the store's file.</summary>
-    private void ClaimStore()
-    {
-        if (_savedFormation is { } formation && _savedState?.Level >= Level.Overlapped)
-            _store.Claim(formation);
-    }
-
-    /// <summary>Seldom is anything saved: a file in an older format than the others is written anew at once.</summary>
+    /// <summary>These files rarely change, so one in an older format is rewritten at once.</summary>
     private byte[]? Load(DurableFile file)
     {
         var content = file.Load();

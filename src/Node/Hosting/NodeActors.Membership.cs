@@ -15,9 +15,7 @@ internal sealed partial class NodeActors
     /// <summary>Records the operator's decision and ends this run. The next one executes it, before it talks to any node.</summary>
     private void BeginRecovery(FormationState known)
     {
-        var file = RecoveryFile;
-        file.Format = FileFormat.Shared;
-        file.Save(StateCodec.Encode(new AcceptorState(Ballot.None, Ballot.None, known)));
+        RecoveryFile.Save(StateCodec.Encode(new AcceptorState(Ballot.None, Ballot.None, known)));
         _system.Scheduler.Advanced.ScheduleOnce(RestartAfter, () =>
             CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClusterDowningReason.Instance)
         );

@@ -106,7 +106,7 @@ internal sealed partial class NodeActors : IDisposable
             MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
         };
         loading ??= new(settings.Memory);
-        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, Passport.Of(system), loading, _log);
+        _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading, _log);
         FinishRecovery();
         _memory = new VoterMemory(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)

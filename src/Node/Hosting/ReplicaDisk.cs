@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Node.Metrics;
 using Failover.Node.Replication;
@@ -27,7 +26,6 @@ internal sealed partial class ReplicaDisk : IDisposable
         NodeDirectory disk,
         FailoverMetrics metrics,
         LocalRoutes local,
-        Passport passport,
         LoadProgress loading,
         ILogger log
     )
@@ -37,8 +35,6 @@ internal sealed partial class ReplicaDisk : IDisposable
             return;
         var callbacks = new NodeStoreCallbacks
         {
-            BeforeSharing = () => disk.Upgrade(FileFormat.Shared),
-            MayRecycle = () => passport.Level >= Level.Overlapped,
             Synced = metrics.LogFsync,
             Reported = Deliver,
         };
@@ -89,8 +85,6 @@ internal sealed partial class ReplicaDisk : IDisposable
             return (null, empty, _ => { });
         }
 
-        if (_disk.Format >= FileFormat.Shared)
-            _store.UseSharedLog();
         // Nothing is written, so nothing is answered, before the actor exists.
         IActorRef actor = ActorRefs.Nobody;
         var callbacks = new StorageCallbacks

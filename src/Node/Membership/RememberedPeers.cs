@@ -55,7 +55,6 @@ internal sealed class RememberedPeers
         if (text == _saved)
             return;
         _saved = text;
-        _file.Format = FileFormat.Shared;
         _file.Save(Encoding.UTF8.GetBytes(text));
     }
 

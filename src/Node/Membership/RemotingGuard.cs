@@ -68,8 +68,7 @@ internal sealed class RemotingGuard : IDisposable
             Publish();
             if (!_isRequired)
                 return;
-            _marker!.Format = FileFormat.Shared;
-            _marker.Save([1]);
+            _marker!.Save([1]);
             _isRecorded = true;
         }
     }

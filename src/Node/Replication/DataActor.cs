@@ -166,8 +166,6 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void Drive(ReplicaInput input)
     {
-        if (input is ReplicaInput.ViewCommitted { Executes: true })
-            _store?.UseSharedLog();
         try
         {
             _station.Tell(input);

@@ -29,7 +29,7 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
     public int Found { get; private set; }
 
     /// <summary>The format to write. A file is never downgraded.</summary>
-    public int Format { get; set; } = FileFormat.Legacy;
+    public int Format { get; set; } = FileFormat.Shared;
 
     /// <returns>Null if the file does not exist.</returns>
     /// <exception cref="UnknownFormatException">A later release wrote it.</exception>
@@ -57,15 +57,8 @@ internal sealed class DurableFile(string path, IDisk? disk = null)
     /// <exception cref="StorageException">The write failed.</exception>
     public void Save(ReadOnlySpan<byte> content)
     {
-        var format = Math.Max(Format, Found);
-        var isNumbered = format > FileFormat.Legacy;
-        var header = isNumbered ? ChecksumAt + ChecksumBytes : ChecksumBytes;
-        var bytes = new byte[header + content.Length];
-        content.CopyTo(bytes.AsSpan(header));
-        if (isNumbered)
-            FileFormat.Preamble(Kind, format).CopyTo(bytes, 0);
-
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(header - ChecksumBytes), Sum(bytes, header));
+        byte[] bytes = [.. FileFormat.Preamble(Kind, Math.Max(Format, Found)), .. new byte[ChecksumBytes], .. content];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(ChecksumAt), Sum(bytes, ChecksumAt + ChecksumBytes));
         try
         {
             _disk.WriteAtomically(Path, bytes);

@@ -8,7 +8,7 @@ namespace Failover.Storage.Disk;
 /// </summary>
 internal static class FileFormat
 {
-    /// <summary>The oldest format that is still written. Its small files have no magic number.</summary>
+    /// <summary>Only read. Each replica has its own directory, and small files have no magic number.</summary>
     public const int Legacy = 3;
 
     /// <summary>Adds executed entries, typed values and the shared log.</summary>

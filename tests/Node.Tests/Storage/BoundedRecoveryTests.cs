@@ -79,7 +79,6 @@ public sealed class BoundedRecoveryTests
     private NodeFiles Create()
     {
         var files = NodeFiles.Open(_disk, "/data", new());
-        files.Shares = true;
         Array.ForEach(Partitions, partition => files.Load(partition)());
         return files;
     }

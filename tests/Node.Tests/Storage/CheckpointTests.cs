@@ -5,12 +5,9 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>Snapshots: of the replica's own state, beside the appends, and installed from elsewhere.</summary>
 public sealed class CheckpointTests : ReplicaStoreStories
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void An_installed_snapshot_replaces_everything(bool shares)
+    [Fact]
+    public void An_installed_snapshot_replaces_everything()
     {
-        Shares = shares;
         Open();
         Store.Append(Entries(1, 1, 20));
         Store.Install(SnapshotAt(At(3, 10)));
@@ -23,12 +20,9 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Same(Entries(3, 11, 12), recovered.Entries);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_checkpoint_drops_the_log_it_covers_while_appends_go_on(bool shares)
+    [Fact]
+    public async Task A_checkpoint_drops_the_log_it_covers_while_appends_go_on()
     {
-        Shares = shares;
         Options = Options with { GroupBytes = 4 << 10 };
         Open();
         Store.Append(Entries(1, 1, 200, 2_000));
@@ -52,12 +46,9 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Same([.. Entries(1, 191, 200, 2_000), .. Entries(1, 201, 201)], recovered.Entries);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_snapshot_that_is_installed_during_a_checkpoint_has_the_last_word(bool shares)
+    [Fact]
+    public async Task A_snapshot_that_is_installed_during_a_checkpoint_has_the_last_word()
     {
-        Shares = shares;
         Open();
         Store.Append(Entries(1, 1, 5));
         PersistedUntil(At(1, 5));

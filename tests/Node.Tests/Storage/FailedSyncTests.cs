@@ -12,13 +12,11 @@ public sealed class FailedSyncTests
     private readonly SimulatedDisk _disk = new();
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 1)]
-    [InlineData(true, 2)]
-    public void A_frame_that_a_restart_finds_is_on_disk(bool shared, int failures)
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_frame_that_a_restart_finds_is_on_disk(int failures)
     {
         var (files, _) = Open(_disk);
-        files.Shares = shared;
         files.Add(Partition, Entry(1, 1));
         files.Commit();
         _disk.FailsSync = _ => _random;

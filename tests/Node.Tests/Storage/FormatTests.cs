@@ -11,9 +11,8 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>Files of a later release are refused by name and stay where they are.</summary>
 public sealed class FormatTests : IDisposable
 {
-    private const string Partition = "/data/partition-0";
-    private static readonly string Segment = LogSegment.PathIn(Partition, 1);
-    private static readonly string Snapshot = PartitionFiles.Snapshot(Partition, 1);
+    private const string Store = "/data/store";
+    private static readonly string Segment = LogSegment.PathIn(Store, 1);
 
     private static readonly ImmutableSortedDictionary<PartitionId, View> NoViews = ImmutableSortedDictionary<
         PartitionId,
@@ -30,26 +29,26 @@ public sealed class FormatTests : IDisposable
     [InlineData(true)]
     public void A_log_or_snapshot_in_a_later_format_names_the_release_that_reads_it(bool isSnapshot)
     {
-        var data = Create();
-        var path = isSnapshot ? Snapshot : Segment;
+        Create();
+        var path = isSnapshot ? _disk.List(Store, SnapshotFile.Extension).Single() : Segment;
         _disk[path] = Later(_disk[path]);
-        var files = _disk.List(Partition);
+        var files = _disk.List(Store);
 
-        var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Partition, new()));
+        var refused = Assert.Throws<UnknownFormatException>(() => NodeFiles.Open(_disk, "/data", new()));
 
         Assert.Equal(
             $"read of {path} failed: it was written by another version of the program, in format 9: start release 0.9.1 or later",
             refused.Message
         );
-        Assert.Equal(files, _disk.List(Partition));
-        Assert.NotEqual(default, data);
+        Assert.Equal(files, _disk.List(Store));
     }
 
     [Fact]
     public void A_kind_of_record_that_nobody_knows_yet_is_no_damage()
     {
-        var segment = new SegmentHeader(3, Create(), 1);
-        byte[] record = [99, 1, 2, 3];
+        var section = new SectionHeader(Create().Value, 4);
+        var segment = new SegmentHeader(FileFormat.Shared, Catalog.Load(_disk, Store)!.Log, 1);
+        byte[] record = [.. MemoryMarshal.AsBytes(new ReadOnlySpan<SectionHeader>(in section)), 99, 1, 2, 3];
         var frame = FrameHeader.For(record, 1, segment.Sum);
         _disk[Segment] =
         [
@@ -58,46 +57,28 @@ public sealed class FormatTests : IDisposable
             .. record,
         ];
 
-        var refused = Assert.Throws<UnknownFormatException>(() => PartitionFiles.Open(_disk, Partition, new()));
+        var refused = Assert.Throws<UnknownFormatException>(() => NodeFiles.Open(_disk, "/data", new()));
 
         Assert.Contains("with unknown record kind (99)", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_small_file_has_its_number_once_every_node_reads_it_and_keeps_it()
+    public void A_small_file_is_never_downgraded()
     {
-        new DurableFile("/votes", _disk).Save([1, 2, 3]);
-        Assert.Equal(7, _disk["/votes"].Length);
-
-        new DurableFile("/votes", _disk) { Format = FileFormat.Shared }.Save([1, 2, 3]);
-        Assert.StartsWith(
-            "FOVRNOD60.3.0",
-            System.Text.Encoding.ASCII.GetString(_disk["/votes"]),
-            StringComparison.Ordinal
-        );
+        new DurableFile("/votes", _disk) { Format = FileFormat.Level5 }.Save([1, 2, 3]);
+        Assert.StartsWith("FOVRNOD80.5.0", System.Text.Encoding.ASCII.GetString(_disk["/votes"]), StringComparison.Ordinal);
 
         var file = new DurableFile("/votes", _disk);
         Assert.Equal([1, 2, 3], file.Load());
         file.Save([4]);
-        Assert.Equal(FileFormat.Shared, Found("/votes"));
 
-        var whole = _disk["/votes"];
-        for (var at = 0; at < whole.Length; at++)
-        {
-            var changed = whole.ToArray();
-            changed[at] ^= 1;
-            foreach (var damaged in new[] { changed, whole[..at] })
-            {
-                _disk["/votes"] = damaged;
-                Assert.Throws<CorruptFileException>(new DurableFile("/votes", _disk).Load);
-            }
-        }
+        Assert.Equal(FileFormat.Level5, Found("/votes"));
     }
 
     [Fact]
     public void A_small_file_in_a_later_format_names_the_release_that_reads_it()
     {
-        new DurableFile("/votes", _disk) { Format = FileFormat.Shared }.Save([1, 2, 3]);
+        new DurableFile("/votes", _disk).Save([1, 2, 3]);
         var later = Later(_disk["/votes"]);
         const int sum = 16;
         BinaryPrimitives.WriteUInt32LittleEndian(
@@ -118,24 +99,17 @@ public sealed class FormatTests : IDisposable
         using (var opened = Open())
         {
             var memory = new VoterMemory(opened);
-            memory.Save(AcceptorState.Initial with { State = formation });
-            Assert.Equal([3, 3], Formats("node", "acceptor"));
+            memory.Save(formation.Formation);
+            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.Overlapped } });
+            Assert.Equal([6, 6, 6], Formats("node", "acceptor", "formation"));
 
-            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.Named } });
-            Assert.Equal([4, 4], Formats("node", "acceptor"));
+            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.SafeDefaults } });
+            Assert.Equal([8, 8], Formats("node", "acceptor"));
         }
 
         using var again = Open();
-        new VoterMemory(again).Save(formation.Formation);
-        Assert.Equal([4, 4, 4], Formats("node", "acceptor", "formation"));
         Assert.Equal(formation.Formation, new VoterMemory(again).Formation);
-        Assert.Equal(Level.Named, new VoterMemory(again).Votes.State!.Level);
-
-        new VoterMemory(again).Save(AcceptorState.Initial with { State = formation with { Level = Level.Measured } });
-        Assert.Equal([5, 5], Formats("node", "acceptor"));
-
-        new VoterMemory(again).Save(AcceptorState.Initial with { State = formation with { Level = Level.Executed } });
-        Assert.Equal([6, 6], Formats("node", "acceptor"));
+        Assert.Equal([8, 8, 8], Formats("node", "acceptor", "formation"));
     }
 
     [Fact]
@@ -145,7 +119,7 @@ public sealed class FormatTests : IDisposable
         using (var opened = Open())
         {
             opened.Outgrow(known);
-            opened.Upgrade(4);
+            opened.Upgrade(FileFormat.Level5);
         }
 
         using var again = Open();
@@ -166,11 +140,15 @@ public sealed class FormatTests : IDisposable
 
     private DataId Create()
     {
-        var (files, recovered) = PartitionFiles.Open(_disk, Partition, new(SegmentBytes: 4 << 10));
-        files.Log.Add(Entry(1, 1));
-        files.Log.Commit();
-        files.Dispose();
-        return recovered.Data;
+        var partition = new PartitionId(0);
+        using var files = NodeFiles.Open(_disk, "/data", new(SegmentBytes: 4 << 10));
+        var data = files.Load(partition)().Data;
+        var job = files.Install(partition, SnapshotAt(At(1, 1)));
+        job.Write();
+        job.Finish();
+        files.Add(partition, Entry(1, 2));
+        files.Commit();
+        return data;
     }
 
     private static byte[] Later(byte[] file)

@@ -99,24 +99,29 @@ public sealed class NodeDirectoryTests : IDisposable
     [Fact]
     public void A_replica_in_it_survives_a_restart_and_damage_on_the_real_disk()
     {
-        var path = _directory["partition-0"];
+        var (root, partition) = (_directory["data"], new PartitionId(0));
         var snapshot = StorageSamples.SnapshotAt(StorageSamples.At(1, 5));
-        var (files, _) = PartitionFiles.Open(LocalDisk.Instance, path, new());
-        files.Install(snapshot);
-        files.Log.Add(StorageSamples.Entry(1, 6));
-        files.Log.Commit();
-        files.Dispose();
+        using (var files = NodeFiles.Open(LocalDisk.Instance, root, new()))
+        {
+            files.Load(partition);
+            var job = files.Install(partition, snapshot);
+            job.Write();
+            job.Finish();
+            files.Add(partition, StorageSamples.Entry(1, 6));
+            files.Commit();
+        }
 
-        (files, var recovered) = PartitionFiles.Open(LocalDisk.Instance, path, new());
-        files.Dispose();
-        Assert.Equal(StorageSamples.Describe(snapshot), StorageSamples.Describe(recovered.Snapshot));
-        StorageSamples.Same([StorageSamples.Entry(1, 6)], recovered.Entries);
+        using (var files = NodeFiles.Open(LocalDisk.Instance, root, new()))
+        {
+            var recovered = files.Load(partition)();
+            Assert.Equal(StorageSamples.Describe(snapshot), StorageSamples.Describe(recovered.Snapshot));
+            StorageSamples.Same([StorageSamples.Entry(1, 6)], recovered.Entries);
+        }
 
-        File.Delete(LogSegment.PathIn(path, 1));
-        (files, recovered) = PartitionFiles.Open(LocalDisk.Instance, path, new());
-        files.Dispose();
-        Assert.Single(recovered.Problems);
-        Assert.True(Directory.Exists($"{path}.damaged-1"));
+        File.Delete(LogSegment.PathIn($"{root}/store", 1));
+        using var damaged = NodeFiles.Open(LocalDisk.Instance, root, new());
+        Assert.NotNull(damaged.Damage);
+        Assert.True(Directory.Exists($"{root}/store.damaged-1"));
     }
 
     private NodeDirectory Open(string name, string node = "app1") =>

@@ -3,8 +3,8 @@ using static Failover.Node.Tests.Storage.StorageSamples;
 namespace Failover.Node.Tests.Storage;
 
 /// <summary>
-/// Seeded lives of a node with three replicas: appends, truncations, checkpoints, installed snapshots, deletions and the
-/// move to the shared log, with the power failing at any disk operation. <c>new Life(seed, …).Live()</c> replays a failure.
+/// Seeded lives of a node with three replicas: appends, truncations, checkpoints, installed snapshots and deletions, with the
+/// power failing at any disk operation. <c>new Life(seed, …).Live()</c> replays a failure.
 /// </summary>
 public sealed class PowerFailureTests
 {
@@ -74,14 +74,13 @@ public sealed class PowerFailureTests
         private SimulatedDisk _disk = new();
         private NodeFiles _files = null!;
         private long _epoch = 1;
-        private bool _refusesOlderReleases;
 
         public int RecycledTails { get; private set; }
 
         public void Live()
         {
             // A process recycles only segments that it has filled itself, which takes longer.
-            var (sharesFrom, stretch) = recycles ? (0, 4) : (_random.Next(12), 1);
+            var stretch = recycles ? 4 : 1;
             for (var life = 0; life < 12; life++)
             {
                 _disk.PowerFailsAfter = _random.Next(3) == 0 ? _random.Next(30) : _random.Next(250 * stretch);
@@ -89,9 +88,6 @@ public sealed class PowerFailureTests
                 try
                 {
                     Open();
-                    _files.Shares = life >= sharesFrom;
-                    if (recycles)
-                        _files.RecycleSegments();
                     while (true)
                         Step(_replicas[_random.Next(_replicas.Length)]);
                 }
@@ -114,12 +110,9 @@ public sealed class PowerFailureTests
 
         private void Open()
         {
-            if (!_refusesOlderReleases)
-                Assert.Empty(_disk.List("/data/store", LogSegment.Extension));
             if (_disk.List("/data/store", LogSegment.Extension) is [.., var last] && _disk[last][7] == '7')
                 RecycledTails++;
             _files = NodeFiles.Open(_disk, "/data", _options);
-            _files.BeforeSharing = () => _refusesOlderReleases = true;
             Assert.Null(_files.Damage);
             Array.ForEach(_replicas, Load);
         }
@@ -231,9 +224,6 @@ public sealed class PowerFailureTests
         {
             var length = _random.Next(20) == 0 ? _random.Next(20_000) : _random.Next(600);
             var entry = Entry(_epoch, replica.Latest.Tail.Sequence + 1, length);
-            // An executed entry moves its replica to the shared log, in the middle of a group too.
-            if (_random.Next(60) == 0)
-                entry = Executed(entry.Position, Set("key", "value"));
             replica.States.Add(replica.Latest with { Entries = replica.Latest.Entries.Add(entry) });
             _files.Add(replica.Partition, entry);
         }

@@ -19,7 +19,6 @@ public sealed class RecycledSegmentTests : IDisposable
     public RecycledSegmentTests()
     {
         _files = NodeFiles.Open(_disk, "/data", Options);
-        _files.Shares = true;
         _files.Load(Partition)();
     }
 
@@ -27,13 +26,9 @@ public sealed class RecycledSegmentTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    [Theory]
-    [InlineData(false, "FOVRLOG60.3.0", 5)]
-    [InlineData(true, "FOVRLOG70.4.0", 0)]
-    public void A_busy_log_creates_no_segments_once_it_may_recycle(bool recycles, string preamble, int expected)
+    [Fact]
+    public void A_busy_log_creates_no_segments()
     {
-        if (recycles)
-            _files.RecycleSegments();
         Cycle();
         Cycle();
         var created = 0;
@@ -43,8 +38,8 @@ public sealed class RecycledSegmentTests : IDisposable
         for (var i = 0; i < 5; i++)
             Cycle();
 
-        Assert.Equal(expected, created);
-        Assert.StartsWith(preamble, Encoding.ASCII.GetString(_disk[Segments[^1]]), StringComparison.Ordinal);
+        Assert.Equal(0, created);
+        Assert.StartsWith("FOVRLOG70.4.0", Encoding.ASCII.GetString(_disk[Segments[^1]]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,7 +92,6 @@ public sealed class RecycledSegmentTests : IDisposable
     [Fact]
     public void Spares_are_limited_and_a_restart_deletes_them()
     {
-        _files.RecycleSegments();
         for (var i = 0; i < 6; i++)
             FillSegment();
 
@@ -111,7 +105,6 @@ public sealed class RecycledSegmentTests : IDisposable
     [Fact]
     public void Spares_are_not_counted_as_data_to_load()
     {
-        _files.RecycleSegments();
         for (var i = 0; i < 3; i++)
             FillSegment();
         Checkpoint();
@@ -129,7 +122,6 @@ public sealed class RecycledSegmentTests : IDisposable
     [Fact]
     public void A_frame_that_exceeds_a_segment_gets_a_new_file_which_is_not_kept()
     {
-        _files.RecycleSegments();
         Cycle();
         Cycle();
         var spare = Segments[0];
@@ -201,7 +193,6 @@ public sealed class RecycledSegmentTests : IDisposable
 
     private void StartRecycledSegment()
     {
-        _files.RecycleSegments();
         Cycle();
         Cycle();
         FillSegment();

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Failover.Core.Store;
 using Failover.Core.Views;
 using Failover.Node.Heartbeats;
-using Failover.Storage.Legacy;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Storage;
@@ -19,7 +18,7 @@ public sealed class ReleaseTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public void Every_key_is_there_with_its_version_and_value_also_after_moving_to_the_shared_log(string release)
+    public void Every_key_is_there_with_its_version_and_value_also_after_a_restart(string release)
     {
         ReleaseData.Unpack(release, _directory.Path);
         foreach (var node in new[] { "app1", "app2" })
@@ -37,9 +36,6 @@ public sealed class ReleaseTests : IDisposable
                 Assert.Equal(data ?? recovered.Data, recovered.Data);
                 data = recovered.Data;
                 IsMapOf(release, recovered);
-                files.Shares = true;
-                files.Add(new PartitionId(0), new LogMark(IsTruncation: true, recovered.Tail.Sequence));
-                files.Commit();
             }
         }
     }
@@ -112,47 +108,6 @@ public sealed class ReleaseTests : IDisposable
             var again = new VoterMemory(opened);
             Assert.Equal(memory.Formation, again.Formation);
             Assert.Equal(memory.Votes.Promised, again.Votes.Promised);
-        }
-    }
-
-    [Fact]
-    [Trait("Tier", "Slow")]
-    public void A_conversion_that_is_cut_off_at_any_operation_loses_nothing()
-    {
-        const string partition = "/data/partition-0";
-        ReleaseData.Unpack("b218f3a", _directory.Path);
-        var stored = Directory
-            .GetFiles(_directory["app1/partition-0"])
-            .ToDictionary(p => $"{partition}/{Path.GetFileName(p)}", File.ReadAllBytes);
-        // The zeros at a log's end would only take time.
-        foreach (var (path, bytes) in stored.Where(f => f.Key.EndsWith(".seg", StringComparison.Ordinal)).ToArray())
-            stored[path] = bytes.AsSpan().TrimEnd((byte)0).ToArray();
-        var options = new StorageOptions(SegmentBytes: 64 << 10, GroupBytes: 64 << 10);
-        var isCutOff = true;
-        for (var operations = 0; isCutOff; operations++)
-        {
-            var disk = new SimulatedDisk();
-            foreach (var (path, bytes) in stored)
-            {
-                using var file = disk.Open(path, FileMode.Create);
-                file.Write(bytes, 0);
-                file.Sync();
-            }
-
-            disk.SyncDirectory(partition);
-            disk.PowerFailsAfter = operations;
-            isCutOff = Record.Exception(() => PartitionFiles.Open(disk, partition, options)) is PowerFailureException;
-            disk.PowerFailsAfter = null;
-
-            // Only the process died; or the power failed.
-            foreach (var found in new[] { disk.AfterPowerFailure(new Random(operations)), disk })
-            {
-                var (files, recovered) = PartitionFiles.Open(found, partition, options);
-                files.Dispose();
-                Assert.Empty(recovered.Problems);
-                IsMapOf("b218f3a", recovered);
-                Assert.DoesNotContain(found.Files, Format1Reader.Has);
-            }
         }
     }
 

@@ -20,8 +20,6 @@ public abstract class ReplicaStoreStories : IDisposable
 
     private protected NodeStoreCallbacks Callbacks { get; set; } = new();
 
-    private protected bool Shares { get; set; } = true;
-
     private protected NodeStore Node { get; private set; } = null!;
 
     private protected ReplicaStore Store { get; private set; } = null!;
@@ -37,8 +35,6 @@ public abstract class ReplicaStoreStories : IDisposable
     {
         var callbacks = new StorageCallbacks { Persisted = Reports.Add, Failed = Failures.Add };
         Node = NodeStore.Open("/data", Options, Callbacks, Disk);
-        if (Shares)
-            Node.UseSharedLog();
         (Store, var recovered) = Node.Open(new PartitionId(0), callbacks);
         return recovered;
     }

@@ -3,8 +3,8 @@ using static Failover.Node.Tests.Storage.StorageSamples;
 namespace Failover.Node.Tests.Storage;
 
 /// <summary>
-/// A store whose files were changed behind its back. Partition 0 began in its own directory, 1 has a snapshot, and 2 has
-/// only log. Each has entries 1 to 4; the last two are in the second segment, one frame each.
+/// A store whose files were changed behind its back. Partition 1 has a snapshot, and the others have only log.
+/// Each has entries 1 to 4; the last two are in the second segment, one frame each.
 /// </summary>
 public sealed class SharedDamageTests
 {
@@ -20,9 +20,7 @@ public sealed class SharedDamageTests
     {
         var files = NodeFiles.Open(_whole, "/data", Options);
         _ids = [.. Partitions.Select(p => files.Load(p)().Data)];
-        Append(files, 1, Partitions[..1]);
-        files.Shares = true;
-        Append(files, 1, Partitions[1..]);
+        Append(files, 1, Partitions);
         Checkpoint(files, Partitions[1], 1);
         Append(files, 2, Partitions);
         files = NodeFiles.Open(_whole, "/data", Options);
@@ -108,20 +106,12 @@ public sealed class SharedDamageTests
     }
 
     [Theory]
-    [InlineData(0, LogSegment.Extension, false)]
-    [InlineData(0, LogSegment.Extension, true)]
-    [InlineData(0, SnapshotFile.Extension, true)]
-    [InlineData(1, SnapshotFile.Extension, false)]
-    [InlineData(1, SnapshotFile.Extension, true)]
-    public void Damage_to_one_replicas_files_costs_only_that_replica_and_keeps_its_records(
-        int partition,
-        string extension,
-        bool isMissing
-    )
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Damage_to_one_replicas_snapshot_costs_only_that_replica_and_keeps_its_records(bool isMissing)
     {
-        var path = _disk.Files.Single(f =>
-            f.Contains($"partition-{partition}.", StringComparison.Ordinal) && Path.GetExtension(f) == extension
-        );
+        const int partition = 1;
+        var path = Assert.Single(_disk.List("/data/store", SnapshotFile.Extension));
         if (isMissing)
             _disk.Delete(path);
         else
@@ -174,18 +164,6 @@ public sealed class SharedDamageTests
         Assert.All(replicas, r => Assert.Equal((false, At(1, 3)), (_ids.Contains(r.Id), r.Tail)));
         _disk = _disk.AfterPowerFailure(new Random(0));
         Assert.Equal(replicas, Open().Replicas.Select(r => (r.Data, r.Tail)));
-    }
-
-    [Fact]
-    public void A_replica_whose_own_directory_is_gone_gets_a_new_id()
-    {
-        _disk = new SimulatedDisk();
-        var (files, before) = Open();
-        Append(files, 1, Partitions);
-
-        _disk.Delete("/data/partition-1");
-
-        Assert.Equal([true, false, true], Open().Replicas.Zip(before, (a, b) => a.Data == b.Data));
     }
 
     private static void Append(NodeFiles files, int sequence, PartitionId[] partitions)

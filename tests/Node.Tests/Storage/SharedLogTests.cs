@@ -188,28 +188,6 @@ public sealed class SharedLogTests : ReplicaStoreStories
         Same(Entries(1, 1, 2), Open(Other).Recovered.Entries);
     }
 
-    [Fact]
-    public async Task A_replica_stays_in_format_3_until_it_may_share_and_its_next_snapshot_replaces_those_files()
-    {
-        var upgrades = 0;
-        (Shares, Callbacks) = (false, new() { BeforeSharing = () => upgrades++ });
-        var before = Open();
-        Store.Append(Entries(1, 1, 2));
-        PersistedUntil(At(1, 2));
-        Assert.Equal(["FOVRLOG3", "FOVRSNP3"], Disk.List("/data/partition-0").Select(Magic));
-        Assert.Equal(0, upgrades);
-
-        Store.Append([Executed(At(1, 3), Set("a", "b"))]);
-
-        var again = Reopen();
-        Assert.Equal((1, before.Data, 3), (upgrades, again.Data, again.Entries.Length));
-        Assert.Equal(["/data/store"], Disk.List("/data"));
-        Assert.True(await Store.Checkpoint(SnapshotAt(At(1, 3))));
-        Assert.DoesNotContain(Disk.Files, f => Magic(f) == "FOVRLOG3");
-
-        string Magic(string path) => System.Text.Encoding.ASCII.GetString(Disk[path], 0, 8);
-    }
-
     private static string FirstSegment => LogSegment.PathIn("/data/store", 1);
 
     private static T Next<T>(BlockingCollection<T> reports) =>

@@ -58,17 +58,11 @@ public sealed class SnapshotFileTests
         Assert.Equal(Describe(snapshot), Describe(read.Snapshot));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(6)]
-    public void A_change_of_any_byte_and_a_cut_at_any_byte_are_noticed(int format)
+    [Fact]
+    public void A_change_of_any_byte_and_a_cut_at_any_byte_are_noticed()
     {
-        new SnapshotFile(new DataId(Guid.NewGuid()), 12, format == 3 ? SnapshotAt(At(1, 5)) : TypedSnapshot()).Write(
-            _disk,
-            File
-        );
+        new SnapshotFile(new DataId(Guid.NewGuid()), 12, TypedSnapshot()).Write(_disk, File);
         var whole = _disk[File];
-        Assert.Equal(format, whole[7] - '0');
 
         for (var at = 0; at < whole.Length; at++)
         {

@@ -1,4 +1,3 @@
-using Failover.Core.Membership;
 using Failover.Core.Views;
 using Failover.Node.Heartbeats;
 
@@ -44,14 +43,6 @@ public sealed class StoreOwnerTests : IDisposable
     }
 
     [Fact]
-    public void A_store_names_no_formation_while_a_rollback_is_possible()
-    {
-        Join("own", Level.Executed);
-
-        Assert.False(File.Exists(_directory["own/store/formation"]));
-    }
-
-    [Fact]
     public void A_corrupt_file_is_written_again()
     {
         var own = Join("own");
@@ -68,13 +59,10 @@ public sealed class StoreOwnerTests : IDisposable
         Directory.Move(_directory["other/store"], _directory["own/store"]);
     }
 
-    private FormationId Join(string node, Level? level = null)
+    private FormationId Join(string node)
     {
         var views = ImmutableSortedDictionary<PartitionId, View>.Empty;
-        var state = new FormationState(new(Guid.NewGuid()), 1, [], views, false, [], [])
-        {
-            Level = level ?? Level.Overlapped,
-        };
+        var state = new FormationState(new(Guid.NewGuid()), 1, [], views, false, [], []);
         Start(node, memory =>
         {
             memory.Save(state.Formation);
