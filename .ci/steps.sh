@@ -8,7 +8,8 @@ tools=${XDG_DATA_HOME:-$HOME/.local/share}/failover
 selected=("$@")
 known=()
 idle_pid=
-mapfile -t releases < <(grep -v '^#' build/releases.txt)
+# shellcheck disable=SC2034  # The scripts that source this file use it.
+last_release=$(tail -n 1 build/releases.txt)
 
 [ $# -gt 0 ] || rm -rf "$results"
 mkdir -p "$results"
@@ -55,7 +56,7 @@ idle_step() {
 # Linux may share the CPU equally among sessions, whatever the priority of their processes. So the command gets a session
 # of its own, with the lowest share.
 at_idle_priority() {
-    export -f program build_releases
+    export -f program
     setsid --wait chrt --idle 0 bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; "$@"' bash "$@"
 }
 
@@ -101,14 +102,6 @@ test_tier() {
 build_solution() {
     # The compiler does not run long enough to repay profiling itself.
     dotnet tool restore && DOTNET_TieredPGO=0 dotnet build -v quiet "$@"
-}
-
-build_releases() {
-    local release code=0
-    for release; do
-        build/old-release "$release" || code=1
-    done
-    return $code
 }
 
 # The compiler server goes on optimizing itself for a minute after a build, on a processor that the next step needs.

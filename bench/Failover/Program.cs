@@ -70,7 +70,6 @@ Scenario[] scenarios =
         8,
         o => Balancers.Run(kind, o)
     )),
-    new("site-upgrade", "two sites are upgraded in either order; then the active one is lost", 2, 1, SiteUpgrade.Run),
     new("site-cuts", "as root: the ways between two sites and their witness are cut", 2, 1, SiteCuts.Run),
     new("following", "writes per second of a site that another one follows, or does not", 12, 64, Following.Run),
     new(

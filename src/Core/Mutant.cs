@@ -91,7 +91,6 @@ internal static class Mutant
     public static bool TrustOwnWallClock => Is("trust-own-wall-clock");
     public static bool StampEarliestWall => Is("stamp-earliest-wall");
     public static bool BridgeLatestWall => Is("bridge-latest-wall");
-    public static bool ExecuteEarly => Is("execute-early");
     public static bool DropEarly => Is("drop-early");
     public static bool PlaceUnchecked => Is("place-unchecked");
     public static bool AddUnplaced => Is("add-unplaced");

@@ -34,6 +34,6 @@ public sealed class MapChange<T>
     /// <summary>Set only for <see cref="MapChangeKind.Written"/>.</summary>
     public MapEntry<T>? Entry { get; init; }
 
-    /// <summary>Resumes a watch of the same prefix after this event. Null during a listing, and from nodes of older releases.</summary>
+    /// <summary>Resumes a watch of the same prefix after this event. Null during a listing.</summary>
     public string? Position { get; init; }
 }

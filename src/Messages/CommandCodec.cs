@@ -31,41 +31,10 @@ internal static class CommandCodec
     public static ImmutableArray<EpochStart> FromWire(IEnumerable<EpochStartPb> epochs) =>
         [.. epochs.Select(e => new EpochStart(new(e.Epoch), e.First))];
 
-    public static CommandPb ToWire(Command command) =>
-        command switch
-        {
-            Command.Put put => new() { Put = ToWire(put) },
-            Command.Delete delete => new() { Delete = ToWire(delete) },
-            Command.Update update => new()
-            {
-                Update = new()
-                {
-                    Entries = { update.Entries.Select(e => new PairPb { Key = Wrap(e.Key), Value = Wrap(e.Value) }) },
-                },
-            },
-            Command.Transaction transaction => new()
-            {
-                Transaction = new()
-                {
-                    Expected =
-                    {
-                        transaction.Expected.Select(e => new ExpectedPb { Key = Wrap(e.Key), Version = e.Value }),
-                    },
-                    Changes = { transaction.Changes.Select(ToWire) },
-                },
-            },
-            Command.Add add => new()
-            {
-                Add = new() { Key = Wrap(add.Key), Amount = add.Amount },
-            },
-            Command.Barrier => new() { Barrier = new() },
-            _ => new() { Packed = Pack(command) },
-        };
-
-    private static ByteString Pack(Command command)
+    public static CommandPb ToWire(Command command)
     {
-        var (bytes, length) = EntryWriter.Draft(command, session: null);
-        return UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length));
+        var (bytes, length) = EntryWriter.Draft(command);
+        return new() { Packed = UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, length)) };
     }
 
     private static Command Unpack(ByteString bytes)
@@ -74,35 +43,7 @@ internal static class CommandCodec
         return EntryCodec.ReadCommand(ref reader);
     }
 
-    private static PutPb ToWire(Command.Put put)
-    {
-        var wire = new PutPb
-        {
-            Key = Wrap(put.Key),
-            Value = Wrap(put.Value),
-            Ttl = put.Ttl.Ticks,
-        };
-        if (put.IfVersion is { } version)
-            wire.IfVersion = version;
-        return wire;
-    }
-
-    private static DeletePb ToWire(Command.Delete delete)
-    {
-        var wire = new DeletePb { Key = Wrap(delete.Key) };
-        if (delete.IfVersion is { } version)
-            wire.IfVersion = version;
-        return wire;
-    }
-
-    private static ChangePb ToWire(KeyChange change)
-    {
-        var wire = new ChangePb { Key = Wrap(change.Key), Ttl = change.Ttl.Ticks };
-        if (change.Value is { } value)
-            wire.Value = Wrap(value);
-        return wire;
-    }
-
+    /// <summary>Release 0.4.0 packs only the commands that have no message of their own.</summary>
     public static Command FromWire(CommandPb command) =>
         command.KindCase switch
         {
@@ -203,15 +144,6 @@ internal static class CommandCodec
                 stamp.CompletedBelow,
                 stamp.Since is { } since ? FromWire(since) : null
             );
-
-    public static LogEntryPb ToWire(LogEntry entry) =>
-        new()
-        {
-            Epoch = entry.Position.Epoch.Value,
-            Sequence = entry.Sequence,
-            Command = ToWire(entry.Command),
-            Session = ToWire(entry.Session),
-        };
 
     public static LogEntry FromWire(LogEntryPb entry) =>
         new(new(new(entry.Epoch), entry.Sequence), FromWire(entry.Command), FromWire(entry.Session));

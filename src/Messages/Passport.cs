@@ -37,9 +37,6 @@ public sealed class Passport : IExtension
 
     public static Passport Of(ActorSystem system) => system.WithExtension<Passport, Provider>();
 
-    /// <summary>The protocol level that all members of the formation understand.</summary>
-    public Level Level => _issue?.Guests.Level ?? Level.Unnamed;
-
     /// <summary>While set, the node's connections drop all messages in both directions. <c>Failover.Testing</c> sets it.</summary>
     internal bool IsIsolated
     {
@@ -91,8 +88,6 @@ public sealed class Passport : IExtension
     {
         if (_issue is not { } issue)
             return true;
-        var seal = Messages.Seal.Read(message);
-        return (seal is { } known ? known.Kind == kind && issue.Guests.Hears(known.From) : issue.Guests.HearsUnnamed)
-            && issue.Trusts(message, kind, seal);
+        return Messages.Seal.Read(message) is { } seal && seal.Kind == kind && issue.Guests.Hears(seal.From) && issue.Trusts(message, kind, seal);
     }
 }

@@ -28,8 +28,7 @@ public static class ProbeCodec
     public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
 
     /// <param name="known">The receiver's <see cref="ProbeBase"/>; null to send everything.</param>
-    /// <param name="level">The formation's protocol level.</param>
-    internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known, Level level = default)
+    internal static byte[] Encode(Heartbeat heartbeat, Heartbeat? known)
     {
         var wire = new HeartbeatPb
         {
@@ -39,17 +38,17 @@ public static class ProbeCodec
                 : null,
             Latency = heartbeat.Latency is { } latency ? ToWire(latency) : null,
         };
-        if (level >= Level.Overlapped && heartbeat.Report == known?.Report)
+        if (heartbeat.Report == known?.Report)
             (wire.RepeatedBy, wire.BaseTicks) = (known.Report.Incarnation.Value, known.SentAt.SinceStart.Ticks);
         else
-            AddReport(wire, heartbeat.Report, known, level);
+            AddReport(wire, heartbeat.Report, known);
         return Encode(new ProbeFramePb { Heartbeat = wire });
     }
 
     /// <inheritdoc cref="Encode(Heartbeat)"/>
     public static byte[] Encode(Votes votes) => Encode(votes, null);
 
-    /// <inheritdoc cref="Encode(Heartbeat, Heartbeat, Level)"/>
+    /// <inheritdoc cref="Encode(Heartbeat, Heartbeat)"/>
     internal static byte[] Encode(Votes votes, Votes? known)
     {
         var wire = new VotesPb
@@ -142,7 +141,7 @@ public static class ProbeCodec
         }
     }
 
-    private static void AddReport(HeartbeatPb wire, NodeReport report, Heartbeat? known, Level level)
+    private static void AddReport(HeartbeatPb wire, NodeReport report, Heartbeat? known)
     {
         if (known is null || ProbeBase.Changes(known.Report.Replicas, report.Replicas) is not { } changed)
         {
@@ -152,7 +151,7 @@ public static class ProbeCodec
 
         // The shares change once a second and the settings never. Together they would be most of each frame.
         var hasShares = !ReferenceEquals(report.Figures?.Memory, known.Report.Figures?.Memory);
-        var knowsSettings = level >= Level.Overlapped && report.Settings == known.Report.Settings;
+        var knowsSettings = report.Settings == known.Report.Settings;
         var settings = knowsSettings ? report.Settings.Clear() : report.Settings;
         wire.Report = ToWire(report with { Replicas = changed, Settings = settings }, hasShares);
         wire.BaseTicks = known.SentAt.SinceStart.Ticks;

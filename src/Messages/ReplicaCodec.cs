@@ -11,9 +11,8 @@ internal static class ReplicaCodec
     [ThreadStatic]
     private static byte[]? _spareRecords;
 
-    /// <param name="reads">Whether every member reads entries as they stand in the log.</param>
     /// <returns>Valid until this thread's next call.</returns>
-    public static ReplicaEnvelopePb ToWire(ReplicaEnvelope envelope, bool reads)
+    public static ReplicaEnvelopePb ToWire(ReplicaEnvelope envelope)
     {
         var wire = new ReplicaEnvelopePb
         {
@@ -30,13 +29,10 @@ internal static class ReplicaCodec
                     Commit = m.Commit,
                     Confirm = m.Confirm,
                     Clock = m.Clock,
+                    Records = Join(m.Entries),
                 };
                 if (m.For is { } run)
                     wire.Replicate.ForRun = run.Value;
-                if (reads)
-                    wire.Replicate.Records = Join(m.Entries);
-                else
-                    wire.Replicate.Entries.AddRange(m.Entries.Select(CommandCodec.ToWire));
                 break;
             case ReplicaMessage.Ack m:
                 wire.Ack = new()
@@ -53,8 +49,9 @@ internal static class ReplicaCodec
                     From = CommandCodec.ToWire(m.From),
                     Epochs = { CommandCodec.ToWire(m.Epochs) },
                     Last = CommandCodec.ToWire(m.Last),
-                    TakesParts = m.TakesParts,
-                    TakesSessionParts = m.TakesSessionParts,
+                    // Release 0.4.0 needs these flags, and the one of a placed entry.
+                    TakesParts = true,
+                    TakesSessionParts = true,
                     Run = m.Run.Value,
                 };
                 break;
@@ -105,7 +102,7 @@ internal static class ReplicaCodec
                     At = CommandCodec.ToWire(m.At),
                     Parcel = m.Parcel,
                     Rest = CommandCodec.Wrap(m.Rest),
-                    Delta = m.IsDelta,
+                    Delta = true,
                     Commit = m.Commit,
                 };
                 break;
@@ -124,6 +121,7 @@ internal static class ReplicaCodec
             ReplicaEnvelopePb.MessageOneofCase.Replicate => new ReplicaMessage.Replicate(
                 epoch,
                 CommandCodec.FromWire(wire.Replicate.Previous),
+                // A node of 0.4.0 sends entries until it has learned the level.
                 wire.Replicate.Records.IsEmpty
                     ? [.. wire.Replicate.Entries.Select(CommandCodec.FromWire)]
                     : EntryCodec.TakeAll(wire.Replicate.Records.Memory),
@@ -150,8 +148,6 @@ internal static class ReplicaCodec
                 CommandCodec.FromWire(wire.Attach.Last)
             )
             {
-                TakesParts = wire.Attach.TakesParts,
-                TakesSessionParts = wire.Attach.TakesSessionParts,
                 Run = new(wire.Attach.Run),
             },
             ReplicaEnvelopePb.MessageOneofCase.Fenced => new ReplicaMessage.Fenced(
@@ -185,10 +181,7 @@ internal static class ReplicaCodec
                 wire.Placed.Parcel,
                 CommandCodec.Unwrap(wire.Placed.Rest),
                 wire.Placed.Commit
-            )
-            {
-                IsDelta = wire.Placed.Delta,
-            },
+            ),
             _ => throw new ArgumentException("unknown replica message kind", nameof(wire)),
         };
         return new ReplicaEnvelope(new(wire.Partition), new(wire.From), message);

@@ -119,7 +119,6 @@ public static class StateCodec
             Pair = CommandCodec.ToWire(site.Pair.Value),
             Grants = site.Grants,
             Ceded = site.IsCeded,
-            AwaitsUpgrade = site.AwaitsUpgrade,
             Holds = { site.Holds.All.Select(h => new SiteHoldPb { Number = h.Number, Ticks = h.Duration.Ticks }) },
             OtherStopsTicks = site.OtherStopsWithin.Ticks,
         };
@@ -139,7 +138,6 @@ public static class StateCodec
         new(site.Name, site.Term, site.Active, new(CommandCodec.FromWire(site.Pair)), site.Grants)
         {
             IsCeded = site.Ceded,
-            AwaitsUpgrade = site.AwaitsUpgrade,
             Holds = new([.. site.Holds.Select(h => new SiteHold(h.Number, new(h.Ticks)))]),
             OtherStopsWithin = new(site.OtherStopsTicks),
             Witness = site.Witness is { } witness

@@ -64,7 +64,7 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
     private IMessage ToWire(object obj) =>
         obj switch
         {
-            ReplicaEnvelope m => ReplicaCodec.ToWire(m, _passport.Level >= Level.Named),
+            ReplicaEnvelope m => ReplicaCodec.ToWire(m),
             RegisterEnvelope m => RegisterCodec.ToWire(m),
             Introduction m => IntroductionCodec.ToWire(m),
             Request m => RequestCodec.ToWire(m),

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
@@ -17,20 +16,14 @@ public sealed class ReleaseTests
             "b218f3a",
             async formation =>
             {
-                // Nodes of former releases would take this key for a text, and hold another one.
-                var noText = $"{formation.Node("app1").Http}/kv-store/v1/kv/%AC%ED";
-                using var early = await formation.Http.PutAsJsonAsync(noText, new { value = 1 });
-                Assert.Equal(HttpStatusCode.Conflict, early.StatusCode);
+                async Task<bool> HasLevel(int level) =>
+                    (await formation.Http.GetFromJsonAsync<JsonElement>($"{formation.Node("app1").Http}/cluster"))
+                        .GetProperty("level")
+                        .GetInt32() == level;
 
+                await Until(() => HasLevel(4), "the level is the lowest that this release supports");
                 (await formation.Run("upgrade")).Succeeded();
-                await Until(
-                    async () =>
-                    {
-                        using var later = await formation.Http.PutAsJsonAsync(noText, new { value = 1 });
-                        return later.IsSuccessStatusCode;
-                    },
-                    "it is taken after the upgrade"
-                );
+                await Until(() => HasLevel(5), "the level is the newest");
             },
             "--set",
             "failover.upgrade=Manual"

@@ -29,7 +29,6 @@ public sealed class RedisLoad : IAsyncDisposable
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly Signal _changed = new();
     private readonly Task[] _work;
-    private readonly bool _usesHashes;
     private readonly TimeSpan _retryFor;
     private readonly Func<bool>? _retriesErrors;
     private int _rounds;
@@ -42,20 +41,17 @@ public sealed class RedisLoad : IAsyncDisposable
 
     /// <param name="nodes">Where the nodes take clients of Redis; each client begins with another.</param>
     /// <param name="clients">How many clients there are.</param>
-    /// <param name="usesHashes">False if a node may run 3f90a65, which has none.</param>
     /// <param name="retryFor">How long a command is sent again after broken connections. Default 10 s.</param>
     /// <param name="retriesErrors">While it returns true, an error reply counts as a broken connection.</param>
     public RedisLoad(
         IReadOnlyList<string> nodes,
         int clients,
-        bool usesHashes = true,
         TimeSpan? retryFor = null,
         Func<bool>? retriesErrors = null
     )
     {
         _retriesErrors = retriesErrors;
         _retryFor = retryFor ?? TimeSpan.FromSeconds(10);
-        _usesHashes = usesHashes;
         var run = Guid.NewGuid().ToString("N")[..6];
         // The hash tag keeps the keys of a client's multi-key commands in one partition.
         _work =
@@ -162,7 +158,6 @@ public sealed class RedisLoad : IAsyncDisposable
             scripts = await Count(scripts, async () =>
                 (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
             );
-            if (_usesHashes)
                 await EditHash(map, $"{name}-hash", value);
             // The first key was written before any restart or upgrade.
             var (ttl, _) = await Send(

@@ -31,8 +31,8 @@ done <<<"$session"
 
 echo "== Failover.Node, with Failover.Client and Failover.AkkaLease as its clients"
 cd billing
-# With two of three nodes on .NET 10, one of them is needed both before and after the failover.
-programs=(bin/net10/billing bin/net10/billing bin/app/billing)
+# With two of three nodes self-contained, one of them is needed both before and after the failover.
+programs=(bin/self-contained/billing bin/self-contained/billing bin/app/billing)
 for n in 1 2 3; do
     FAILOVER_N=$n "${programs[n - 1]}" >"$n.log" 2>&1 &
     nodes+=($!)

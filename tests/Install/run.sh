@@ -26,14 +26,6 @@ follow() {
     bash -exc "$commands"
 }
 
-# Runs a command while the project in the current directory targets .NET 10, which the packages also support.
-on_net10() {
-    sed -i 's/>net11.0</>net10.0</' ./*.csproj
-    grep -q '>net10.0<' ./*.csproj
-    "$@"
-    sed -i 's/>net10.0</>net11.0</' ./*.csproj
-}
-
 cd "$source"
 export NUGET_PACKAGES=$cache
 follow README.md 'dotnet (pack|tool install)'
@@ -51,7 +43,7 @@ dotnet new web -o "$home/billing" --no-restore
 cd "$home/billing"
 follow docs/service.md 'dotnet add package'
 cp "$source"/samples/billing/{Program.cs,node.conf} .
-on_net10 dotnet publish -v quiet -o bin/net10 --self-contained --use-current-runtime
+dotnet publish -v quiet -o bin/self-contained --self-contained --use-current-runtime
 dotnet build -v quiet -o bin/app
 
 dotnet new console -o "$home/client" --no-restore
@@ -59,7 +51,6 @@ cd "$home/client"
 follow docs/client.md 'dotnet add package'
 follow docs/akka-lease.md 'dotnet add package'
 cp "$here/Program.cs" .
-on_net10 dotnet build -v quiet -o bin/net10
 dotnet build -v quiet -o bin/app -warnaserror -p:AnalysisMode=Recommended -p:NuGetAudit=false
 
 dotnet new worker -o "$home/worker" --no-restore

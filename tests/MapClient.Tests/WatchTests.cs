@@ -105,32 +105,10 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
-    public async Task Sees_the_deletion_of_a_value_that_an_older_node_never_reports()
-    {
-        _nodes.StaysSilent();
-        _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
-        _nodes.Responds(HttpStatusCode.NotFound, """{"reason":"not-found"}""");
-
-        Assert.Equal([1, null], await Values(2));
-    }
-
-    [Fact]
     public async Task Sees_the_creation_of_a_key_that_the_oldest_nodes_never_report()
     {
         _nodes.StaysSilent();
         _nodes.Responds(HttpStatusCode.NotFound, """{"reason":"not-found"}""");
-        _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
-
-        Assert.Equal([null, 1], await Values(2));
-    }
-
-    [Fact]
-    public async Task Rereads_a_key_when_the_stream_of_an_older_node_is_silent_but_its_address_responds()
-    {
-        const string absent = """{"reason":"not-found"}""";
-        _nodes.StaysSilent(after: Key("k", 0));
-        _nodes.Responds(HttpStatusCode.NotFound, absent);
-        _nodes.Responds(HttpStatusCode.NotFound, absent);
         _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
 
         Assert.Equal([null, 1], await Values(2));

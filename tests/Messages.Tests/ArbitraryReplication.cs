@@ -103,11 +103,9 @@ internal static class ArbitraryReplication
         from sender in AnyReplica
         from epochs in Many(AnyEpochStart)
         from last in AnyPosition
-        from takesParts in Bool
         select (ReplicaMessage)
             new ReplicaMessage.Attach(epoch, sender, epochs, last)
             {
-                TakesParts = takesParts,
                 Run = new(last.Sequence / 2),
             },
         from epoch in AnyEpoch

@@ -49,14 +49,12 @@ public sealed class PassportTests : IDisposable
         Assert.IsType<FromOutside>(Sent());
     }
 
-    [Theory]
-    [InlineData(0, true)]
-    [InlineData(1, false)]
-    public void A_message_without_a_seal_is_heard_while_the_formation_has_older_members(int level, bool isHeard)
+    [Fact]
+    public void A_message_without_a_seal_is_dropped()
     {
-        Node(_here, App1, Ours, guest: App2, level: level);
+        Node(_here, App1, Ours, guest: App2);
 
-        Assert.Equal(isHeard, Sent() is NextPart);
+        Assert.IsNotType<NextPart>(Sent());
     }
 
     [Theory]

@@ -31,7 +31,6 @@ public sealed class ProbeDeltaTests
 
     private readonly ProbeBase _sent = new();
     private readonly ProbeBase _received = new();
-    private Level _level = Level.Overlapped;
     private long _ticks;
 
     [Fact]
@@ -95,12 +94,9 @@ public sealed class ProbeDeltaTests
         Assert.Throws<InvalidDataException>(() => Carry(Beat(Idle.SetItem(0, Idle[0] with { Commit = 5 }))));
     }
 
-    [Theory]
-    [InlineData(3, false)]
-    [InlineData(4, true)]
-    public void From_level_4_an_unchanged_report_is_omitted(int level, bool isOmitted)
+    [Fact]
+    public void An_unchanged_report_is_omitted()
     {
-        _level = new(level);
         Carry(Beat(Idle));
         var first = _received.Heartbeat!.Report;
 
@@ -108,7 +104,7 @@ public sealed class ProbeDeltaTests
         Carry(second);
 
         Assert.Equal(new Heartbeat(first, second.SentAt), _received.Heartbeat);
-        Assert.Equal(isOmitted, ReferenceEquals(first, _received.Heartbeat.Report));
+        Assert.Same(first, _received.Heartbeat.Report);
     }
 
     [Fact]
@@ -122,12 +118,9 @@ public sealed class ProbeDeltaTests
         Assert.Throws<InvalidDataException>(() => Carry(other with { SentAt = Next() }));
     }
 
-    [Theory]
-    [InlineData(3, true)]
-    [InlineData(4, false)]
-    public void From_level_4_settings_are_sent_once_and_stay_known(int level, bool areSentAgain)
+    [Fact]
+    public void Settings_are_sent_once_and_stay_known()
     {
-        _level = new(level);
         var plain = Beat([]).Report;
         var report = plain with { Settings = plain.Settings.Add("name", new('x', 500)) };
         Carry(new Heartbeat(plain, Next()));
@@ -135,7 +128,7 @@ public sealed class ProbeDeltaTests
 
         var bytes = Carry(new Heartbeat(report with { Version = 2 }, Next()));
 
-        Assert.Equal(areSentAgain, bytes > 500);
+        Assert.InRange(bytes, 1, 499);
         Assert.Equal(2, _received.Heartbeat!.Report.Version);
         Assert.Equal(report.Settings, _received.Heartbeat.Report.Settings);
     }
@@ -152,7 +145,7 @@ public sealed class ProbeDeltaTests
     private int Carry(object frame)
     {
         var bytes = frame is Heartbeat heartbeat
-            ? ProbeCodec.Encode(heartbeat, _sent.Heartbeat, _level)
+            ? ProbeCodec.Encode(heartbeat, _sent.Heartbeat)
             : ProbeCodec.Encode((Votes)frame, _sent.Votes);
         _sent.Advance(frame);
         var decoded = ProbeCodec.Decode(bytes.AsSpan(ProbeCodec.HeaderBytes), _received);

@@ -32,7 +32,6 @@ public sealed class ArchitectureTests
         "Commands Routing Scripting",
         "Hashes Keys Lists Sets SortedSets Streams Strings",
         "Execution",
-        "Legacy",
         "Server"
     )]
     [InlineData(

@@ -110,7 +110,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
             var loaded = new StoredMap();
             foreach (var chunk in MapCodec.Encode(_map.Entries, 32 << 10))
                 MapCodec.Load(loaded, chunk);
-            return new ReplicatedMap(loaded, now: null);
+            return new ReplicatedMap(loaded);
         }
 
         private string Text() => new('v', _random.Next(_longest));

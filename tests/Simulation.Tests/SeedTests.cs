@@ -55,13 +55,13 @@ public sealed class SeedTests
     [Fact]
     public void A_violation_fails_the_search_and_prints_a_command_that_replays_it()
     {
-        var (exit, output) = Run("--profile upgrade --mutant execute-early --seeds 10");
+        var (exit, output) = Run("--profile upgrade --mutant ack-before-standby --seeds 10");
         var command = output.Split('\n').First(line => line.Contains("dotnet run", StringComparison.Ordinal));
 
         var replay = Run(command.Split(" -- ")[1]);
 
         Assert.Equal((1, 1), (exit, replay.Exit));
-        Assert.Contains("--profile upgrade --mutant execute-early --replay ", command, StringComparison.Ordinal);
+        Assert.Contains("--profile upgrade --mutant ack-before-standby --replay ", command, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -344,10 +344,6 @@ internal static class MutantTable
             "the protocol level rises before all members support it",
             "No node is sent anything that its release cannot read",
             "Core.Membership.AbilitiesTests.One_member_of_an_older_release_keeps_the_level_down_and_is_named"),
-        new("execute-early", Promise: "10",
-            "effects are logged before the protocol level allows them",
-            "No node is sent anything that its release cannot read",
-            "Core.Execution.PreconditionTests.Effects_are_logged_only_once_the_protocol_level_allows_them"),
 
         // Members and placement
         new("drop-early", Promise: "1",

@@ -155,7 +155,7 @@ internal sealed partial class World
     /// <summary>Two removals can pass the checks at once. The formation then keeps the data and waits for another node.</summary>
     private void TidyMembers()
     {
-        if (Register.Newest is not { Level.Value: > 0 } state)
+        if (Register.Newest is not { } state)
             return;
         var needed = Math.Max(Scenario.MinInSync, Math.Max(1, state.Copies));
         if (Machines.Count(m => m.HasData && Stays(m) && !_lost.Contains(m)) < needed)

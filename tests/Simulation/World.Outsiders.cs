@@ -81,7 +81,7 @@ internal sealed partial class World
         var goesBack = MayGoBack(machine) && Random.Below(4) == 0;
         if (goesBack && machine.Speaks == LevelRange.Own)
             machine.WentBackAt = Now;
-        machine.Speaks = goesBack ? default : LevelRange.Own;
+        machine.Speaks = goesBack ? Machine.LastRelease : LevelRange.Own;
     }
 
     /// <summary>

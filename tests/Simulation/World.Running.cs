@@ -59,7 +59,7 @@ internal sealed partial class World
         foreach (var machine in Machines)
         {
             if (Scenario.IsUpgrade && !machine.Joins && Random.Below(3) != 0)
-                machine.Speaks = default;
+                machine.Speaks = Machine.LastRelease;
             if (machine.HasData)
                 machine.Logs = [.. Enumerable.Range(0, Scenario.Partitions).Select(_ => NewLog())];
             After(TimeSpan.FromMilliseconds(Random.Between(0, 200)), () => StartProcess(machine));

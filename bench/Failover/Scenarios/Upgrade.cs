@@ -46,11 +46,10 @@ internal sealed class Upgrade
 
     private static async Task<Row> Run(Order order, LocalFormation formation, string from, string to)
     {
-        var start = await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Patience);
+        await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Patience);
         await using var redis = new RedisLoad(
             [.. formation.Nodes.Select(node => node.Redis)],
-            order.Writers,
-            usesHashes: start.Level() is not null
+            order.Writers
         );
         await using var http = new SessionLoad(Stage.Endpoints(formation), 1);
         await using var locks = new LockLoad(Stage.Endpoints(formation));
@@ -69,14 +68,10 @@ internal sealed class Upgrade
 
     private async Task ReplaceAll(string command, params string[] settings)
     {
-        // A release without such a setting refuses it.
-        var known = await File.ReadAllTextAsync(
-            Path.Combine(Path.GetDirectoryName(command)!, "hocon", "reference.conf")
-        );
         _formation.Command = command;
         _formation.Configure([
             .. _settings,
-            .. settings.Where(_ => known.Contains("upgrade =", StringComparison.Ordinal)),
+            .. settings,
         ]);
         foreach (var node in _formation.Nodes)
         {

@@ -3,8 +3,6 @@ namespace Failover.Client.Api;
 /// <summary>Wording that exports and imports share.</summary>
 internal static class Backup
 {
-    public const string LostTypes = "not all nodes are upgraded, so hashes were stored as JSON objects";
-
     public const string WroteInPlace =
         "not all nodes are upgraded, so large collections were written in place instead of being replaced atomically";
 

@@ -11,14 +11,6 @@ internal static class KeyNames
         {
             var path = $"/kv-store/v1/kv?prefix={Uri.EscapeDataString(prefix)}{after}";
             var answer = await api.Client.SendAsync(new(HttpMethod.Get, path), cancel);
-            // Releases before ae7d4e1 can only send the whole map.
-            if (answer.Status is 404 or 405)
-            {
-                var all = (await api.StateAsync("primary", cancel)).EnumerateObject().Select(entry => entry.Name);
-                keys.UnionWith(all.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
-                break;
-            }
-
             var page = FormationApi.Parse(FormationApi.Accepted(answer), DocumentsContext.Default.JsonElement);
             keys.UnionWith(page.GetProperty("keys").EnumerateArray().Select(ValueText.ToText));
             after = page.TryGetProperty("next", out var next) ? $"&after={next.GetString()}" : null;

@@ -8,9 +8,6 @@ namespace Failover.Client.Api;
 /// <summary>Reads the whole map as lines that <see cref="MapLine"/> understands.</summary>
 internal static class MapExport
 {
-    /// <summary>How many keys are asked for at once where each is asked for.</summary>
-    private const int AtOnce = 32;
-
     /// <param name="replica">A node whose own copies are read instead of the primaries; no majority is needed then.</param>
     /// <returns>How many keys there are, without the formation's own.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
@@ -37,11 +34,9 @@ internal static class MapExport
             }
             return count;
         }
-        catch (HttpRequestException older) when (older.StatusCode == HttpStatusCode.NotFound)
+        catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.NotFound && replica is not null)
         {
-            return replica is null
-                ? await WriteEachAsync(api, to, cancel)
-                : throw new CommandException($"{node} knows no data node {replica}, or its release cannot export one");
+            throw new CommandException($"{node} knows no data node {replica}");
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException || e.InnerException is SocketException)
         {
@@ -57,31 +52,5 @@ internal static class MapExport
         if (name.IndexOf('"') is > 0 and var end && ReservedKeys.Contains(new Bytes($"{name[..end]}").Span))
             return false;
         return !(line.Contains("\"part\":", StringComparison.Ordinal) && MapLine.Parse(line, out _)?.Part > 1);
-    }
-
-    /// <summary>
-    /// For a node of an older release. Its document of the whole map is one moment's, but only a key's own one says how long
-    /// the key lives. A key that has gone meanwhile is left out.
-    /// </summary>
-    private static async Task<long> WriteEachAsync(FormationApi api, TextWriter to, CancellationToken cancel)
-    {
-        var count = 0L;
-        foreach (var keys in (await api.StateAsync("primary", cancel)).EnumerateObject().Chunk(AtOnce))
-        {
-            var now = await Task.WhenAll(keys.Select(key => api.GetAsync(key.Name, stale: false, cancel)));
-            foreach (var (key, found) in keys.Zip(now))
-            {
-                if (found is not { } document)
-                    continue;
-                var ttl = document.TryGetProperty("ttl", out var seconds) ? $",\"ttl\":{seconds.GetRawText()}" : "";
-                await to.WriteLineAsync(
-                    $$"""{"key":{{ValueText.Quote(key.Name)}},"value":{{key.Value.GetRawText()}}{{ttl}}}""",
-                    CancellationToken.None
-                );
-                count++;
-            }
-        }
-
-        return count;
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Failover.Client.Legacy;
 using Failover.Core;
 using Failover.Core.Store;
 
@@ -34,29 +33,21 @@ internal sealed class MapImport(FormationApi api, int partitions)
     /// <summary>Keys that were not restored, because their deadline had passed.</summary>
     public long Expired => _expired;
 
-    /// <summary>An older formation has stored hashes as JSON objects.</summary>
-    public bool LostTypes { get; private set; }
-
-    /// <summary>An older formation could not hold back the parts of a large value until it was complete.</summary>
+    /// <summary>A formation at protocol level 4 could not hold back the parts of a large value until it was complete.</summary>
     public bool WroteInPlace { get; private set; }
 
     /// <summary>Raises the formation's epochs and versions above those of the formation that the backup is from.</summary>
-    /// <returns>False if an older release prevents it.</returns>
-    public static async Task<bool> BumpAsync(FormationApi api, long highestVersion, CancellationToken cancel)
+    public static async Task BumpAsync(FormationApi api, long highestVersion, CancellationToken cancel)
     {
         var request = new ApiRequest(HttpMethod.Post, $"/restore?highestVersion={highestVersion}")
         {
             IsIdempotent = true,
         };
         var answer = await api.Client.SendAsync(request, cancel);
-        if (answer.Status is 404 or 405)
-            return false;
         if (!answer.IsSuccess)
             throw new CommandException(
                 $"{answer.Problem?.Detail ?? $"{answer.Endpoint} returned HTTP {answer.Status}"}; nothing was applied"
             );
-        var done = FormationApi.Parse(answer, DocumentsContext.Default.JsonElement);
-        return !(done.TryGetProperty("epoch", out var epoch) && epoch.GetInt64() == 0);
     }
 
     /// <summary>Later lines count over earlier ones with the same key.</summary>
@@ -132,21 +123,10 @@ internal sealed class MapImport(FormationApi api, int partitions)
                 FormationApi.Parse(answer, DocumentsContext.Default.JsonElement).GetProperty("expired").GetInt32()
             );
         }
-        else if (lines[0] is { HasMore: true, Part: 1 } && !WroteInPlace && UntypedImport.IsRequiredBy(answer))
+        else if (lines[0] is { HasMore: true, Part: 1 } && !WroteInPlace && CannotStage(answer))
         {
             WroteInPlace = true;
             await WriteAsync(lines, cancel);
-        }
-        else if (lines[0].IsTyped && UntypedImport.IsRequiredBy(answer))
-        {
-            var live = lines
-                .Select(line => UntypedImport.Convert(line, DateTimeOffset.UtcNow))
-                .OfType<MapLine>()
-                .ToList();
-            Interlocked.Add(ref _expired, lines.Length - live.Count);
-            if (lines.Any(line => line.Type == "hash"))
-                LostTypes = true;
-            await WriteAsync(live, cancel);
         }
         else if (!answer.IsSuccess)
         {
@@ -194,6 +174,9 @@ internal sealed class MapImport(FormationApi api, int partitions)
             },
             _ => new(HttpMethod.Patch, "/state", Together(lines)) { IsIdempotent = true },
         };
+
+    /// <summary>The node runs release 0.4.0, or its formation is still at that release's level.</summary>
+    private static bool CannotStage(ApiAnswer answer) => answer is { Status: 404 or 405 } or { Status: 409, Problem.Reason: "conflict" };
 
     private static string Together(MapLine[] lines)
     {

@@ -94,11 +94,7 @@ internal static class BackupCommands
                     if (
                         !check.IsTail
                         && !parsed.GetValue(noBump)
-                        && !await MapImport.BumpAsync(api, check.HighestVersion, cancel)
-                    )
-                        surroundings.Error.WriteLine(
-                            "failover: warning: not all nodes are upgraded, so versions and epochs may repeat those of the backup's formation"
-                        );
+                        ) await MapImport.BumpAsync(api, check.HighestVersion, cancel);
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
                     var import = new MapImport(api, partitions);
                     var count = await import.WriteAsync(Lines().Where(line => line.Key != check.IncompleteKey), cancel);
@@ -107,8 +103,6 @@ internal static class BackupCommands
                         surroundings.Error.WriteLine(
                             $"failover: warning: skipped {Keys(import.Expired)} that expired after the export"
                         );
-                    if (import.LostTypes)
-                        surroundings.Error.WriteLine($"failover: warning: {LostTypes}");
                     if (import.WroteInPlace)
                         surroundings.Error.WriteLine($"failover: warning: {WroteInPlace}");
 

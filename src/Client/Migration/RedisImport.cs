@@ -41,8 +41,6 @@ internal static class RedisImport
             throw new CommandException($"cannot read {new Uri(address).Authority}: {Explain(failure)}");
         }
 
-        if (import.LostTypes)
-            error.WriteLine($"failover: warning: {Backup.LostTypes}");
         if (import.WroteInPlace)
             error.WriteLine($"failover: warning: {Backup.WroteInPlace}");
         if (refused > 0)

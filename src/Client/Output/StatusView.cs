@@ -86,8 +86,6 @@ internal static class StatusView
             .. partitions,
             .. cluster.LevelHeldBy is { Count: > 0 } held
                 ? [$"protocol level {cluster.Level} pending an upgrade of {string.Join(", ", held)}"]
-            : cluster is { LevelHeldBy: not null, Level: 0, Formation: not null }
-                ? ["protocol level 0 until `failover upgrade`"]
             : Array.Empty<string>(),
             .. roundTrips is [] ? Array.Empty<string>() : [$"round trip to {string.Join(", ", roundTrips)}"],
             .. MemoryView.Summary(cluster),

@@ -143,7 +143,7 @@ public sealed class RoleKeeper(RoleKeeperOptions options)
                 && !_others.Contains(node)
                 && _ledAt.TryGetValue(node, out var at)
                 && limits.StopsWithin > TimeSpan.Zero
-                && now - at < limits.StopsWithin + Leases.Overlap.Bound(state)
+                && now - at < limits.StopsWithin + Leases.Overlap.EndsWithin
             )
                 _others = _others.Add(node);
         }

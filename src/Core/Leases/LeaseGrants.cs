@@ -13,9 +13,6 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     private readonly Dictionary<NodeId, Incarnation> _newest = [];
     private readonly Predecessors _predecessors = new(unknownSince);
 
-    /// <summary>Processes that claim every <see cref="LeaseOptions.ClaimEvery"/>.</summary>
-    private readonly Dictionary<NodeId, Incarnation> _frequent = [];
-
     /// <summary>When each partition's lease was last given back, on the clock of its holder.</summary>
     private readonly Dictionary<PartitionId, (NodeId Holder, Incarnation Incarnation, Instant SentAt)> _releases = [];
 
@@ -32,9 +29,6 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         FormationState? Checked,
         bool HasExited = false
     );
-
-    /// <summary>Notes a process that claims every <see cref="LeaseOptions.ClaimEvery"/>: a grant to it may end sooner after its death.</summary>
-    public void ClaimsOften(NodeId node, Incarnation incarnation) => _frequent[node] = incarnation;
 
     /// <summary>A process of <paramref name="node"/> was seen: an older one of it gets nothing more, and is gone.</summary>
     /// <returns>Whether anything that it held ends earlier now.</returns>
@@ -92,7 +86,7 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         var (binds, ends) =
             terms is { } stated && !Mutant.OwnLeaseTerms
                 ? (now + (stated.Reliance * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
-                : (now + AssumedGrace(holder, incarnation).AtMost(options.GrantDuration), now + options.GrantDuration);
+                : (now + options.GraceAfterDeath.AtMost(options.GrantDuration), now + options.GrantDuration);
 
         // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
         if (isRenewal && grant.Epoch == epoch && grant.Binds > binds)
@@ -126,11 +120,6 @@ public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     private static bool IsReplaced(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch) =>
         state?.ViewOf(partition) is { } accepted
         && (accepted.Epoch > epoch || (accepted.Epoch == epoch && accepted.Primary.Node != holder));
-
-    private TimeSpan AssumedGrace(NodeId holder, Incarnation incarnation) =>
-        _frequent.TryGetValue(holder, out var process) && process == incarnation
-            ? options.GraceAfterDeath
-            : options.GraceOfSeldomClaims;
 
     private bool WasReleased(PartitionId partition, NodeId holder, Incarnation incarnation, Instant sentAt) =>
         _releases.TryGetValue(partition, out var release)

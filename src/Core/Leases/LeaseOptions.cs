@@ -36,9 +36,6 @@ public sealed record LeaseOptions
     /// <summary>How long a grant outlives the last heartbeat of a process that the kernel says is gone.</summary>
     public TimeSpan GraceAfterDeath => ClaimEvery * 3;
 
-    /// <summary>The same for one that claims only once in an <see cref="Interval"/>, as nodes below <c>Level.Named</c> do. It relies on that for longer.</summary>
-    public TimeSpan GraceOfSeldomClaims => Interval * 2;
-
     /// <summary>For how long a primary answers on the strength of a heartbeat that a majority has granted, from when it sent it.</summary>
     /// <remarks>
     /// Shorter than <see cref="Duration"/>, because any voter may shorten its grant to <see cref="GraceAfterDeath"/>, and

@@ -1,4 +1,3 @@
-using Failover.Core.Membership;
 using Failover.Core.Views;
 
 namespace Failover.Core.Leases;
@@ -15,13 +14,8 @@ internal static class Overlap
     /// <summary>After this time on any node's clock, the former primary has stopped serving.</summary>
     public static readonly TimeSpan EndsWithin = Longest * LeaseOptions.Margin;
 
-    /// <summary>How long a primary may serve after the register has named its successor.</summary>
-    public static TimeSpan Bound(FormationState state) => state.Level >= Level.Overlapped ? EndsWithin : TimeSpan.Zero;
-
     /// <summary>Whether the view may be accepted early. An unclean primary could lack what its predecessor acknowledges meanwhile.</summary>
-    public static bool Applies(FormationState state, View view) =>
-        state.Level >= Level.Overlapped
-        && view.Epoch > Epoch.None.Next
+    public static bool Applies(View view) => view.Epoch > Epoch.None.Next
         && !view.Follows
         && !view.Unclean.Contains(view.Epoch);
 }

@@ -26,7 +26,7 @@ public sealed record Abilities(Level Level, bool Sign, ImmutableArray<NodeId> Ho
         if (Mutant.RaiseEarly)
             reports = [.. reports.OrderByDescending(r => r.Report?.Speaks.Newest).Take(1)];
         return new Abilities(
-            reports.Select(r => r.Report?.Speaks.Newest ?? Level.Unnamed).DefaultIfEmpty().Min(),
+            reports.Select(r => r.Report?.Speaks.Newest ?? default).DefaultIfEmpty().Min(),
             reports.Length > 0 && reports.All(r => r.Report is { Signs: true }),
             [.. reports.Where(r => !(r.Report?.Speaks.Newest >= Level.Newest)).Select(r => r.Node)]
         );

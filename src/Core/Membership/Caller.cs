@@ -6,13 +6,13 @@ public sealed record Caller(NodeId Node, Incarnation Incarnation, string Address
 {
     public ProcessId Process { get; } = ProcessId.Of(Node, Incarnation);
 
-    /// <summary>The formation that it belongs to; null if it has never heard of one, or its release does not say.</summary>
+    /// <summary>The formation that it belongs to; null if it has never heard of one.</summary>
     public FormationId? Formation { get; init; }
 
     /// <summary>The formation's voters; before there is one, those that are configured.</summary>
     public ImmutableArray<NodeId> Voters { get; init; } = [];
 
-    /// <summary>The levels that its program speaks. A release that announces none speaks <see cref="Level.Unnamed"/>.</summary>
+    /// <summary>The levels that its program speaks.</summary>
     public LevelRange Speaks { get; init; }
 
     /// <summary>It has asked everybody who could know another process of its name, and takes part.</summary>
@@ -20,9 +20,6 @@ public sealed record Caller(NodeId Node, Incarnation Incarnation, string Address
 
     /// <summary>It was told that its name is in use, and waits for that to end.</summary>
     public bool Waits { get; init; }
-
-    /// <summary>Its messages name their sender.</summary>
-    public bool IsNamed => Speaks.Newest >= Level.Named;
 }
 
 /// <summary>What two processes say to each other before anything else.</summary>

@@ -34,16 +34,25 @@ public sealed partial class Doorkeeper
             return null;
         if (!greeting.IsTrusted)
             return new Objection(ObjectionKind.NoSecret, "the handshake is not signed with failover.secret");
-        if (caller.IsNamed && !IsOfOurFormation(caller))
+        if (!IsOfOurFormation(caller))
             return new Objection(ObjectionKind.OtherFormation, $"{Describe(caller)} is not {Describe(_self)}");
         if (caller.Node == _self.Node)
             return ObjectionToNamesake(caller);
-        if (!caller.Speaks.Contains(Guests.Level))
-            return new Objection(
-                ObjectionKind.OtherLevel,
-                $"its release supports protocol level {caller.Speaks.Newest} at most, but the formation is at level {Guests.Level}"
-            );
-        return ObjectionToName(caller);
+        return ObjectionToRelease(caller) ?? ObjectionToName(caller);
+    }
+
+    /// <summary>Release 0.4.0 follows the rules of a level below the minimum, which this release no longer has.</summary>
+    private Objection? ObjectionToRelease(Caller caller)
+    {
+        var isMigrating = Guests.Level < Level.Minimum;
+        var detail =
+            caller.Speaks.Newest < Level.Minimum ? "its release is older than 0.4.0: stop all nodes, upgrade them, and start them again"
+            : isMigrating && caller.Speaks.Newest == Level.Minimum
+                ? $"the formation is at protocol level {Guests.Level}: run `failover upgrade` with release 0.4.0 first, or upgrade all nodes at once"
+            : !caller.Speaks.Contains(Guests.Level ?? default)
+                ? $"its release supports protocol level {caller.Speaks.Newest} at most, but the formation is at level {Guests.Level}"
+            : null;
+        return detail is null ? null : new Objection(ObjectionKind.OtherLevel, detail);
     }
 
     /// <summary>Formations are told apart by their identity. A node without one belongs where one of its voters votes, or, if it names none, where it was told to join.</summary>
@@ -66,7 +75,7 @@ public sealed partial class Doorkeeper
     /// </summary>
     private Objection? ObjectionToNamesake(Caller caller)
     {
-        if (!caller.IsNamed || caller.TakesPart)
+        if (caller.TakesPart)
             return null;
         var comesFirst = caller.Waits == _self.Waits ? caller.Incarnation > _self.Incarnation : caller.Waits;
         return TakesPart || comesFirst ? InUse(_self) : null;
@@ -99,13 +108,7 @@ public sealed partial class Doorkeeper
                 ours: true,
                 $"refuses {caller.Node} at {caller.Address}: {objection.Detail}"
             );
-        if (caller.IsNamed)
-            Greet(caller.Address, answerWanted: false, objection);
-        else if (objection.Kind == ObjectionKind.Outdated)
-            // A release without levels understands only what it would say itself.
-            _effects.Add(
-                new DoorEffect.Greet(caller.Address, new Greeting(Guests.Guests[caller.Node], AnswerWanted: false))
-            );
+        Greet(caller.Address, answerWanted: false, objection);
     }
 
     private void OnRefused(Caller by, Objection objection, bool isTrusted)

@@ -135,12 +135,6 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
     private void OnGreeted(Greeting greeting)
     {
         var caller = greeting.From;
-        if (IsOldAnswer(greeting))
-        {
-            _effects.Add(new DoorEffect.StartAbove(caller.Incarnation));
-            return;
-        }
-
         if (caller.Address == _self.Address)
             return;
         if (greeting.Objection is { } theirs)
@@ -153,13 +147,6 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
             contact.HasAnswered = true;
     }
 
-    /// <summary>A release that announces no level tells a node in this way that a newer run of it was known.</summary>
-    private bool IsOldAnswer(Greeting greeting) =>
-        greeting is { AnswerWanted: false, IsTrusted: true, From.IsNamed: false }
-        && Guests.HearsUnnamed
-        && greeting.From.Node == _self.Node
-        && greeting.From.Incarnation > _self.Incarnation;
-
     private void Welcome(Caller caller, bool answerWanted)
     {
         ForgetRefusalOf(caller.Address);
@@ -167,7 +154,7 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
             _contacts.Add(caller.Address, contact = new Contact { GreetAt = _now + options.GreetEvery });
         contact.Caller = caller;
         // One that only asks is told who is here, and met once it takes part.
-        if (TakesPart && (caller.TakesPart || !caller.IsNamed))
+        if (TakesPart && caller.TakesPart)
         {
             contact.Met = caller.Node;
             contact.GreetAt = _now + GreetSeldom;
@@ -231,11 +218,13 @@ public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSig
         return true;
     }
 
+    /// <summary>Also forgets those that were admitted before this node knew the formation's level, and are too old for it.</summary>
     private void ForgetRemoved()
     {
         foreach (var guest in Guests.Guests.Values)
         {
-            if (_state?.StageOf(guest.Node) != MemberStage.Removed || IsThere(guest))
+            var isGone = _state?.StageOf(guest.Node) == MemberStage.Removed && !IsThere(guest);
+            if (!isGone && ObjectionToRelease(guest) is null)
                 continue;
             foreach (var (address, _) in _contacts.Where(c => c.Value.Met == guest.Node).ToArray())
                 _contacts.Remove(address);

@@ -14,8 +14,8 @@ public sealed record GuestList
 
     public FormationId? Formation { get; private init; }
 
-    /// <summary>The formation's level.</summary>
-    public Level Level { get; private init; }
+    /// <summary>The formation's level; null until its state is known.</summary>
+    public Level? Level { get; private init; }
 
     /// <summary>Nobody is heard who does not sign. A node that knows no formation yet trusts nobody else, either.</summary>
     public bool MustSign { get; private init; }
@@ -24,9 +24,6 @@ public sealed record GuestList
         ImmutableDictionary<NodeId, Caller>.Empty;
 
     private ImmutableHashSet<ProcessId> Processes { get; init; } = [];
-
-    /// <summary>Whether messages count that do not name their sender: only while a member's release cannot do better.</summary>
-    public bool HearsUnnamed => Level < Level.Named;
 
     /// <summary>Whether a message of this process counts: it was met, has not been replaced, and belongs to the same formation.</summary>
     public bool Hears(Sender sender) =>

@@ -6,20 +6,8 @@ namespace Failover.Core.Membership;
 /// </summary>
 public readonly record struct Level(int Value) : IComparable<Level>
 {
-    /// <summary>Nodes that announce no level: they name neither formation nor process in their messages.</summary>
-    public static readonly Level Unnamed;
-
-    /// <summary>Each message says which process sent it, and of which formation.</summary>
-    public static readonly Level Named = new(1);
-
-    /// <summary>The register records each node's time limits, and the promotions that may have lost entries.</summary>
-    public static readonly Level Measured = new(2);
-
-    /// <summary>Primaries execute commands, and log their effects with the replicated clock.</summary>
-    public static readonly Level Executed = new(3);
-
-    /// <summary>A successor is chosen while the lease of an exited primary runs out, and waits for that before it serves.</summary>
-    internal static readonly Level Overlapped = new(4);
+    /// <summary>That of release 0.4.0. Nodes behave the same at every level up to this one.</summary>
+    public static readonly Level Minimum = new(4);
 
     /// <summary>Messages, register fields and log entries that release 0.4.0 cannot read.</summary>
     internal static readonly Level SafeDefaults = new(5);
@@ -42,8 +30,8 @@ public readonly record struct Level(int Value) : IComparable<Level>
 /// <summary>The levels that a node's program speaks.</summary>
 public readonly record struct LevelRange(Level Oldest, Level Newest)
 {
-    /// <summary>This program's.</summary>
-    public static readonly LevelRange Own = new(Level.Unnamed, Level.Newest);
+    /// <summary>This program's. It includes level 0, because a peer that knows no formation yet compares it with that.</summary>
+    public static readonly LevelRange Own = new(default, Level.Newest);
 
     public bool Contains(Level level) => level >= Oldest && level <= Newest;
 }

@@ -15,7 +15,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
     public bool AwaitsCommit => _entry is not null && !(_entry.At?.Sequence <= context.Data.Commit);
 
     /// <summary>The entry that the followers have, and that needs only its position; null if there is none.</summary>
-    public ChunkedEntry? Transferred =>
+    private ChunkedEntry? Transferred =>
         _entry is { At: null } entry && !followers.All.Any(follower => IsAwaited(entry, follower)) ? entry : null;
 
     public bool IsLarge(ReplicaInput.Write write) =>
@@ -140,9 +140,6 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
         context.Send(
             follower.Id.Node,
             new ReplicaMessage.Placed(context.Epoch, previous, at, entry.Id, new(entry.Rest), commit)
-            {
-                IsDelta = entry.IsQueued,
-            }
         );
         follower.CommitSent = commit;
         follower.Sent(at.Sequence, entry.Rest.Length, context.Now);
@@ -166,13 +163,13 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
     /// <summary>Whether the entry enters the log only when this follower has it. Other followers get it like any entry.</summary>
     private static bool IsAwaited(ChunkedEntry entry, Follower follower) =>
         follower
-            is { AcceptsChunks: true, Counts: true, Removing: false, Progress: Progress.Idle or Progress.Replicating }
+            is { Counts: true, Removing: false, Progress: Progress.Idle or Progress.Replicating }
         && ProgressOf(entry, follower) is not { GivenUp: true }
         && !HasAll(entry, follower);
 
     /// <summary>A retry whose result is known logs nothing. Transferring it again would delay other writes until they retry too.</summary>
     private bool IsAnswered(ReplicaInput.Write write) =>
-        context.LogsEffects && write.Session is { } session && context.Data.Sessions.MayHaveExecuted(session);
+        write.Session is { } session && context.Data.Sessions.MayHaveExecuted(session);
 
     private void SendChunk(ChunkedEntry entry, Follower follower, ChunkProgress progress)
     {

@@ -5,7 +5,7 @@ namespace Failover.Core.Replication;
 /// <param name="write">The request.</param>
 internal sealed class ChunkedEntry(long id, ReplicaInput.Write write)
 {
-    private readonly (byte[] Record, int Length) _draft = EntryWriter.Draft(write.Command, write.Session);
+    private readonly (byte[] Record, int Length) _draft = EntryWriter.Draft(write.Command);
 
     public long Id => id;
 
@@ -17,21 +17,14 @@ internal sealed class ChunkedEntry(long id, ReplicaInput.Write write)
     /// <summary>Its position; null until it is in the log.</summary>
     public Position? At { get; private set; }
 
-    /// <summary>What the followers need to turn <see cref="Content"/> into the entry.</summary>
+    /// <summary>The <see cref="Delta"/> that turns <see cref="Content"/> into the entry.</summary>
     public ReadOnlyMemory<byte> Rest { get; private set; }
 
-    /// <summary>It has been transferred, and is queued for execution. <see cref="Rest"/> will be a <see cref="Delta"/>.</summary>
+    /// <summary>It has been transferred, and is queued for execution.</summary>
     public bool IsQueued { get; set; }
 
     public void PlaceAs(LogEntry executed) =>
         (At, Rest) = (executed.Position, Delta.Encode(Content.Span, executed.Record));
-
-    public LogEntry PlaceAt(Position position)
-    {
-        var rest = EntryWriter.Place(_draft.Record.AsMemory(_draft.Length), position, write.Session);
-        (At, Rest) = (position, rest);
-        return new LogEntry(position, _draft.Record.AsMemory(0, _draft.Length + rest.Length));
-    }
 }
 
 /// <summary>How much of a <see cref="ChunkedEntry"/> one follower has.</summary>
@@ -60,8 +53,7 @@ internal sealed class ChunkProgress(long entry, Instant now)
 /// <summary>A follower's copy of a <see cref="ChunkedEntry"/>.</summary>
 internal sealed class IncomingChunks(long id, int length)
 {
-    // Has room for the rest, so that the entry is completed in place.
-    private readonly byte[] _record = new byte[length + EntryCodec.MostBesides];
+    private readonly byte[] _record = new byte[length];
 
     public long Id => id;
 
@@ -77,17 +69,6 @@ internal sealed class IncomingChunks(long id, int length)
     }
 
     /// <returns>Null while a chunk is missing.</returns>
-    public LogEntry? Complete(ReadOnlyMemory<byte> rest, bool isDelta)
-    {
-        if (Received < length)
-            return null;
-        if (isDelta)
-            return EntryCodec.TakeAll(Delta.Decode(_record, rest))[0];
-        var record = _record;
-        if (rest.Length > record.Length - length)
-            Array.Resize(ref record, length + rest.Length);
-        rest.CopyTo(record.AsMemory(length));
-        ReadOnlyMemory<byte> whole = record.AsMemory(0, length + rest.Length);
-        return EntryCodec.Take(ref whole);
-    }
+    public LogEntry? Complete(ReadOnlyMemory<byte> delta) =>
+        Received < length ? null : EntryCodec.TakeAll(Delta.Decode(_record, delta))[0];
 }

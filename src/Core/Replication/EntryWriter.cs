@@ -35,20 +35,13 @@ internal sealed class EntryWriter
         return record.AsMemory(0, Encode(record, position, command, session));
     }
 
-    /// <summary>An entry without its position and session, which <see cref="Place"/> appends.</summary>
-    public static (byte[] Record, int Length) Draft(Command command, SessionStamp? session)
+    /// <summary>A command alone, without a position and a session.</summary>
+    public static (byte[] Record, int Length) Draft(Command command)
     {
-        var record = new byte[MostOf(command, session)];
+        var record = new byte[MostOf(command, session: null)];
         var writer = new PackedWriter(record);
         EntryCodec.Write(ref writer, command);
         return (record, writer.Length);
-    }
-
-    public static ReadOnlyMemory<byte> Place(Memory<byte> to, Position position, SessionStamp? session)
-    {
-        var writer = new PackedWriter(to.Span);
-        EntryCodec.Write(ref writer, position, session);
-        return to[..writer.Length];
     }
 
     private ArraySegment<byte> Reserve(int bytes)

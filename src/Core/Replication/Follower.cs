@@ -123,12 +123,6 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>Since when a reply has been outstanding.</summary>
     public Instant SilentSince { get; set; }
 
-    /// <summary>Its release can receive large writes in chunks.</summary>
-    public bool AcceptsChunks { get; set; }
-
-    /// <inheritdoc cref="ReplicaMessage.Attach.TakesSessionParts"/>
-    public bool AcceptsSessionParts { get; set; }
-
     /// <summary>How much it has of the last chunked entry; null if it was sent none.</summary>
     public ChunkProgress? Chunks { get; set; }
 

@@ -295,10 +295,7 @@ internal sealed class FollowerSet(ReplicaContext context)
         return follower is { Progress: Progress.Idle or Progress.Replicating, StuckAt: null }
             && !_timedOut.Contains(follower.Id.Node)
             && log.Last.Sequence - follower.Match <= options.BatchEntries
-            && (
-                !context.LogsEffects
-                || log.FitsAfter(follower.Match, context.Data.Commit, Replicator.BatchesPerMessage * options.BatchBytes)
-            );
+            && log.FitsAfter(follower.Match, context.Data.Commit, Replicator.BatchesPerMessage * options.BatchBytes);
     }
 
     private Follower Add(ReplicaId replica) =>

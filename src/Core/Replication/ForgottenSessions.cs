@@ -4,7 +4,7 @@ namespace Failover.Core.Replication;
 
 /// <summary>Records in a snapshot that a <see cref="SessionTable"/> has evicted sessions before it reached its capacity.</summary>
 /// <remarks>
-/// Format 6 implies evictions only by a full table. So a file, or a transfer to release 0.3.0, fills the table up with empty
+/// Format 6 implies evictions only by a full table. So a file fills the table up with empty
 /// sessions that were last used at the eviction. A reader that knows nothing of this refuses exactly the same retries.
 /// </remarks>
 internal static class ForgottenSessions

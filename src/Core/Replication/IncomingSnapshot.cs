@@ -5,7 +5,7 @@ namespace Failover.Core.Replication;
 /// <summary>The parts of an <see cref="OutgoingSnapshot"/> that a follower has received so far.</summary>
 internal sealed class IncomingSnapshot(Position at)
 {
-    private readonly ReplicatedMap _map = new(StoredMap.Empty, null);
+    private readonly ReplicatedMap _map = new();
     private readonly List<SessionRecord> _sessions = [];
 
     public Position At => at;

@@ -11,21 +11,13 @@ internal sealed class OutgoingSnapshot
     private readonly Epoch _epoch;
     private readonly Snapshot _snapshot;
     private readonly int _partBytes;
-    private readonly bool _splitsSessions;
-    private readonly ImmutableArray<SessionRecord> _sessions;
-    private readonly IEnumerator<KeyValuePair<Bytes, StoredValue>> _entries;
-    private readonly IEnumerator<ReadOnlyMemory<byte>>? _chunks;
+    private readonly IEnumerator<ReadOnlyMemory<byte>> _chunks;
     private (int Session, int Answer) _next;
 
-    /// <param name="splitsSessions">False for a release that reads sessions only from the last part.</param>
-    public OutgoingSnapshot(Epoch epoch, Snapshot snapshot, ReplicaOptions options, bool splitsSessions)
+    public OutgoingSnapshot(Epoch epoch, Snapshot snapshot, ReplicaOptions options)
     {
-        (_epoch, _snapshot, _partBytes, _splitsSessions) = (epoch, snapshot, options.BatchBytes, splitsSessions);
-        _sessions = splitsSessions
-            ? snapshot.Sessions
-            : ForgottenSessions.Expand(snapshot.Sessions, options.SessionCapacity);
-        _entries = snapshot.Entries.GetEnumerator();
-        _chunks = snapshot.Entries.Time > 0 ? MapCodec.Encode(snapshot.Entries, _partBytes).GetEnumerator() : null;
+        (_epoch, _snapshot, _partBytes) = (epoch, snapshot, options.BatchBytes);
+        _chunks = MapCodec.Encode(snapshot.Entries, _partBytes).GetEnumerator();
         Current = Encode(0);
     }
 
@@ -43,25 +35,17 @@ internal sealed class OutgoingSnapshot
 
     private ReplicaMessage.SnapshotPart Encode(int index)
     {
-        var hasMore = true;
-        var entries = ImmutableArray.CreateBuilder<KeyValuePair<Bytes, StoredValue>>();
-        var chunk =
-            _chunks is not null && (hasMore = _chunks.MoveNext()) ? new Bytes(_chunks.Current.ToArray()) : default;
+        var hasMore = _chunks.MoveNext();
+        var chunk = hasMore ? new Bytes(_chunks.Current.ToArray()) : default;
         CurrentBytes = chunk.Length;
-        while (_chunks is null && CurrentBytes < _partBytes && (hasMore = _entries.MoveNext()))
-        {
-            entries.Add(_entries.Current);
-            CurrentBytes += _entries.Current.Key.Length + _entries.Current.Value.Json.Length + 16;
-        }
-
         var sessions = hasMore ? [] : NextSessions();
-        var isFinal = !hasMore && _next.Session == _sessions.Length;
+        var isFinal = !hasMore && _next.Session == _snapshot.Sessions.Length;
         return new ReplicaMessage.SnapshotPart(
             _epoch,
             At,
             index,
             isFinal,
-            entries.ToImmutable(),
+            [],
             isFinal ? _snapshot.Epochs : [],
             sessions
         )
@@ -74,11 +58,10 @@ internal sealed class OutgoingSnapshot
     private ImmutableArray<SessionRecord> NextSessions()
     {
         var (records, bytes) = (ImmutableArray.CreateBuilder<SessionRecord>(), 0L);
-        var limit = _splitsSessions ? _partBytes : long.MaxValue;
-        while (_next.Session < _sessions.Length && bytes < limit)
+        while (_next.Session < _snapshot.Sessions.Length && bytes < _partBytes)
         {
-            var (session, end) = (_sessions[_next.Session], _next.Answer);
-            for (; end < session.Answers.Length && bytes < limit; end++)
+            var (session, end) = (_snapshot.Sessions[_next.Session], _next.Answer);
+            for (; end < session.Answers.Length && bytes < _partBytes; end++)
                 bytes += RecordBytes + ResultCodec.MaxSize(session.Answers[end].Result);
             bytes += RecordBytes + session.Client.Length;
             records.Add(session with { Answers = session.Answers[_next.Answer..end] });

@@ -30,7 +30,7 @@ internal sealed class PendingRequests
     }
 
     /// <summary>Replies that wait for the commit of a sequence. A logged command has no outcome until it is applied.</summary>
-    public RequestQueue<(long Sequence, RequestToken Token, RequestOutcome? Outcome)> Uncommitted { get; }
+    public RequestQueue<(long Sequence, RequestToken Token, RequestOutcome Outcome)> Uncommitted { get; }
 
     /// <summary>Committed replies that wait for the lease, or for enough in-sync replicas.</summary>
     public RequestQueue<(RequestToken Token, RequestOutcome Outcome)> Withheld { get; }

@@ -20,7 +20,6 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
         if (
             context.Role != ReplicaRole.Primary
             || context.Site is { IsActive: false }
-            || !context.LogsEffects
             || (primary.HasUnappliedBatch && !Mutant.ReadBeforeApply)
             || lease.Epoch != context.Epoch
             || !(now < lease.HeldUntil || Mutant.ShortcutWithoutLease)
@@ -35,9 +34,7 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
     public void Submit(ReplicaInput read, bool isStamped = false)
     {
         var isServing = context.Role == ReplicaRole.Primary;
-        if (read is ReplicaInput.Write && !context.LogsEffects)
-            context.Answer(PendingRequests.TokenOf(read), RequestOutcome.NotPrimary.Instance);
-        else if (context.Site is { IsActive: false } site)
+        if (context.Site is { IsActive: false } site)
             context.Answer(PendingRequests.TokenOf(read), SiteReplication.RefusalOf(site));
         else if (isServing && (primary.HoldsLease || Mutant.StaleRead))
             Serve(read, isStamped || Mutant.ReadExpired ? _data.Entries.Time : _data.Time);

@@ -12,7 +12,7 @@ internal sealed class PrimaryState
     private readonly ReplicaContext _context;
     private readonly ReplicaData _data;
     private readonly Instant _promotedAt;
-    private readonly Action<CommandResult?> _releaseReplies;
+    private readonly Action _releaseReplies;
 
     /// <summary>The sequence of the epoch's first entry.</summary>
     private long _barrier;
@@ -64,12 +64,11 @@ internal sealed class PrimaryState
         Requests.ReadsAwaitingLease.Count > 0 || (Requests.Withheld.Count > 0 && HasEnoughInSync);
 
     /// <summary>It can neither measure an outage nor stamp a batch yet. The voter sends a flush when it can.</summary>
-    public bool AwaitsWallTime => _data.Clock.Wall is null && _context.LogsEffects;
+    public bool AwaitsWallTime => _data.Clock.Wall is null;
 
     /// <summary>Whether entries that no client asked for may be appended. They acknowledge nothing, so stamps ignore <c>min-in-sync</c>.</summary>
     public bool MayStamp =>
         _context.Role == ReplicaRole.Primary
-        && (_context.LogsEffects || HasEnoughInSync)
         && !AwaitsWallTime
         && !_context.View.Follows
         && _context.Site is not { IsActive: false };
@@ -221,18 +220,15 @@ internal sealed class PrimaryState
         ContinueAfterCommit();
     }
 
-    /// <param name="applied">The result of the entry that has just been applied.</param>
-    public void ReleaseReplies(CommandResult? applied = null)
+    public void ReleaseReplies()
     {
         while (Requests.Uncommitted.TryPeek(out var reply) && (reply.Sequence <= _data.Commit || HasUnappliedBatch))
         {
             Requests.Uncommitted.Dequeue();
-            var outcome = reply.Outcome
-                ?? new RequestOutcome.Written(applied ?? CommandResult.None.Instance, _context.Epoch);
             if (_context.View.Follows || (HoldsLease && HasEnoughInSync))
-                _context.Answer(reply.Token, outcome);
+                _context.Answer(reply.Token, reply.Outcome);
             else
-                Requests.Withheld.Enqueue((reply.Token, outcome));
+                Requests.Withheld.Enqueue((reply.Token, reply.Outcome));
         }
     }
 
@@ -291,9 +287,7 @@ internal sealed class PrimaryState
             Requests.Uncommitted.Count > 0
             && entries + Requests.Writes.Count >= options.EarlyReplyWrites
             && entries <= options.ApplyAtOnce;
-        // Until an executed entry has been applied, the log may hold commands, whose replies come from applying them.
-        var knowsReplies = _data.Entries.Time > 0;
-        if (!isWorthwhile || !knowsReplies || !MayStamp || Followers.StoredByAll() < last)
+        if (!isWorthwhile || !MayStamp || Followers.StoredByAll() < last)
             return false;
         HasUnappliedBatch = _hasRepliedEarly = true;
         ReleaseReplies();

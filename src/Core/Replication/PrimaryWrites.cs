@@ -10,7 +10,6 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     private readonly ReplicaData _data = context.Data;
     private readonly PendingRequests _requests = primary.Requests;
     private readonly EntryWriter _writer = new();
-    private readonly CommandLogger _commands = new(context, primary);
     private readonly AbandonedRequests _abandoned = new();
 
     /// <summary>The session table learns of these only when the batch is applied.</summary>
@@ -26,7 +25,6 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
 
     public Instant? NextExpiry =>
         !primary.MayStamp || !_data.IsAllCommitted || Detached is not null ? null
-        : !context.LogsEffects ? _data.Map.NextExpiry
         : _data.Entries.EarliestDeadline is not (< long.MaxValue and var deadline) ? null
         : NeedsClockStamp ? context.Now
         : _data.Clock.After(deadline, context.Now);
@@ -55,23 +53,10 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         if (write.IsAbandoned)
             _abandoned.Add(write);
 
-        // The sender may learn of the protocol level first, and will retry.
-        if (write.Command is Command.Execute or Command.Import && !context.LogsEffects)
-        {
-            context.Answer(write.Token, RequestOutcome.NotPrimary.Instance);
-        }
-        else if (context.Site is { IsActive: false } site)
-        {
+        if (context.Site is { IsActive: false } site)
             context.Answer(write.Token, SiteReplication.RefusalOf(site));
-        }
-        else if (!context.LogsEffects && RefusalOfTerm(write) is { } refusal)
-        {
-            context.Answer(write.Token, refusal);
-        }
         else if (!_requests.RefuseIfFull(write))
-        {
             Admit(write);
-        }
     }
 
     /// <summary>One batch is in flight at a time: one write to each disk, one message to each replica. The next one gathers meanwhile.</summary>
@@ -79,12 +64,6 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     {
         if (!_data.IsAllCommitted || context.Released || primary.AwaitsWallTime || Detached is { HasEnded: false })
             return;
-        if (!context.LogsEffects)
-        {
-            _commands.AppendQueued(MustExpire);
-            return;
-        }
-
         primary.Chunks.QueueTransferred();
         if (TakeDetached() is { } detached)
         {
@@ -108,7 +87,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     }
 
     /// <inheritdoc cref="PendingRequests.RejectIfExpired"/>
-    public bool RejectIfExpired(ReplicaInput.Write write)
+    private bool RejectIfExpired(ReplicaInput.Write write)
     {
         if (!_requests.RejectIfExpired(write))
             return false;
@@ -192,17 +171,13 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             var reason = $"{primary.Followers.Responsive} replicas are in sync, min-in-sync is {context.MinInSync}";
             context.Refuse(write.Token, RefusalKind.NotEnoughReplicas, reason);
         }
-        else if (!context.LogsEffects && write.Command.AddsData && context.Memory.Capacity is { IsFull: true } full)
-        {
-            context.Refuse(write.Token, RefusalKind.Full, full.Reason);
-        }
         else
         {
             var isLarge = primary.Chunks.IsLarge(write);
             (isLarge ? _requests.LargeWrites : _requests.Writes).Enqueue(write);
 
             // The commit of the batch in flight starts the next one.
-            if (!context.LogsEffects || _data.IsAllCommitted || isLarge)
+            if (_data.IsAllCommitted || isLarge)
                 context.ScheduleFlush();
         }
     }

@@ -14,7 +14,7 @@ public sealed class Replay(Snapshot from, int sessionCapacity)
     private const long MaxKeptBytes = 16 << 20;
 
     private readonly ReplicatedLog _log = new(from.At, from.Epochs);
-    private readonly ReplicatedMap _map = new(from.Entries, now: null);
+    private readonly ReplicatedMap _map = new(from.Entries);
     private readonly SessionTable _sessions = new(sessionCapacity, from.Sessions);
 
     /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>

@@ -161,7 +161,7 @@ public sealed class Replica
         };
 
     /// <summary>One key as this replica has it. It may be behind the primary's.</summary>
-    public StoredValue? Find(Bytes key) => _data.Find(key, Time);
+    public StoredValue? Find(Bytes key) => _data.Entries.Find(key, Time);
 
     /// <summary>The result of all entries that are committed here.</summary>
     public Snapshot TakeSnapshot() => _data.TakeSnapshot();

@@ -47,12 +47,6 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, L
     /// <summary>Null unless the formation is one of two sites.</summary>
     public SiteState? Site { get; set; }
 
-    /// <inheritdoc cref="FormationState.Executes"/>
-    public bool MayExecute { get; set; }
-
-    /// <summary>Whether the log holds the effects of commands. Otherwise it holds the commands, and every replica executes them.</summary>
-    public bool LogsEffects => MayExecute || data.Entries.Time > 0 || Mutant.ExecuteEarly;
-
     /// <inheritdoc cref="FormationState.CopyCount"/>
     public int Copies { get; set; }
 
@@ -145,8 +139,8 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, L
     /// The rest follows in the next flush.
     /// </summary>
     /// <param name="unneededThrough">The last entry that no follower needs.</param>
-    /// <param name="applied">Called after each entry, with its result.</param>
-    public void Apply(long through, long unneededThrough = long.MaxValue, Action<CommandResult?>? applied = null)
+    /// <param name="applied">Called after each entry.</param>
+    public void Apply(long through, long unneededThrough = long.MaxValue, Action? applied = null)
     {
         var drivesClock = Role is ReplicaRole.Primary or ReplicaRole.Draining;
         data.Apply(Math.Min(through, data.Commit + Options.ApplyAtOnce), drivesClock, applied);

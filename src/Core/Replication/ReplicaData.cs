@@ -16,7 +16,7 @@ internal sealed partial class ReplicaData
     {
         (_isDurable, _sessionCapacity) = (options.Durable, options.SessionCapacity);
         Log = ReplicatedLog.Behind(recovered, entries);
-        Map = new ReplicatedMap(recovered.Entries, now);
+        (Map, Now) = (new ReplicatedMap(recovered.Entries), now);
         Sessions = new SessionTable(_sessionCapacity, recovered.Sessions);
         Commit = recovered.At.Sequence;
         Persisted = Log.Last;
@@ -41,11 +41,7 @@ internal sealed partial class ReplicaData
     public bool IsUnconfirmed { get; set; }
 
     /// <summary>The local time of the current step.</summary>
-    public Instant Now
-    {
-        get => Map.Now;
-        set => Map.Now = value;
-    }
+    public Instant Now { get; set; }
 
     /// <inheritdoc cref="ReplicatedMap.Entries"/>
     public StoredMap Entries => Map.Entries;
@@ -59,9 +55,6 @@ internal sealed partial class ReplicaData
 
     public Snapshot TakeSnapshot() => new(LastApplied, Log.EpochsThrough(Commit), Map.Snapshot(), Sessions.Snapshot());
 
-    public StoredValue? Find(Bytes key, long time) =>
-        time == 0 ? Map.Find(key) : Entries.Find(key, time) ?? KeyList.Answer(key, Entries);
-
     /// <summary>
     /// A large collection is returned as a map with one key, which travels in parts and is rendered as JSON by the caller,
     /// off the event loop. The empty key is exempt, because health probes read it.
@@ -74,7 +67,7 @@ internal sealed partial class ReplicaData
             || Entries.ItemOf(key)
                 is not { Value.Collection: { Size: > MaxRenderedBytes } or { Records: > MaxRenderedRecords } } item
         )
-            return new RequestOutcome.ReadOne(Find(key, time));
+            return new RequestOutcome.ReadOne(Entries.Find(key, time));
         var single = new StoredMap { Time = time };
         single.Set(item);
         return new RequestOutcome.ReadMany(single);
@@ -108,7 +101,7 @@ internal sealed partial class ReplicaData
     public void Restore(Snapshot snapshot)
     {
         Log.Reset(snapshot.At, snapshot.Epochs);
-        Map = new ReplicatedMap(snapshot.Entries, Now) { Changes = Map.Changes };
+        Map = new ReplicatedMap(snapshot.Entries) { Changes = Map.Changes };
         Clock.Reset();
         if (!Mutant.SilentSnapshot)
             Map.Changes?.Reset(snapshot.At);
@@ -118,21 +111,21 @@ internal sealed partial class ReplicaData
     }
 
     /// <param name="drivesClock">This replica is the source of the entries' time stamps, so it learns nothing from them.</param>
-    /// <param name="applied">Called after each entry, with its result.</param>
-    public void Apply(long through, bool drivesClock, Action<CommandResult?>? applied)
+    /// <param name="applied">Called after each entry.</param>
+    public void Apply(long through, bool drivesClock, Action? applied)
     {
         for (var prefetched = Commit; Commit < through; )
         {
             if (Commit == prefetched && through - Commit > 2)
                 prefetched = Prefetch(through);
             var entry = Log[Commit + 1];
-            var result = Sessions.Apply(entry, Map);
+            Sessions.Apply(entry, Map);
             if (!drivesClock && EntryCodec.IsExecuted(entry))
                 Clock.Observe(entry.Position.Epoch, Entries.Time, isCurrent: false, Now);
             Map.Changes?.Applied(entry.Position);
             Commit = entry.Sequence;
             Applied(entry);
-            applied?.Invoke(result);
+            applied?.Invoke();
         }
     }
 

@@ -20,9 +20,6 @@ public abstract record ReplicaInput
     /// <param name="Site">Null unless the formation is one of two sites.</param>
     public sealed record ViewCommitted(View View, long Version, SiteState? Site = null) : ReplicaInput
     {
-        /// <inheritdoc cref="FormationState.Executes"/>
-        internal bool Executes { get; init; }
-
         /// <inheritdoc cref="FormationState.CopyCount"/>
         internal int Copies { get; init; }
 
@@ -32,15 +29,14 @@ public abstract record ReplicaInput
         internal static ViewCommitted Of(FormationState state, View view) =>
             new(view, state.Version, state.Site)
             {
-                Executes = state.Executes,
                 Copies = state.CopyCount,
                 ChecksLinks = state.Level >= Membership.Level.SafeDefaults,
             };
 
         /// <summary>Whether the states differ in something besides the views that a replica acts on.</summary>
         internal static bool ConcernsAll(FormationState before, FormationState after) =>
-            (before.Site, before.Executes, before.Level, before.CopyCount)
-            != (after.Site, after.Executes, after.Level, after.CopyCount);
+            (before.Site, before.Level, before.CopyCount)
+            != (after.Site, after.Level, after.CopyCount);
     }
 
     /// <summary>The result of a <see cref="LinkCheck"/>.</summary>

@@ -50,19 +50,12 @@ public abstract record ReplicaMessage(Epoch Epoch)
     public sealed record Attach(Epoch Epoch, ReplicaId From, ImmutableArray<EpochStart> Epochs, Position Last)
         : ReplicaMessage(Epoch)
     {
-        /// <summary>It reads <see cref="Part"/>; the first releases do not.</summary>
-        public bool TakesParts { get; init; } = true;
-
-        /// <summary>It reads sessions from any <see cref="SnapshotPart"/>; 0.3.0 reads only those of the last one.</summary>
-        internal bool TakesSessionParts { get; init; } = true;
-
         /// <summary>The sender's process.</summary>
         internal Incarnation Run { get; init; }
 
         public bool Equals(Attach? other) =>
             other is not null
             && Epoch == other.Epoch
-            && TakesParts == other.TakesParts
             && From == other.From
             && Last == other.Last
             && Epochs.AsSpan().SequenceEqual(other.Epochs.AsSpan());
@@ -87,7 +80,7 @@ public abstract record ReplicaMessage(Epoch Epoch)
         ImmutableArray<SessionRecord> Sessions
     ) : ReplicaMessage(Epoch)
     {
-        /// <summary>Replaces <see cref="Entries"/> once the replicated clock has started: see <see cref="MapCodec"/>.</summary>
+        /// <summary>See <see cref="MapCodec"/>. Release 0.4.0 sends <see cref="Entries"/> instead until the replicated clock has started.</summary>
         internal Bytes Chunk { get; init; }
     }
 
@@ -106,9 +99,5 @@ public abstract record ReplicaMessage(Epoch Epoch)
     /// <summary>As <see cref="Replicate"/> with one entry, of which the receiver has the parcel.</summary>
     /// <param name="Rest">The entry's bytes behind the command.</param>
     public sealed record Placed(Epoch Epoch, Position Previous, Position At, long Parcel, Bytes Rest, long Commit)
-        : ReplicaMessage(Epoch)
-    {
-        /// <summary><see cref="Rest"/> is the whole entry, as a <see cref="Delta"/> against the request.</summary>
-        internal bool IsDelta { get; init; }
-    }
+        : ReplicaMessage(Epoch);
 }

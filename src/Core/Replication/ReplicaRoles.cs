@@ -64,7 +64,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
             return;
         var isNewEpoch = !context.HasView || Epoch < committed.View.Epoch;
         (context.View, _version, context.Site) = (committed.View, committed.Version, committed.Site);
-        (context.MayExecute, context.Copies) = (committed.Executes, committed.Copies);
+        context.Copies = committed.Copies;
         context.ChecksLinks = committed.ChecksLinks;
         if (isNewEpoch)
         {

@@ -69,9 +69,8 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         if (chunks.TrySendPosition(follower, previous))
             return;
 
-        var batches = context.LogsEffects ? BatchesPerMessage : 1;
-        var most = Math.Min(batches * context.Options.BatchEntries, chunks.EntriesBefore(follower));
-        var entries = isBehind ? _log.Slice(follower.Next, most, batches * context.Options.BatchBytes) : [];
+        var most = Math.Min(BatchesPerMessage * context.Options.BatchEntries, chunks.EntriesBefore(follower));
+        var entries = isBehind ? _log.Slice(follower.Next, most, BatchesPerMessage * context.Options.BatchBytes) : [];
         Send(follower, previous, entries, confirm);
         follower.Sent(previous.Sequence + entries.Length, entries.Sum(e => (long)e.Size), Now);
         if (isBehind || confirm)
@@ -96,7 +95,6 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
 
         // The chunks that an earlier process received are gone.
         follower.Chunks = null;
-        (follower.AcceptsChunks, follower.AcceptsSessionParts) = (attach.TakesParts, attach.TakesSessionParts);
 
         // A delayed message from a replica whose data is gone.
         if (follower.Progress == Progress.Superseded)
@@ -259,8 +257,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         var snapshot = follower.Snapshot ??= new(
             context.Epoch,
             _data.TakeSnapshot(),
-            context.Options,
-            follower.AcceptsSessionParts
+            context.Options
         );
         context.Send(follower.Id.Node, snapshot.Current);
         follower.BytesInFlight = snapshot.CurrentBytes;

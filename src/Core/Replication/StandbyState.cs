@@ -260,7 +260,7 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
         {
             OnReplicate(new(placed.Epoch, placed.At, [], placed.Commit, Confirm: true) { For = default(Incarnation) });
         }
-        else if (_chunks?.Id == placed.Parcel && _chunks.Complete(placed.Rest.Memory, placed.IsDelta) is { } entry)
+        else if (_chunks?.Id == placed.Parcel && _chunks.Complete(placed.Rest.Memory) is { } entry)
         {
             _chunks = null;
             OnReplicate(new(placed.Epoch, placed.Previous, [entry], placed.Commit) { For = default(Incarnation) });

@@ -251,20 +251,17 @@ public sealed class Router(
             : new RoutedAnswer.Outcome(outcome);
 
     /// <remarks>
-    /// A primary that executes requests finds a conflict or a full store only after it has searched its sessions, so no
+    /// A primary finds a conflict or a full store only after it has searched its sessions, so no
     /// earlier attempt is in its log. A conflict is also permanent. All other refusals precede that search.
     /// </remarks>
     private bool CoversAllAttempts(Errand errand, RefusalKind kind) =>
         (errand.Unanswered == 0 && !errand.MayBeLogged)
-        || (
-            _state is { Executes: true }
-            && kind switch
+        || kind switch
             {
                 RefusalKind.Conflict => true,
                 RefusalKind.Full => errand.Unanswered == 0 && !errand.HasOverlappingAttempts,
                 _ => false,
-            }
-        );
+            };
 
     private void End(Errand errand, RoutedAnswer answer, ICollection<RouterEffect> effects)
     {

@@ -41,20 +41,13 @@ public sealed partial class SiteKeeper
         : !PairHasWitness ? "this node has a witness, but the sites have agreed on none"
         : "this node's witness is not the directory that the sites have agreed on";
 
-    /// <summary>The following site goes first: after a takeover it must not append old commands to executed entries.</summary>
-    private bool MayFinishUpgrade(SiteState state) =>
-        state.AwaitsUpgrade
-        && Mismatch is null
-        && _other?.Level >= Level.Executed
-        && !(state.IsActive && _other.State is { AwaitsUpgrade: true });
-
     /// <summary>Conditions that need an operator, mostly settings to correct.</summary>
     internal IEnumerable<string> Complaints()
     {
         if (Mismatch is { } mismatch)
             yield return mismatch;
-        if (State is { AwaitsUpgrade: false } && _own?.Level >= Level.Executed && _other?.Level < Level.Executed)
-            yield return $"site {_other.Name} runs an older release, which cannot copy this site's writes: upgrade it";
+        if (_other?.Level < Level.Minimum)
+            yield return $"site {_other.Name} is below protocol level {Level.Minimum}, and cannot copy this site's writes: upgrade it";
         if (AwaitsOperator)
             yield return $"site {State!.Active} has failed, but site {Name} was not following it at the time and may lack acknowledged writes: start site {State.Active}, or accept the loss with `failover site takeover`";
         if (Name != options.Name)

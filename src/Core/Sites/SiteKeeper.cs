@@ -238,8 +238,6 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
             Propose(new Change.AgreeOnWitness(state.Term, state.Witness, next));
         else if (state.Holds.All is [var oldest, _, ..] && _registerHolds.HasExpired(oldest, _now))
             Propose(new Change.ReleaseHold(oldest));
-        else if (MayFinishUpgrade(state))
-            Propose(new Change.FinishSiteUpgrade());
         else if (state.IsActive || Mismatch is null)
             TryBeginTerm(state);
     }
@@ -276,8 +274,7 @@ public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
     private long AboveLostWrites(long term)
     {
         var mayLoseWrites = State is { IsActive: false } ? !MaySucceed : IsOrdered;
-        var mayRaise = _own!.Level >= Level.Measured && State is not { AwaitsUpgrade: true };
-        return mayLoseWrites && mayRaise && Wall is { } now && !Mutant.ReissueVersions
+        return mayLoseWrites && Wall is { } now && !Mutant.ReissueVersions
             ? SiteState.TermOf(RestoredEpochs.Above(SiteState.FirstEpochOf(term + 1), now))
             : term;
     }

@@ -25,12 +25,6 @@ public sealed record SiteState(string Name, long Term, string Active, FormationI
     /// <summary>Fixed when the site joins; null where the current term implies it.</summary>
     internal bool? OddTerms { get; init; }
 
-    /// <summary>
-    /// This site has reached <see cref="Membership.Level.Executed"/>, but the other may not read executed entries yet. It is
-    /// set only together with that level, so <see cref="FormationState.Executes"/> never goes back.
-    /// </summary>
-    internal bool AwaitsUpgrade { get; init; }
-
     private const long EpochsPerTerm = 1_000_000;
 
     public bool IsActive => Active == Name;

@@ -17,23 +17,6 @@ public abstract record Command
     /// <summary>It needs neither a session nor a log entry.</summary>
     internal bool IsRead => this is Execute { IsReadOnly: true } or ListKeys;
 
-    /// <summary>Whether it may make the map larger.</summary>
-    public bool AddsData =>
-        this is Put or Update or Add
-        || (this is Transaction { Changes: var changes } && changes.Any(c => c.Value is not null));
-
-    /// <summary>Whether all its keys are text. Nodes that announce no level know no others, and would change them.</summary>
-    public bool NamesText =>
-        this switch
-        {
-            Put put => Utf8.IsValid(put.Key.Span),
-            Delete delete => Utf8.IsValid(delete.Key.Span),
-            Add add => Utf8.IsValid(add.Key.Span),
-            Transaction transaction => transaction.Changes.All(change => Utf8.IsValid(change.Key.Span)),
-            Update update => update.Entries.All(entry => Utf8.IsValid(entry.Key.Span)),
-            _ => true,
-        };
-
     /// <summary>Tells this command from another one that a client gives the same number by mistake. The same on every node.</summary>
     public uint Fingerprint =>
         this switch

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
 
@@ -17,30 +16,12 @@ public sealed class ReplicatedMap
     internal const int MaxReportedFlush = 100_000;
 
     private readonly StoredMap _entries;
-    private Expirations? _expirations;
     private Keyspace? _keys;
 
     public ReplicatedMap()
-        : this(StoredMap.Empty, Instant.Zero) { }
+        : this(StoredMap.Empty) { }
 
-    /// <param name="now">When the time to live of what is there begins anew: a key may live longer than it should, never shorter. Null: nobody will ask when keys are due.</param>
-    public ReplicatedMap(StoredMap entries, Instant? now)
-    {
-        _entries = entries.Copy();
-        if (now is not { } begins)
-            return;
-        Now = begins;
-        _expirations = entries.Time == 0 ? new Expirations(entries, begins) : null;
-    }
-
-    /// <summary>This replica's clock. It only says when keys are due; what a command does never depends on it.</summary>
-    public Instant Now { get; set; }
-
-    /// <summary>When the next key's time is over.</summary>
-    public Instant? NextExpiry => _expirations?.Next;
-
-    /// <summary>A key whose time is over is there until its deletion is committed, and zero would mean that it stays.</summary>
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
+    public ReplicatedMap(StoredMap entries) => _entries = entries.Copy();
 
     public int Count => _entries.Count;
 
@@ -59,29 +40,10 @@ public sealed class ReplicatedMap
     public void Load(ImmutableArray<KeyValuePair<Bytes, StoredValue>> entries)
     {
         foreach (var (key, value) in entries)
-        {
             _entries.Set(key, value);
-            _expirations?.Set(key, value.Ttl, Now);
-        }
     }
 
-    /// <param name="key">Or the name of a page of <see cref="KeyList"/>.</param>
-    /// <returns>With what is left of its time to live.</returns>
-    public StoredValue? Find(Bytes key) =>
-        _entries.Find(key) is not { } value ? KeyList.Answer(key, _entries)
-        : value.Ttl > TimeSpan.Zero && _expirations?.Of(key) is { } due
-            ? value with
-            {
-                Ttl = due - Now > Shortest ? due - Now : Shortest,
-            }
-        : value;
-
-    /// <summary>What deletes the keys whose time is over, unless they have been written again.</summary>
-    public IEnumerable<Command.Delete> Expire() =>
-        _expirations
-            ?.Order.TakeWhile(next => next.At <= Now)
-            .Select(next => new Command.Delete(next.Key, _entries.Find(next.Key)!.Value.Version))
-        ?? [];
+    public StoredValue? Find(Bytes key) => _entries.Find(key);
 
     /// <param name="command">What to do.</param>
     /// <param name="sequence">The version of all that the entry writes.</param>
@@ -93,19 +55,13 @@ public sealed class ReplicatedMap
             return executed.Result;
         }
 
-        // Before format 6 the log holds commands, which every replica executes.
+        // A barrier, or a command from a log before format 6.
         _keys ??= new Keyspace();
         _keys.Open(_entries, _entries.Time);
         _keys.Version = sequence;
         var result = MapCommands.Execute(command, _keys);
         for (var reader = new PackedReader(_keys.Effects.Memory); !reader.IsAtEnd; )
-        {
-            var effect = Effect.Read(ref reader);
-            Apply(effect, sequence);
-            if (effect.Kind is EffectKind.Set or EffectKind.Delete)
-                _expirations?.Set(effect.Key, new TimeSpan(effect.Number), Now);
-        }
-
+            Apply(Effect.Read(ref reader), sequence);
         return result;
     }
 
@@ -113,7 +69,7 @@ public sealed class ReplicatedMap
     internal void ApplyExecuted(long time, Bytes effects, long version)
     {
         Invariant.Holds(time >= _entries.Time);
-        (_entries.Time, _expirations) = (time, null);
+        _entries.Time = time;
         for (var reader = new PackedReader(effects.Memory); !reader.IsAtEnd; )
         {
             var effect = Effect.Read(ref reader);

@@ -1,5 +1,4 @@
 using System.Collections;
-using Failover.Core.Legacy;
 
 namespace Failover.Core.Store;
 
@@ -9,9 +8,6 @@ namespace Failover.Core.Store;
 /// </remarks>
 public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 {
-    /// <summary>The memory that <see cref="Expirations"/> needs for a key.</summary>
-    private const int LegacyExpiryBytes = 150;
-
     private KeyTable?[] _databases = new KeyTable?[1];
     private long _scriptBytes;
 
@@ -21,7 +17,7 @@ public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     public int Count => (int)Sum(table => table.Count);
 
     /// <summary>Approximate memory use, in bytes.</summary>
-    public long Size => _scriptBytes + Sum(table => table.Size) + (Time == 0 ? (long)Mortals * LegacyExpiryBytes : 0);
+    public long Size => _scriptBytes + Sum(table => table.Size);
 
     /// <summary>The number of expiring keys.</summary>
     public int Mortals => (int)Sum(table => table.Expiring);

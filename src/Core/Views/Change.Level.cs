@@ -15,39 +15,8 @@ public abstract partial record Change
             state.Level >= To ? new ChangeResult.Unchanged(state)
             : VotersSince < state.VotersSince ? new ChangeResult.Refused("the voters changed concurrently")
             : new ChangeResult.Next(
-                Raise(state).Next(signature, DecisionKind.LevelRaised, $"all members support protocol level {To}")
+                (state with { Level = To }).Next(signature, DecisionKind.LevelRaised, $"all members support protocol level {To}")
             );
-
-        private FormationState Raise(FormationState state) =>
-            state.Site is { } site && state.Level < Level.Executed && To >= Level.Executed
-                ? state with
-                {
-                    Level = To,
-                    Site = site with { AwaitsUpgrade = true },
-                }
-                : state with
-                {
-                    Level = To,
-                };
-    }
-
-    /// <summary>The other site reads executed entries, or the pair has been dissolved.</summary>
-    internal sealed record FinishSiteUpgrade : OfSite
-    {
-        private protected override ChangeResult Apply(
-            FormationState state,
-            Sites.SiteState site,
-            Signature signature
-        ) =>
-            site.AwaitsUpgrade
-                ? new ChangeResult.Next(
-                    (state with { Site = site with { AwaitsUpgrade = false } }).Next(
-                        signature,
-                        DecisionKind.LevelRaised,
-                        $"all sites support protocol level {Level.Executed}"
-                    )
-                )
-                : new ChangeResult.Unchanged(state);
     }
 
     /// <summary>All members sign what they say.</summary>

@@ -9,9 +9,7 @@ public abstract partial record Change
     internal abstract record OfMembers : Change
     {
         public ChangeResult Apply(FormationState state, Signature signature) =>
-            state.Level < Level.Executed
-                ? new ChangeResult.Refused("not all nodes are upgraded")
-                : Applied(state, signature) switch
+            Applied(state, signature) switch
                 {
                     (_, { } refusal) => new ChangeResult.Refused(refusal),
                     var (next, _) when next.Version == state.Version => new ChangeResult.Unchanged(state),

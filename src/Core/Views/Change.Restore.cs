@@ -9,9 +9,6 @@ public abstract partial record Change
     {
         internal ChangeResult Apply(FormationState state, Signature signature)
         {
-            // An older release would derive other versions from the same log.
-            if (state.Level < Level.Measured)
-                return new ChangeResult.Refused("not all nodes are upgraded");
             if (state.Site is { IsActive: false } site)
                 return new ChangeResult.Refused($"site {site.Active} is active");
             if (Floor < RestoredEpochs.First || Floor > RestoredEpochs.Last)

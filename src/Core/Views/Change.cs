@@ -76,7 +76,7 @@ public abstract partial record Change
     ) : Change
     {
         /// <summary>The newest level that all its first members speak.</summary>
-        public Level Level { get; init; }
+        public Level Level { get; init; } = Level.Minimum;
 
         /// <summary>All its first members know the secret.</summary>
         public bool IsSigned { get; init; }
@@ -224,10 +224,10 @@ public abstract partial record Change
             return view.InSync.RemoveRange(leaving.Except(leaving.Where(Retainable.Contains).Take(needed)));
         }
 
-        /// <summary>A following site issues no versions. Below <see cref="Level.Measured"/>, nodes would disagree on raised ones.</summary>
+        /// <summary>A following site issues no versions.</summary>
         private static View AboveLostVersions(FormationState state, View view, WallTime now)
         {
-            if (state.Level < Level.Measured || state.Site is { IsActive: false } || Mutant.ReissueVersions)
+            if (state.Site is { IsActive: false } || Mutant.ReissueVersions)
                 return view;
             var floor = RestoredEpochs.Above(view.IsBelowFloor ? view.Floor : view.Epoch, now);
             return view with { Floor = floor, WritableFrom = floor };

@@ -37,22 +37,18 @@ public sealed record FormationState(
     public SiteState? Site { get; init; }
 
     /// <summary>The protocol level between the members: all of their programs know it.</summary>
-    public Level Level { get; init; }
+    public Level Level { get; init; } = Level.Minimum;
 
     /// <summary>Every member signs what it says with the secret that they share: nothing else is heard.</summary>
     public bool IsSigned { get; init; }
 
-    /// <summary>Primaries may log the effects of commands, because every replica can read them.</summary>
-    internal bool Executes => Level >= Level.Executed && Site is not { AwaitsUpgrade: true };
-
-    /// <summary>Has no entry for a node that needs none, and none at all below <see cref="Level.Measured"/>.</summary>
+    /// <summary>Has no entry for a node that needs none.</summary>
     internal ImmutableSortedDictionary<NodeId, NodeLimits> Limits { get; init; } =
         ImmutableSortedDictionary<NodeId, NodeLimits>.Empty;
 
     /// <summary>The bounds that hold for every node.</summary>
     internal NodeLimits LongestLimits => Limits.Values.Aggregate(default(NodeLimits), (all, one) => all.AtLeast(one));
 
-    /// <summary>Empty below <see cref="Level.Executed"/>.</summary>
     internal ImmutableSortedDictionary<NodeId, MemberRecord> Members { get; init; } =
         ImmutableSortedDictionary<NodeId, MemberRecord>.Empty;
 

@@ -17,8 +17,7 @@ internal static class HistoryFolding
     {
         var history = state.History;
         if (
-            state.Level >= Level.Executed
-            && state.Views.Count > MostAlike
+            state.Views.Count > MostAlike
             && IndexToFoldInto(history, decision) is { } at
         )
             return history.SetItem(at, history[at] with { Others = history[at].Others + 1 });

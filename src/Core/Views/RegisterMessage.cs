@@ -63,6 +63,6 @@ public readonly record struct HeldLease(PartitionId Partition, Epoch Epoch, Node
         || (
             state.ViewOf(Partition) is { } view
             && view.Epoch > Epoch
-            && !(MayOverlap && view.Epoch == Epoch.Next && Leases.Overlap.Applies(state, view))
+            && !(MayOverlap && view.Epoch == Epoch.Next && Leases.Overlap.Applies(view))
         );
 }

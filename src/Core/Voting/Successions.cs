@@ -19,7 +19,7 @@ internal sealed class Successions(NodeId self, StatusBoard board)
             if (
                 view.Primary.Node != self
                 || before?.ViewOf(partition)?.Epoch == view.Epoch
-                || !Overlap.Applies(state, view)
+                || !Overlap.Applies(view)
             )
                 continue;
             var succession = _waiting[partition] = new Succession(view.Epoch, now);

@@ -107,8 +107,6 @@ public sealed partial class Voter
 
     private void ShowToAcceptor(Peer peer, NodeReport report, LeaseTerms? terms, Instant sentAt)
     {
-        if (report.Speaks.Newest >= Level.Named)
-            _grants.ClaimsOften(report.Node, report.Incarnation);
         var claims = MayVote ? ClaimsOf(peer, report) : [];
         StepAcceptor(
             new AcceptorInput.Claimed(report.Node, report.Incarnation, report.Version, sentAt, claims)

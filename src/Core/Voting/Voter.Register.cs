@@ -290,7 +290,7 @@ public sealed partial class Voter
         _state = state;
         _askedForStateAt = null;
         _voters = state.Electorate;
-        if (_limits is null && state.Level >= Level.Measured)
+        if (_limits is null)
             _board.LimitsArePending = _options.Application != default;
         _successions.OnLearned(before, state, _now);
         // The next heartbeat says that this node counts by these voters: no replica may rely on others then.

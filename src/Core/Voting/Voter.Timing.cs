@@ -133,7 +133,7 @@ public sealed partial class Voter
     /// <summary>Standbys record theirs too, so that a failover does not wait for it.</summary>
     private void RecordLimits(TimeSpan reliance)
     {
-        if (!IsRead || _state is null || _state.Level < Level.Measured)
+        if (!IsRead || _state is null)
             return;
 
         var current = _state.Limits.GetValueOrDefault(_options.Self);

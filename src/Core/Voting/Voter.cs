@@ -47,9 +47,6 @@ public sealed record VoterOptions
 /// </remarks>
 public sealed partial class Voter
 {
-    /// <summary>Settings are larger than the rest of a heartbeat, and constant. From level 4, the codec sends them once per connection.</summary>
-    private static readonly TimeSpan SettingsEvery = TimeSpan.FromSeconds(1);
-
     private readonly VoterOptions _options;
     private readonly ReportCache _reports;
     private readonly StatusBoard _board;
@@ -63,7 +60,6 @@ public sealed partial class Voter
     private Electorate _voters;
     private FormationState? _state;
     private bool _monitors;
-    private Instant? _settingsSentAt;
 
     // Of the step that is being taken.
     private Instant _now;
@@ -225,11 +221,6 @@ public sealed partial class Voter
         if (before?.Replicas != report.Replicas || before.Version != report.Version || IsVerdictImminent())
             _schedule.OnActivity(_now);
         var sentAt = _schedule.Advance(leads ? _terms.Reliance : null, _now);
-        var sent = report;
-        if (_now - _settingsSentAt < SettingsEvery && !(_state?.Level >= Level.Overlapped))
-            sent = report with { Settings = report.Settings.Clear() };
-        else
-            _settingsSentAt = _now;
         var reportsLatency = _latency.IsReportDue(_now);
         var latency = reportsLatency
             ? _latency.TakeReport(
@@ -238,7 +229,7 @@ public sealed partial class Voter
                 _now
             )
             : null;
-        _effects.Add(new VoterEffect.Beat(new Heartbeat(sent, sentAt) { Terms = _terms, Latency = latency }));
+        _effects.Add(new VoterEffect.Beat(new Heartbeat(report, sentAt) { Terms = _terms, Latency = latency }));
         ShowToAcceptor(_itself, report, _terms, _now);
         _itself.Report = report;
         TellOfItself();

@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Threading.Channels;
 using Failover.Client.Api;
-using Failover.Client.Legacy;
 using Failover.Node;
 
 namespace Failover.Client.Watches;
@@ -82,7 +81,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
                     && !target.IsPrefix
                     && (_position is null || time.GetElapsedTime(_receivedAt) > PollAfter)
                 )
-                    await Unordered().PollAsync(cancel).ConfigureAwait(false);
+                    await DeliverAsync(await PollAsync(cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
                 await Task.Delay(RetryAfter, time, cancel).ConfigureAwait(false);
             }
         }
@@ -95,7 +94,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
     /// <returns>False if the node is alive but refuses the stream.</returns>
     private async Task<bool> TryFollowAsync(Uri node, CancellationToken cancel)
     {
-        // An older node sends nothing until it has copied its map, so each failed round waits longer.
+        // A slow node gets more time in each further round.
         using var silence = new CancellationTokenSource(
             SilenceLimit * Math.Min(3, 1 + (_failures / client.Endpoints.Count)),
             time
@@ -119,10 +118,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             _notFound = null;
             var body = await response.Content.ReadAsStreamAsync(stop.Token).ConfigureAwait(false);
             var events = SseParser.Create(body, WatchEvent.Parse);
-            if (response.Headers.Contains("Failover-Resumable"))
-                await FollowAsync(node, events.EnumerateAsync(stop.Token), silence, cancel).ConfigureAwait(false);
-            else if (AcceptsGap(node))
-                await Unordered().FollowAsync(node, events, cancel).ConfigureAwait(false);
+            await FollowAsync(node, events.EnumerateAsync(stop.Token), silence, cancel).ConfigureAwait(false);
         }
         catch (Exception lost)
             when (lost
@@ -174,7 +170,28 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
     /// <summary>A restarted node has little history, so all other nodes are tried before the position is given up.</summary>
     private bool AcceptsGap(Uri node) => _position is null || !_withoutHistory.Add(node);
 
-    private UnorderedWatch Unordered() => new(client, target, Known, DeliverAsync, time);
+    /// <summary>Reads the watched key once, for nodes that refuse the stream.</summary>
+    private async Task<WatchEvent> PollAsync(CancellationToken cancel)
+    {
+        var request = new ApiRequest(HttpMethod.Get, ApiRequest.PathOf(target.Text));
+        while (true)
+        {
+            try
+            {
+                var answer = await client.SendAsync(request, cancel).ConfigureAwait(false);
+                if (answer.IsMissing)
+                    return new(MapChangeKind.Deleted, target.Text);
+                if (answer.IsSuccess)
+                    return WatchEvent.Parse(answer.Body.Span) with { Key = target.Text };
+                if (!FormationClient.IsPassing(answer, request))
+                    throw answer.ToException();
+            }
+            catch (MapException outage) when (outage.Reason == "no-primary")
+            {
+                // A watch outlasts an outage of any length.
+            }
+        }
+    }
 
     private async Task DeliverAsync(WatchEvent change, CancellationToken cancel)
     {

@@ -26,7 +26,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
 
     public void Review(FormationState state, Instant now, ICollection<PolicyEffect> effects)
     {
-        if (state.Level < Level.Executed || _proposed is not null || !MayPlan(state, now))
+        if (_proposed is not null || !MayPlan(state, now))
             return;
         var due = _planned?.At + (_planned?.Version == state.Version ? _planned.Value.Every : BusyPlanEvery);
         if (now < due)
@@ -68,8 +68,6 @@ internal sealed class MembershipPlanner(PolicyContext context)
     /// <summary>Adds the members and their placement to a bootstrap.</summary>
     public Change.Create WithMembers(Change.Create create)
     {
-        if (create.Level < Level.Executed)
-            return create;
         var members = Profiles()
             .Where(p => !p.Profile.AwaitsAdd)
             .ToImmutableSortedDictionary(p => p.Node, p => p.Profile.As(MemberStage.Active));
@@ -174,7 +172,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
     private bool HasStopped(FormationState state, NodeId node, Instant now)
     {
         var limits = state.Limits.GetValueOrDefault(node);
-        var overlap = limits == default ? TimeSpan.Zero : Overlap.Bound(state);
+        var overlap = limits == default ? TimeSpan.Zero : Overlap.EndsWithin;
         return now - _ledAt.GetValueOrDefault(node, context.StartedAt)
                 >= ((limits.Reliance + limits.StopsWithin) * LeaseOptions.Margin) + overlap
             || Mutant.RemoveWhileStopping;

@@ -16,10 +16,12 @@ public sealed partial class MonitorPolicy
         if (state.Level >= Level.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
             return;
         var all = Abilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
+        // Below the minimum, only nodes of this release are admitted. A lost one must not hold the others back.
         Change? change =
-            all.Level > state.Level && _options.UpgradesItself
+            state.Level < Level.Minimum ? new Change.RaiseLevel(Level.Minimum)
+            : all.Level > state.Level && _options.UpgradesItself
                 ? new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince }
-            : all.Sign && !state.IsSigned && state.Level >= Level.Named ? new Change.RequireSignatures()
+            : all.Sign && !state.IsSigned ? new Change.RequireSignatures()
             : null;
         if (change is null)
             return;

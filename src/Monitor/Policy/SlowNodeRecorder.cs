@@ -19,7 +19,7 @@ internal sealed class SlowNodeRecorder(PolicyContext context)
     )
     {
         var (node, evidence) = (observed.Node, observed.Slowness?.Evidence);
-        if (context.Options.Mandate != Mandate.Monitor || state.Level < Level.Executed || !context.IsUp(node))
+        if (context.Options.Mandate != Mandate.Monitor || !context.IsUp(node))
             return;
         if (evidence is null && now - context.StartedAt < VerdictsAfter)
             return;

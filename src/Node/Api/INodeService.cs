@@ -46,10 +46,10 @@ internal interface INodeService
     /// <summary>0 until the node has joined.</summary>
     int KnownPartitions { get; }
 
-    /// <inheritdoc cref="Core.Views.FormationState.Executes"/>
-    bool Executes { get; }
+    /// <summary>Whether this process has learned the formation's state.</summary>
+    bool HasJoined { get; }
 
-    /// <summary>Completes when this process first learns the formation's state, and with it <see cref="Executes"/>.</summary>
+    /// <summary>Completes when <see cref="HasJoined"/> becomes true.</summary>
     Task StateKnown { get; }
 
     /// <summary>On the event loop only. Null unless this node is the primary and can reply at once.</summary>
@@ -100,7 +100,7 @@ internal interface INodeService
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
     Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 
-    /// <summary>Prepares a watch. It is refused with <see cref="RefusalReason.Unreachable"/> if only older releases have the data.</summary>
+    /// <summary>Prepares a watch.</summary>
     Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
     ServiceAnswer<MembersDocument> Members { get; }

@@ -22,11 +22,6 @@ internal sealed partial class NodeService
         (timeout, var unroutable) = await UntilRoutable(timeout, cancellation).ConfigureAwait(false);
         if (unroutable is not null)
             return unroutable;
-        // Nodes that announce no level take a key for text, and the replicas would differ.
-        if (!command.NamesText && !(parts.Knowledge.State?.Level >= Level.Named))
-            return new Refusal(RefusalReason.Conflict, "non-UTF-8 keys require all nodes to be upgraded");
-        if (command is Command.Import && parts.Knowledge.State is { Executes: false })
-            return new Refusal(RefusalReason.Conflict, "a typed import requires all nodes to be upgraded");
         if (PartitionOf(command) is not { } partition)
             return new Refusal(
                 RefusalReason.Conflict,

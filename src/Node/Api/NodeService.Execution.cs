@@ -11,7 +11,7 @@ internal sealed partial class NodeService
 {
     private readonly ActorLoop _loop = LoopDispatcher.LoopOf(parts.System, LoopDispatcher.Data);
 
-    public bool Executes => parts.Knowledge.State?.Executes == true;
+    public bool HasJoined => parts.Knowledge.State is not null;
 
     public Task StateKnown => parts.Knowledge.StateKnown;
 
@@ -51,8 +51,6 @@ internal sealed partial class NodeService
         TimeSpan timeout
     )
     {
-        if (!Executes)
-            return await Legacy.NamedPages.Read(this, partition, request, timeout).ConfigureAwait(false);
         var done = new TaskCompletionSource<ServiceAnswer<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
         Execute(partition, request, timeout, done.SetResult);
         var (page, refusal) = await done.Task.ConfigureAwait(false);

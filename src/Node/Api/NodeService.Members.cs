@@ -25,11 +25,6 @@ internal sealed partial class NodeService
                 RefusalReason.NoPrimary,
                 "no majority of the voters is reachable; if the majority is permanently lost, use `failover recover`"
             );
-        if (state.Level < Level.Executed)
-            return new Refusal(
-                RefusalReason.Conflict,
-                "not all nodes are upgraded; see `failover status`. If a dead voter prevents it, use `failover voters remove` first"
-            );
         if (asked.Add == asked.Remove)
             return new Refusal(
                 RefusalReason.Conflict,

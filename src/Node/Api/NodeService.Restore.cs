@@ -11,7 +11,7 @@ internal sealed partial class NodeService
 
     private Epoch ClockEpoch => RestoredEpochs.At(parts.Clock.WallNow);
 
-    /// <returns>The floor that all partitions have reached; no epoch if an older release prevents it.</returns>
+    /// <returns>The floor that all partitions have reached.</returns>
     private async Task<ServiceAnswer<OperationDone>> Restore(
         long highestVersion,
         string? by,
@@ -25,8 +25,6 @@ internal sealed partial class NodeService
         var state = parts.Knowledge.State!;
         if (state.Site is { IsActive: false } standby)
             return new Refusal(RefusalReason.StandbySite, $"site {standby.Active} is active") { Site = standby.Active };
-        if (state.Level < Level.Measured || Sites?.OtherLevel < Level.Measured)
-            return new OperationDone(state.Version, Epoch.None, null, "not all nodes are upgraded");
 
         var floor = ClockEpoch;
         // This formation's own versions may be slightly ahead of the clock.

@@ -23,7 +23,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
     public string Reached => parts.Positions.Mark(parts.Board.Count);
 
     public string? ReachedIn(PartitionId partition) =>
-        parts.Board.Count > LogPositions.MostInOneMark && Executes
+        parts.Board.Count > LogPositions.MostInOneMark && HasJoined
             ? parts.Positions.Mark(partition, parts.Board.Count)
             : null;
 
@@ -59,10 +59,7 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
         if (refusal is not null)
             return refusal;
-        var watcher = new Watcher(Sources, parts.Feed.Time, filter, parts.Knowledge.Formation, partitions);
-        return parts.Knowledge.State is { Executes: false } && watcher.Partitions.Any(p => !Sources.Of(p).Any())
-            ? new Refusal(RefusalReason.Unreachable, $"{Self} holds no data; watch on a data node")
-            : watcher;
+        return new Watcher(Sources, parts.Feed.Time, filter, parts.Knowledge.Formation, partitions);
     }
 
     private int Partitions =>

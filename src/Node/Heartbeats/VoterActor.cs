@@ -168,8 +168,6 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         }
     }
 
-    private bool PeersReadDeltas => _passport.Level >= Level.Executed;
-
     private void Send(Heartbeat heartbeat)
     {
         // Normally all peers have the same base, and share the frame.
@@ -178,9 +176,9 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
         {
             if (dialer.Connection is not { } connection)
                 continue;
-            var known = PeersReadDeltas ? connection.Sent.Heartbeat : null;
+            var known = connection.Sent.Heartbeat;
             if (frame.Bytes is null || !ReferenceEquals(frame.Base, known))
-                frame = (known, ProbeCodec.Encode(heartbeat, known, _passport.Level));
+                frame = (known, ProbeCodec.Encode(heartbeat, known));
             if (connection.TrySend(ProbeCodec.Seal(frame.Bytes, _passport, dialer.Process)))
                 connection.Sent.Advance(heartbeat);
         }
@@ -188,16 +186,16 @@ internal sealed class VoterActor : ReceiveActor, IVoterHost
 
     private void Send(Votes votes, ProbeConnection connection, ProcessId to)
     {
-        var frame = ProbeCodec.Encode(votes, PeersReadDeltas ? connection.Sent.Votes : null);
+        var frame = ProbeCodec.Encode(votes, connection.Sent.Votes);
         if (connection.TrySend(ProbeCodec.Seal(frame, _passport, to)))
             connection.Sent.Advance(votes);
     }
 
-    /// <summary>With the heartbeats and not behind the data, if the peer reads it there and it fits.</summary>
+    /// <summary>With the heartbeats and not behind the data, if it fits.</summary>
     private void Send(NodeId to, RegisterMessage message)
     {
         var envelope = new RegisterEnvelope(_setup.Options.Self, message);
-        if (_passport.Level >= Level.Named && _dialers.GetValueOrDefault(to) is { } dialer)
+        if (_dialers.GetValueOrDefault(to) is { } dialer)
         {
             // A large state goes to many peers in a row.
             if (_encoded.Message != message)

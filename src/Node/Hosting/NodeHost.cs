@@ -84,11 +84,7 @@ internal sealed partial class NodeHost(
         if (settings.HugePages)
             HugePages.Start();
         if (settings.HasData)
-        {
             HeapCompaction.OfProcess.Start(loggers.CreateLogger<HeapCompaction>());
-            EarlyCollections.Start(Environment.Version);
-        }
-
         if (settings.HasData && settings.Redis.Port > 0)
             _ = Task.Run(
                 new RedisExecutor(RedisConnections.LimitsOf(settings, memory)) { IsDetached = true }.WarmUp,

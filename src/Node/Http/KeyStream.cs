@@ -7,7 +7,7 @@ namespace Failover.Node.Http;
 /// <summary><c>GET /events?key=…</c> and <c>?prefix=…</c>: a watch as server-sent events. See docs/watches.md.</summary>
 internal sealed class KeyStream(INodeService node, NodeSettings settings)
 {
-    /// <summary>Distinguishes this stream from that of an older release.</summary>
+    /// <summary>Clients of release 0.4.0 resume only a stream that has this header.</summary>
     private const string ResumableHeader = "Failover-Resumable";
     private const string PositionHeader = "Last-Event-ID";
 

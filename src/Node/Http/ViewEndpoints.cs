@@ -21,7 +21,6 @@ internal static class ViewEndpoints
                 {
                     Site = sites.Describe(),
                     Alarms = [.. cluster.Alarms, .. sites.Alarms],
-                    Notices = Views.NullIfEmpty(sites.Notices.Concat(cluster.Notices ?? [])),
                 }
                 : cluster;
         });

@@ -115,7 +115,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     {
         try
         {
-            if (_state?.Level >= Level.Executed)
+            if (_state is not null)
                 _setup.Peers.Update(_setup.Directory.Nodes.Values, _state);
         }
         catch (StorageException failed)

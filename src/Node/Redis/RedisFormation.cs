@@ -11,14 +11,13 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMa
 {
     public string Id => $"{node.Current.Formation}";
     public int Partitions => node.KnownPartitions;
-    public bool Executes => node.Executes;
+    public bool HasJoined => node.HasJoined;
     public bool IsCluster => slots is not null;
     public SlotMap? Slots => slots?.Current;
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
 
     public bool HasAtomicKeyspaceCommands =>
-        node.Executes
-        && new Level(node.Current.Level) >= Level.SafeDefaults
+        new Level(node.Current.Level) >= Level.SafeDefaults
         && (node.Sites is not { } sites || sites.OtherLevel >= Level.SafeDefaults);
 
     public async Task<int> CountPartitions()

@@ -35,10 +35,8 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
 
     public LocalWatch Local(WatchRequest request) => new(parts.Feed, request, parts.Positions.Of);
 
-    /// <summary>Older releases serve no watches to other nodes.</summary>
     private bool Serves(NodeId peer) =>
-        parts.Sights.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: { } report }
-        && report.Speaks.Newest >= Level.Executed;
+        parts.Sights.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: not null };
 
     private async IAsyncEnumerable<FeedEvent> Remote(
         NodeId node,

@@ -149,7 +149,6 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         if (
             PartSender.IsLargeRequest(size)
             && !replica.Path.Address.HasLocalScope
-            && Passport.Of(_context.System).Level >= Level.Named
         )
             _context.ActorOf(PartSender.ForRequest(replica, request));
         else

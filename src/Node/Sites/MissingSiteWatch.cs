@@ -63,7 +63,7 @@ internal sealed class MissingSiteWatch : ReceiveActor
         _voter.Tell(new ProposeChange(change, TimeSpan.FromSeconds(5)));
     }
 
-    /// <summary>A dissolved pair has no site to wait for, and no <see cref="SiteKeeper"/> to begin the term that raised epochs need.</summary>
+    /// <summary>A dissolved pair has no <see cref="SiteKeeper"/> to begin the term that raised epochs need.</summary>
     private Change? NextChange(FormationState state)
     {
         // A replica that has not been met may still have the setting.
@@ -72,8 +72,6 @@ internal sealed class MissingSiteWatch : ReceiveActor
             || state.Views.Values.SelectMany(v => v.InSync).Any(r => _directory.Find(r.Node) is null)
         )
             return null;
-        if (site.AwaitsUpgrade)
-            return new Change.FinishSiteUpgrade();
         var report = SiteReport.Of(site.Name, state, (_, _) => null);
         return site.IsActive && report.NeedsTerm
             ? new Change.TakeSite(site.OwnTermAfter(report.TermFloor), site.Grants, SiteKeeper.EpochsRaised)

@@ -54,10 +54,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
     /// <summary>The asker says its name: the other site's addresses may belong to another program by now.</summary>
     private string OwnPair =>
-        $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={AcceptedLevel}";
-
-    /// <summary>A site accepts executed entries only once it would write them too.</summary>
-    private Level AcceptedLevel => setup.State()!.Site!.AwaitsUpgrade ? Level.Measured : setup.State()!.Level;
+        $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={setup.State()!.Level}";
 
     private void Note(string trouble)
     {
@@ -68,7 +65,6 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
     private async Task Copy(CancellationToken stop)
     {
-        var level = AcceptedLevel;
         if (setup.Board.Of(partition) is not { Last: var last })
             return;
         await using var stream = await setup.Other.Open($"/site/log/{partition}?after={last}&{OwnPair}", stop);
@@ -78,7 +74,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             return;
         }
 
-        while (Leads && level == AcceptedLevel)
+        while (Leads)
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
             patience.CancelAfter(LogStream.KeepAliveInterval * 4);

@@ -16,13 +16,12 @@ namespace Failover.Node.Sites;
 /// <param name="Granted">The term for which the requesting site is granted time, counted from its request.</param>
 /// <param name="Witness">The identity of the witness that this node sees; all zeros if it has none.</param>
 /// <param name="Level">The formation's protocol level.</param>
-/// <param name="AwaitsUpgrade">This site writes the previous log format until the other site is upgraded.</param>
 /// <param name="BelowMinInSync">The number of partitions with fewer live in-sync replicas than <c>min-in-sync</c>.</param>
 internal sealed record SiteDocument(
     string Site, string? Active, long Term, string? Following, long? Lag, double? LagSeconds, double? LastHeard,
     IReadOnlyList<SitePartitionDocument> Partitions, IReadOnlyList<string> Tails, IReadOnlyList<string> Nodes,
     Guid? Pair, bool Ceded, long? Granted = null, string? Other = null, IReadOnlyList<string>? OtherNodes = null,
-    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0, bool AwaitsUpgrade = false,
+    bool First = false, Guid? Witness = null, AgreedWitness? AgreedWitness = null, bool? OddTerms = null, int Level = 0,
     int BelowMinInSync = 0);
 
 /// <param name="Epoch">Epoch of the last entry; null if no primary responds.</param>
@@ -50,7 +49,6 @@ internal sealed partial class SiteDocuments : JsonSerializerContext
                 ? new SiteState(document.Site, document.Term, active, new FormationId(pair))
                 {
                     IsCeded = document.Ceded,
-                    AwaitsUpgrade = document.AwaitsUpgrade,
                     Witness = document.AgreedWitness,
                     OddTerms = document.OddTerms,
                 }

@@ -58,7 +58,6 @@ internal sealed class SiteService(
             state?.Witness,
             state?.HasOddTerms,
             report?.Level?.Value ?? 0,
-            state?.AwaitsUpgrade ?? false,
             parts.Knowledge.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
         );
     }
@@ -67,11 +66,6 @@ internal sealed class SiteService(
         parts.LiveReport(view.Primary.Node)?.Profile is { } primary
         && view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
             < InSyncMinimum.Of(primary.MinInSync, parts.Knowledge.State?.CopyCount ?? 0);
-
-    public IEnumerable<string> Notices =>
-        parts.Knowledge.State?.Site is { AwaitsUpgrade: true }
-            ? [$"site {Name} uses protocol level {Level.Executed} only once the other site is upgraded too"]
-            : [];
 
     /// <summary>Conditions that need an operator.</summary>
     public IEnumerable<string> Alarms
@@ -241,10 +235,7 @@ internal sealed class SiteService(
         parts.Knowledge.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
             ? $"this site has {state.Views.Count} partitions, but the requesting site has {partitions}"
-        : state.Executes && !(level >= Level.Executed.Value) ? "this site writes format 6: upgrade the requesting site"
-        : !(level >= Level.Measured.Value)
-        && state.Views.Values.Any(v => v.Floor != default || v.Epoch >= RestoredEpochs.First)
-            ? "this site holds a restored backup: upgrade the requesting site"
+        : !(level >= Level.Minimum.Value) ? $"the requesting site is below protocol level {Level.Minimum}: upgrade it"
         : null;
 
     /// <summary>Asks this node's replica for its log. Another node's is asked there.</summary>

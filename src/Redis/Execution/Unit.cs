@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Failover.Redis.Execution;
 
-/// <summary>The numbers are part of protocol level 3. Each kind is followed by lists of words.</summary>
+/// <summary>The numbers are part of the protocol. Each kind is followed by lists of words.</summary>
 internal enum UnitKind : byte
 {
     /// <summary>One list: the request.</summary>
@@ -36,7 +36,7 @@ internal enum UnitKind : byte
     /// <summary>The subcommand. Returns all entries.</summary>
     SlowLog = 10,
 
-    /// <summary>Returns whether a script was running. Release 0.3.0, whose scripts end within a second, replies with an error.</summary>
+    /// <summary>Returns whether a script was running.</summary>
     KillScripts = 11,
 
     /// <summary>A pattern. Returns the partition's matching keys. It needs protocol level 5.</summary>

@@ -9,8 +9,8 @@ internal interface IFormation
     /// <summary>0 until the node has joined.</summary>
     int Partitions { get; }
 
-    /// <summary>False while older nodes are members.</summary>
-    bool Executes { get; }
+    /// <summary>Whether this node has learned the formation's state.</summary>
+    bool HasJoined { get; }
 
     /// <summary>Whether all nodes, also those of a second site, support protocol level 5.</summary>
     bool HasAtomicKeyspaceCommands { get; }

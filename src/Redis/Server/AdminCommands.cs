@@ -68,7 +68,7 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
         var tunable = Tunables.Describe(StoreSettings.Default);
         if (
             tunable.Any(IsWanted)
-            && formation.Executes
+            && formation.HasJoined
             && await router.Scalar(new Unit(UnitKind.Configure).Encode(), 0) is { } stored
         )
             tunable = Tunables.Describe(StoreSettings.Decode(stored));

@@ -32,7 +32,7 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
     private int _inFlight;
 
     /// <summary>False if the slots may predate the node's join. Their partitions are then guesses, which may differ for one key.</summary>
-    private bool _mayFanOut = server.Formation.Executes;
+    private bool _mayFanOut = server.Formation.HasJoined;
 
     private struct Slot
     {
@@ -105,7 +105,7 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
         _slots.Clear();
         _slots.Capacity = Math.Min(_slots.Capacity, MaxSlots / 4);
         Units.Clear();
-        (_head, _mayFanOut) = (0, _mayFanOut || server.Formation.Executes);
+        (_head, _mayFanOut) = (0, _mayFanOut || server.Formation.HasJoined);
     }
 
     /// <summary>Starts the next round, after <see cref="Drain"/>. Local reads complete at once.</summary>
@@ -116,8 +116,8 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
             RunTask(head, task);
         else if (first.IsAnswered)
             RunAlone(head, UnitRouter.PartitionIn(first.Remote));
-        // Before the node has joined, and below protocol level 3, each unit is a request. Concurrent ones could overtake each other.
-        else if (!server.Formation.Executes)
+        // Before the node has joined, each unit is a request. Concurrent ones could overtake each other.
+        else if (!server.Formation.HasJoined)
             RunAlone(head, first.Partition);
         else
             SendRound(first);

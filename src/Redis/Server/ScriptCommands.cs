@@ -77,7 +77,7 @@ internal sealed class ScriptCommands
     {
         var (wasRunning, unit) = (_limits.Scripts.KillAll(), new Unit(UnitKind.KillScripts).Encode());
         await _router.Joined();
-        foreach (var some in (_formation.Executes ? await _formation.OwnPartitions() : []).Chunk(Pipeline.MaxFanOut))
+        foreach (var some in (await _formation.OwnPartitions()).Chunk(Pipeline.MaxFanOut))
         {
             var replies = await Task.WhenAll(some.Select(partition => _router.Run(unit, partition, writes: false)));
             wasRunning |= replies.Any(reply => reply.Body.Span.StartsWith(":1"u8));
@@ -92,10 +92,8 @@ internal sealed class ScriptCommands
         var digest = Cache(source);
         try
         {
-            if (
-                await Replicate(new Unit(UnitKind.AddScript).Encode(digest, source))
-                && _digests.TryRemove(source, out _)
-            )
+            await Replicate(new Unit(UnitKind.AddScript).Encode(digest, source));
+            if (_digests.TryRemove(source, out _))
                 _sources.TryRemove(digest, out _);
         }
         catch (ErrorReplyException refusal) when (refusal.Message.Split(' ')[0] is "OOM" or "NOREPLICAS" or "READONLY")
@@ -132,13 +130,10 @@ internal sealed class ScriptCommands
 
     private void Compile(Bytes source) => new RedisExecutor(_limits) { IsDetached = true }.Compile(source);
 
-    private async Task<bool> Replicate(Bytes unit)
+    private async Task Replicate(Bytes unit)
     {
         await _router.Joined();
-        if (!_formation.Executes)
-            return false;
         await _router.OnEach(await _formation.AllPartitions(), unit, writes: true);
-        return true;
     }
 
     public Bytes Cache(Bytes source)

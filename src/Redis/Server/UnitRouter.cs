@@ -1,6 +1,5 @@
 using Failover.Redis.Commands;
 using Failover.Redis.Execution;
-using Failover.Redis.Legacy;
 using Failover.Redis.Routing;
 
 namespace Failover.Redis.Server;
@@ -15,11 +14,10 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     {
         try
         {
-            // A node that has just started does not know yet whether primaries execute.
             await formation.CountPartitions();
 
             // A script need not declare its keys, so the first key that it touches may correct the guess.
-            for (var tries = 0; tries < 2 && partition >= 0 && formation.Executes; tries++)
+            for (var tries = 0; tries < 2 && partition >= 0; tries++)
             {
                 var reply = await Submit(unit, partition, writes, requester);
                 if (reply.Status != UnitStatus.OtherPartition)
@@ -60,7 +58,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     public async Task<Bytes?> FindScript(Bytes digest)
     {
         await formation.CountPartitions();
-        return formation.Executes ? await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0) : null;
+        return await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0);
     }
 
     /// <summary>A read of keys in several partitions. Each partition's share is atomic.</summary>

@@ -91,20 +91,14 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     public bool TrySend(NodeId to, Address address, ReplicaEnvelope message)
     {
         var isAck = message.Message is ReplicaMessage.Ack;
-        var connection =
-            _passport.Level >= Level.Executed ? Shared(message.From, to, address) ?? (isAck ? Inbound(to) : null)
-            : isAck && Inbound(to) is { } inbound ? inbound
-            // Older releases close the connection when they receive such a message.
-            : _passport.Level >= Level.Named ? Dialed(address)
-            : null;
+        var connection = Shared(message.From, to, address) ?? (isAck ? Inbound(to) : null);
         return connection?.Write(FrameKind.Replica, Encode(message)) == true;
     }
 
     /// <summary>Forwards a small request of this node's router.</summary>
     /// <inheritdoc cref="TrySend" path="/returns"/>
     public bool TryAsk(NodeId to, Address address, Request request) =>
-        _passport.Level >= Level.Executed
-        && _router is { } router
+        _router is { } router
         && Shared(router.Node, to, address) is { } connection
         && connection.Write(FrameKind.Request, Encode(request, router.Head));
 

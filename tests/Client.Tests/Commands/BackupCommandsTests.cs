@@ -34,29 +34,6 @@ public sealed class BackupCommandsTests : IDisposable
     }
 
     [Fact]
-    public async Task From_an_older_release_it_reads_each_keys_time_to_live()
-    {
-        await using var node = await FakeNode.StartAsync(request =>
-            request.Target switch
-            {
-                "/cluster" => Cluster,
-                "/state/export?linked=true" => FakeAnswer.Problem(404, "there is nothing there", "no-such-route"),
-                "/state?replica=primary" => """{"a":1.50,"gone":2,"lock":"me"}""",
-                "/kv-store/v1/kv/a" => """{"key":"a","value":7,"version":4}""",
-                "/kv-store/v1/kv/lock" => """{"key":"lock","value":"me","version":5,"ttl":2.25}""",
-                _ => FakeAnswer.Problem(404, "there is no key gone", "not-found"),
-            }
-        );
-
-        (await CommandRun.AgainstAsync(node, "export")).Succeeds(
-            """
-            {"key":"a","value":1.50}
-            {"key":"lock","value":"me","ttl":2.25}
-            """
-        );
-    }
-
-    [Fact]
     public async Task An_export_that_is_cut_off_fails_and_leaves_the_last_backup_alone()
     {
         var file = _directory.Write("map.jsonl", "the last one");
@@ -247,24 +224,6 @@ public sealed class BackupCommandsTests : IDisposable
         (await CommandRun.AgainstAsync(node, "import", file)).Fails($"{file}:3: {why.Trim()}; nothing was applied");
 
         Assert.Empty(node.Requests);
-    }
-
-    [Fact]
-    public async Task An_older_formation_gets_the_unexpired_keys_without_types()
-    {
-        var file = _directory.Write(
-            "map.jsonl",
-            """{"key":"a","value":{"f":"1"},"type":"hash"}""" + "\n" + """{"key":"b","value":1,"ttl":9,"expiresAt":1}"""
-        );
-        await using var node = await FakeNode.StartAsync(r =>
-            r.Target == "/state/import" ? new FakeAnswer(404) : Cluster
-        );
-
-        var run = await CommandRun.AgainstAsync(node, "import", file);
-
-        Assert.Equal((0, "imported 1 key"), (run.ExitCode, run.Out.Trim()));
-        Assert.Matches("skipped 1 key .*\n.*hashes were stored as JSON objects", run.Error);
-        Assert.Equal("""{"a":{"f":"1"}}""", node.Requests[^1].Body);
     }
 
     [Fact]

@@ -22,16 +22,6 @@ public sealed class KeysCommandTests
     }
 
     [Fact]
-    public async Task An_older_release_is_asked_for_the_whole_map()
-    {
-        await using var node = await FakeNode.StartAsync(request =>
-            request.Target == "/state?replica=primary" ? """{"ab":1,"b":2,"aa":3}""" : new FakeAnswer(404)
-        );
-
-        (await CommandRun.AgainstAsync(node, "keys", "a")).Succeeds("aa\nab");
-    }
-
-    [Fact]
     public async Task A_Redis_pattern_gets_a_hint()
     {
         await using var node = await FakeNode.StartAsync("""{"keys":[]}""");

@@ -40,31 +40,6 @@ public sealed class SurfaceTests
         SurfaceList.Check("settings.txt", Lines(root, "failover"));
     }
 
-    /// <summary>Programs implement these interfaces, too: one that was compiled before a member was added does not have it.</summary>
-    [Fact]
-    public void A_released_interface_gets_no_new_member_without_a_body()
-    {
-        var members =
-            from type in new[] { typeof(IPrimaryService), typeof(IReplicatedMap) }
-            from method in type.GetMethods()
-            where method.IsAbstract
-            select $"{type.Name}.{method.Name}({string.Join(", ", method.GetParameters().Select(p => p.ParameterType.Name))})";
-
-        Assert.Equal(
-            [
-                "IPrimaryService.RunAsync(PrimaryTerm)",
-                "IReplicatedMap.AddAsync(String, Int64, CancellationToken)",
-                "IReplicatedMap.DeleteAsync(String, CancellationToken)",
-                "IReplicatedMap.GetAsync(String, CancellationToken)",
-                "IReplicatedMap.PutAsync(String, T, TimeSpan, CancellationToken)",
-                "IReplicatedMap.TryPutAsync(String, T, Int64, TimeSpan, CancellationToken)",
-                "IReplicatedMap.UpdateAsync(IReadOnlyDictionary`2, CancellationToken)",
-                "IReplicatedMap.WatchAsync(String, CancellationToken)",
-            ],
-            members.Order(StringComparer.Ordinal)
-        );
-    }
-
     private static IEnumerable<string> Lines(Command command, string path) =>
         [
             string.Join(' ', command.Arguments.Where(IsRequired).Select(argument => argument.Name).Prepend(path)),

@@ -40,17 +40,6 @@ public sealed class DeadlineTests : ExecutionStories
     }
 
     [Fact]
-    public void A_write_that_expires_in_the_queue_is_not_logged_for_older_releases_either()
-    {
-        GivenPrimary(ReplicaB);
-        Step(new ReplicaInput.Write(default, new Command.Put("k", "1"), null) { Deadline = In(10) });
-
-        Now += Ms(10);
-
-        Spelled.Equal([Answer(0, new RequestOutcome.Expired(A, Options.Run, Now))], Flushes());
-    }
-
-    [Fact]
     public void A_large_write_that_expires_in_transfer_makes_room_for_the_next()
     {
         Options = Options with { PartBytes = 1 };

@@ -46,7 +46,7 @@ public abstract class ExecutionStories : ReplicaStories
     private protected ImmutableArray<ReplicaEffect> Enters(View view)
     {
         Replica.Executor = new Counter();
-        return [.. Step(new ReplicaInput.ViewCommitted(view, ++_version) { Executes = true }), .. Holds(1e9)];
+        return [.. Step(new ReplicaInput.ViewCommitted(view, ++_version)), .. Holds(1e9)];
     }
 
     /// <summary>A new process finds these entries on its disk, and becomes the only replica of epoch 2.</summary>

@@ -17,23 +17,6 @@ public sealed class PreconditionTests : ExecutionStories
     }
 
     [Fact]
-    public void Effects_are_logged_only_once_the_protocol_level_allows_them()
-    {
-        var put = new Command.Put("k", "1");
-        GivenStarted();
-        Reads(null);
-        Step(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, ReplicaB), 1));
-        Commits();
-        Holds(lease: 300);
-
-        Assert.False(EntryCodec.IsExecuted(Assert.Single(Logged(Submits(put)))));
-
-        Commits();
-        Enters(ViewOf(1, ReplicaA, ReplicaB));
-        Assert.True(EntryCodec.IsExecuted(Assert.Single(Logged(Submits(put)))));
-    }
-
-    [Fact]
     public void A_slow_script_starts_only_when_the_writes_before_it_are_committed()
     {
         GivenExecuting();

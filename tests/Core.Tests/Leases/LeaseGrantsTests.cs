@@ -10,23 +10,7 @@ public sealed class LeaseGrantsTests
     private readonly LeaseGrants _grants = new(new LeaseOptions { Interval = Ms(50), Duration = Ms(300) }, null);
 
     [Fact]
-    public void For_three_claims_if_it_claimed_often()
-    {
-        _grants.ClaimsOften(A, Run);
-
-        Assert.Equal(Ms(75), KeptAfterDeath());
-    }
-
-    [Fact]
-    public void For_two_heartbeats_if_its_release_claims_with_those_only() => Assert.Equal(Ms(100), KeptAfterDeath());
-
-    [Fact]
-    public void The_next_process_says_nothing_about_it()
-    {
-        _grants.ClaimsOften(A, new(2));
-
-        Assert.Equal(Ms(100), KeptAfterDeath());
-    }
+    public void For_three_claims() => Assert.Equal(Ms(75), KeptAfterDeath());
 
     [Fact]
     public void A_release_is_not_compared_with_the_clock_of_a_former_holder_that_has_the_same_incarnation()

@@ -29,7 +29,6 @@ public sealed class LeaseOptionsTests
 
         Assert.True(longest < options.GraceAfterDeath);
         Assert.True(longest < options.GrantDuration);
-        Assert.True(longest < options.GraceOfSeldomClaims);
         Assert.True(options.Reliance > options.ClaimEvery * 2, "one claim may be lost on its way");
     }
 

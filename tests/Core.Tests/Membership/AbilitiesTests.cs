@@ -22,9 +22,9 @@ public sealed class AbilitiesTests
     [Fact]
     public void One_member_of_an_older_release_keeps_the_level_down_and_is_named()
     {
-        _reports[B] = New(B) with { Speaks = default };
+        _reports[B] = New(B) with { Speaks = new(default, Level.Minimum) };
 
-        Assert.Equal(Level.Unnamed, Found().Level);
+        Assert.Equal(Level.Minimum, Found().Level);
         Assert.Equal(B, Assert.Single(Found().Holding));
     }
 
@@ -33,7 +33,7 @@ public sealed class AbilitiesTests
     {
         _reports.Remove(C);
 
-        Assert.Equal(Level.Unnamed, Found().Level);
+        Assert.Equal(default, Found().Level);
         Assert.False(Found().Sign);
     }
 

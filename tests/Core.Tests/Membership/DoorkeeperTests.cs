@@ -116,30 +116,37 @@ public sealed class DoorkeeperTests : DoorkeeperStories
         Assert.False(Door.TakesPart);
     }
 
-    [Fact]
-    public void A_release_that_does_not_speak_the_formations_level_is_refused_by_name()
+    [Theory]
+    [InlineData(5, 4, "its release supports protocol level 4 at most, but the formation is at level 5")]
+    [InlineData(3, 3, "its release is older than 0.4.0: stop all nodes, upgrade them, and start them again")]
+    [InlineData(3, 4, "the formation is at protocol level 3: run `failover upgrade` with release 0.4.0 first, or upgrade all nodes at once")]
+    public void A_release_that_is_too_old_is_refused_by_name(int level, int supported, string reason)
     {
         GivenMember();
-        Step(new DoorInput.Learned(State(2, ViewOf(1, ReplicaA)) with { Level = new(1) }));
-        var older = new Caller(B, new(2), "at-b");
+        Step(new DoorInput.Learned(State(2, ViewOf(1, ReplicaA)) with { Level = new(level) }));
 
-        var effects = Greets(older);
+        var effects = Greets(OfRelease(supported));
 
-        Assert.Equal(
-            ["a refuses b at at-b: its release supports protocol level 0 at most, but the formation is at level 1"],
-            Said(effects)
-        );
+        Assert.Equal([$"a refuses b at at-b: {reason}"], Said(effects));
         Assert.Empty(effects.OfType<DoorEffect.Met>());
     }
 
-    [Fact]
-    public void A_release_that_names_nobody_is_met_at_once_while_the_formation_is_at_its_level()
+    [Theory]
+    [InlineData(4, 4, true)]
+    [InlineData(0, 5, true)]
+    [InlineData(3, 4, false)]
+    public void An_admitted_peer_is_checked_again_when_the_level_becomes_known(int level, int supported, bool stays)
     {
         GivenMember();
+        Assert.Single(Greets(OfRelease(supported)).OfType<DoorEffect.Met>());
 
-        Assert.Single(Greets(new Caller(B, new(2), "at-b")).OfType<DoorEffect.Met>());
-        Assert.True(Door.Guests.HearsUnnamed);
+        Step(new DoorInput.Learned(State(2, ViewOf(1, ReplicaA)) with { Level = new(level) }));
+
+        Assert.Equal(stays, Door.Guests.Guests.ContainsKey(B));
     }
+
+    private static Caller OfRelease(int newestLevel) =>
+        new(B, new(2), "at-b") { Speaks = new(default, new(newestLevel)), TakesPart = true };
 
     [Fact]
     public void A_node_that_accepted_a_founding_which_came_to_nothing_belongs_to_no_formation_yet()

@@ -138,15 +138,4 @@ public sealed class NamesakeTests : DoorkeeperStories
 
         Assert.Contains(new DoorEffect.StartAbove(new Incarnation(9)), effects);
     }
-
-    [Fact]
-    public void An_older_release_says_the_same_by_introducing_the_newer_run()
-    {
-        GivenStarted(Formation);
-        var newer = new Caller(A, new Incarnation(9), "at-a");
-
-        var effects = Step(new DoorInput.Greeted(new Greeting(newer, AnswerWanted: false)));
-
-        Assert.Contains(new DoorEffect.StartAbove(new Incarnation(9)), effects);
-    }
 }

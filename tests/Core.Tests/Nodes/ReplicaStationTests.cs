@@ -133,7 +133,7 @@ public sealed class ReplicaStationTests : IReplicaHost
     private void GivenWaitingForStandby()
     {
         _station.Tell(new ReplicaInput.FormationRead(null, 0));
-        _station.Tell(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, ReplicaB), 1) { Executes = true });
+        _station.Tell(new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, ReplicaB), 1));
     }
 
     private void WakesAt(int milliseconds)

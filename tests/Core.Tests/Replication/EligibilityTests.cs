@@ -124,7 +124,6 @@ public sealed class EligibilityTests : ExecutionStories
         Step(
             new ReplicaInput.ViewCommitted(ViewOf(1, ReplicaA, standbys), ++_version)
             {
-                Executes = true,
                 Copies = copies,
                 ChecksLinks = true,
             }

@@ -135,15 +135,6 @@ public sealed class LargeWriteTests : ReplicaStories
     }
 
     [Fact]
-    public void A_follower_of_an_earlier_release_gets_the_whole_entry()
-    {
-        GivenPrimary(ReplicaB);
-        var entry = Executed(Pos(1, 2), Large);
-
-        Spelled.Equal([Append(entry), Send(B, Replicate(1, Pos(1, 1), [entry], 1))], WritesLarge(7));
-    }
-
-    [Fact]
     public void A_primary_alone_that_keeps_its_log_in_memory_answers_at_once()
     {
         Options = Options with { Durable = false };
@@ -192,7 +183,7 @@ public sealed class LargeWriteTests : ReplicaStories
         new(new(1), 1, Length, offset, new Bytes(Content.Slice(offset, length)));
 
     private static ReplicaMessage.Placed Placed(LogEntry entry, long commit) =>
-        new(new(1), Pos(1, entry.Sequence - 1), entry.Position, 1, new Bytes(Delta.Encode(Content.Span, entry.Record)), commit) { IsDelta = true };
+        new(new(1), Pos(1, entry.Sequence - 1), entry.Position, 1, new Bytes(Delta.Encode(Content.Span, entry.Record)), commit);
 
     /// <summary>Where they begin, and how long they are.</summary>
     private static (int Offset, int Length)[] Parts(ImmutableArray<ReplicaEffect> effects) =>

@@ -78,7 +78,7 @@ public abstract class ReplicaStories
         Step(Committed(view, ++_version));
 
     private protected static ReplicaInput Committed(View view, long version, SiteState? site = null) =>
-        new ReplicaInput.ViewCommitted(view, version, site) { Executes = true };
+        new ReplicaInput.ViewCommitted(view, version, site);
 
     private protected ImmutableArray<ReplicaEffect> Receives(NodeId from, ReplicaMessage message) =>
         Step(new ReplicaInput.Received(from, message));
@@ -215,5 +215,5 @@ public abstract class ReplicaStories
     private protected static ProposalOutcome Done => new ProposalOutcome.Done(null);
 
     /// <summary>The outcome of a proposal whose commit made this the newest view.</summary>
-    private protected ProposalOutcome DoneWith(View view) => new ProposalOutcome.Done(State(++_version, view) with { Level = Core.Membership.Level.Executed });
+    private protected ProposalOutcome DoneWith(View view) => new ProposalOutcome.Done(State(++_version, view));
 }

@@ -50,15 +50,6 @@ public sealed class SnapshotSessionTests
         Spelled.Equal(Crowded.Sessions, incoming.Complete([]).Sessions);
     }
 
-    [Fact]
-    public void A_release_that_reads_only_the_last_part_gets_all_sessions_there()
-    {
-        var only = new OutgoingSnapshot(new(1), Crowded, Options, splitsSessions: false).Current;
-
-        Assert.True(only.Final);
-        Spelled.Equal(Crowded.Sessions, only.Sessions);
-    }
-
     private static IEnumerable<SessionAnswer> Answers(int count) =>
         Enumerable.Range(1, count).Select(n => new SessionAnswer(n, 7, new CommandResult.Stored(n, true)));
 }

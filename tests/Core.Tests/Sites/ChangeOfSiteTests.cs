@@ -45,19 +45,6 @@ public sealed class ChangeOfSiteTests
         Assert.Equal((new Epoch(2_000_001), false), (view.Epoch, view.Follows));
     }
 
-    [Fact]
-    public void A_site_executes_only_after_the_other_is_upgraded_and_never_stops_again()
-    {
-        var raised = Next(Following, new Change.RaiseLevel(Level.Executed));
-        Assert.False(raised.Executes);
-        Assert.False(Next(raised, new Change.TakeSite(2, null, "ordered")).Executes);
-
-        var finished = Next(raised, new Change.FinishSiteUpgrade());
-        Assert.True(finished.Executes);
-        Assert.True(Next(finished, new Change.RaiseLevel(new Level(4))).Executes);
-        Assert.True(Next(finished with { Site = null }, new Change.JoinSites("a", 1, "a", null)).Executes);
-    }
-
     private static FormationState Next(FormationState state, Change change) =>
         Assert.IsType<ChangeResult.Next>(Change(state, change)).State;
 

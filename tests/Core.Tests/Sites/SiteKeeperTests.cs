@@ -279,36 +279,6 @@ public sealed class SiteKeeperTests
         Assert.Equal(new AgreedWitness(Guid.Empty, 2), take.Witness);
     }
 
-    [Theory]
-    [InlineData("b", 2, false, false)]
-    [InlineData("b", 3, true, true)]
-    [InlineData("a", 2, false, false)]
-    [InlineData("a", 3, true, false)]
-    [InlineData("a", 3, false, true)]
-    public void The_following_site_finishes_an_upgrade_first(
-        string site,
-        int otherLevel,
-        bool otherWaits,
-        bool finishes
-    )
-    {
-        var (own, other) = site == "a" ? (Active, Following) : (Following, Active);
-        Given(site, own with { AwaitsUpgrade = true });
-
-        Step(
-            new SiteInput.OtherAnswered(
-                _now,
-                Report(other with { AwaitsUpgrade = otherWaits }) with
-                {
-                    Level = new Level(otherLevel),
-                },
-                null
-            )
-        );
-
-        Assert.Equal(finishes, Takeovers().Contains(new SiteEffect.Propose(new Change.FinishSiteUpgrade())));
-    }
-
     private void Given(string site, SiteState state, bool hasWitness = true)
     {
         _keeper = new SiteKeeper(

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Failover.Core.Store;
 
 namespace Failover.Core.Tests.Store;
@@ -59,31 +58,23 @@ public sealed class KeyListTests
         var text = new Bytes(System.Text.Encoding.UTF8.GetBytes("\u001fbase64 rO0ABQ=="));
         Assert.NotEqual("\u001fbase64 rO0ABQ==", text.ToString());
         Assert.Equal(text, new Bytes(text.ToString()));
-        Assert.False(new Command.Delete(new Bytes((byte[])[0xAC])).NamesText);
-        Assert.True(new Command.Delete(text).NamesText);
     }
 
     [Fact]
-    public void Deleted_keys_are_named_no_more_and_a_key_with_the_name_of_a_page_is_read()
+    public void Deleted_keys_are_named_no_more()
     {
         Put("a");
         Put("b");
         _map.Apply(new Command.Delete("a"), ++_sequence);
         Assert.Equal(["b"], Page(0, 0, 10).Keys);
-
-        var question = KeyList.Ask(0, 0, 10, "0");
-        Put(question);
-        Assert.Equal("1", _map.Find(question)?.Json);
-        Assert.Null(_map.Find("\u001fkeys x"));
     }
 
     private void Put(string key) => _map.Apply(new Command.Put(key, "1"), ++_sequence);
 
     private (long Count, uint Next, string[] Keys) Page(int database, uint from, int count, ReplicatedMap? map = null)
     {
-        var page = (map ?? _map).Find(KeyList.Ask(database, from, count, "0"))!.Value;
-        Assert.Equal(KeyList.PageVersion, page.Version);
-        var words = JsonSerializer.Deserialize<string[]>(page.Json.Span)!;
-        return (long.Parse(words[0]), uint.Parse(words[1]), words[2..]);
+        var reply = (map ?? _map).Apply(new Command.ListKeys(database, from, count), sequence: 0);
+        var page = KeyPage.Decode(Assert.IsType<CommandResult.Reply>(reply).Bytes);
+        return (page.Count, page.Next, [.. page.Keys.Select(key => $"{key}")]);
     }
 }

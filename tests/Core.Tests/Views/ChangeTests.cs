@@ -163,7 +163,7 @@ public sealed class ChangeTests
     [Fact]
     public void A_node_that_joins_again_is_not_brought_in_sync_by_a_replica_that_it_may_have_deleted()
     {
-        var joining = State(9, FirstView) with { Level = Core.Membership.Level.Executed };
+        var joining = State(9, FirstView);
         joining = joining with { Members = joining.Members.Add(C, new(MemberStage.Joining, "", true, false)) };
 
         var joined = Assert.IsType<ChangeResult.Next>(new Change.FinishJoin(C).ApplyTo(joining, SignedByM)).State;

@@ -6,11 +6,11 @@ namespace Failover.Core.Tests.Views;
 /// <summary>Node a relies on its grant for 50 ms, which are 55 ms to the voter.</summary>
 public sealed class OverlapTests : AcceptorStories
 {
-    private static readonly FormationState Successor = OfB with { Level = Level.Overlapped };
+    private static readonly FormationState Successor = OfB;
 
     public OverlapTests()
     {
-        GivenAccepted(OfA with { Level = Level.Overlapped });
+        GivenAccepted(OfA);
         Claims(A, epoch: 1);
     }
 
@@ -67,9 +67,8 @@ public sealed class OverlapTests : AcceptorStories
             ViewOf(3, ReplicaB),
         ];
 
-        Spelled.Equal([Leased(2, 55, A)], Accept(2, Successor with { Level = Level.Executed }));
         foreach (var view in views)
-            Spelled.Equal([Leased(2, 55, A)], Accept(2, State(2, view) with { Level = Level.Overlapped }));
+            Spelled.Equal([Leased(2, 55, A)], Accept(2, State(2, view)));
     }
 
     [Fact]
@@ -79,7 +78,7 @@ public sealed class OverlapTests : AcceptorStories
         Claims(B, epoch: 2);
         Claim(B, FirstRun, 2, released: true);
 
-        Spelled.Equal([Leased(3, 55, A)], Accept(3, State(3, ViewOf(3, ReplicaC)) with { Level = Level.Overlapped }));
+        Spelled.Equal([Leased(3, 55, A)], Accept(3, State(3, ViewOf(3, ReplicaC))));
         Spelled.Equal([Leased(3, 55, A)], Accept(3, Successor with { Version = 3, LeasesNeed = 3 }));
     }
 

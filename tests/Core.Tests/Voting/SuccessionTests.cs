@@ -9,7 +9,7 @@ public sealed class SuccessionTests : VoterStories
     public SuccessionTests()
     {
         GivenPrimary();
-        Commits(State(2, ViewOf(2, ReplicaA)) with { Level = Level.Overlapped });
+        Commits(State(2, ViewOf(2, ReplicaA)));
         Posts(ReplicaRole.Promoting, epoch: 2);
         Step(VoterInput.ReplicaChanged.Instance);
     }

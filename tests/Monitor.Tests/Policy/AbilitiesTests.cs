@@ -28,6 +28,15 @@ public sealed class AbilitiesTests : PolicyStories
     }
 
     [Fact]
+    public void A_level_below_the_minimum_rises_without_the_operator_and_without_hearing_every_member()
+    {
+        Given(OptionsOf(M, Mandate.Monitor) with { UpgradesItself = false });
+        var state = GivenFormation() with { Version = 2, Level = default };
+
+        Spelled.Equal([Propose(new Change.RaiseLevel(Level.Minimum))], Learns(state));
+    }
+
+    [Fact]
     public void Only_the_Monitor_raises_it()
     {
         Given(OptionsOf(A, Mandate.StandIn));

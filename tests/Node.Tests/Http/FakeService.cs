@@ -110,7 +110,7 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public bool Executes => Primaries is not null && !IsStarting;
+    public bool HasJoined => !IsStarting;
 
     /// <summary>It learns the formation's state only when somebody waits for that.</summary>
     public bool IsStarting { get; set; }
@@ -173,14 +173,11 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public async Task<ServiceAnswer<KeyPage>> ListKeys(
+    public Task<ServiceAnswer<KeyPage>> ListKeys(
         PartitionId partition,
         Command.ListKeys request,
         TimeSpan timeout
-    ) =>
-        Executes
-            ? KeyPage.Decode(Run(partition, request))
-            : await Node.Api.Legacy.NamedPages.Read(this, partition, request, timeout);
+    ) => Task.FromResult<ServiceAnswer<KeyPage>>(KeyPage.Decode(Run(partition, request)));
 
     public async Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
     {
@@ -197,7 +194,7 @@ internal sealed class FakeService : INodeService
     }
 
     private Bytes Run(PartitionId partition, Command command) =>
-        ((CommandResult.Reply)Primaries!.Run(partition, command)).Bytes;
+        ((CommandResult.Reply)(Primaries?.Run(partition, command) ?? _map.Apply(command))).Bytes;
 
     private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(command) : Primaries.Write(command);
 

@@ -89,16 +89,6 @@ public sealed class CollectionTests
         );
     }
 
-    [Fact]
-    public void Collections_wait_for_the_upgrade_and_their_transaction_changes_nothing()
-    {
-        using var server = new TestServer(partitions: 0);
-        const string refusal = "-ERR this command is available when all nodes are upgraded (protocol level 3)";
-
-        Assert.Equal($"{refusal}|{refusal}", server.Run("RPUSH q a|BLPOP q 0"));
-        Assert.Equal($"+OK|+QUEUED|+QUEUED|{refusal}|:0", server.Run("MULTI|SET k v|SADD s a|EXEC|EXISTS k"));
-    }
-
     [Theory]
     [InlineData("BLPOP a b 0")]
     [InlineData("RPOPLPUSH a b")]

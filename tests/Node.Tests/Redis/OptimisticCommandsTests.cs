@@ -2,89 +2,75 @@ using Failover.Core.Store;
 
 namespace Failover.Node.Tests.Redis;
 
-/// <summary>During an upgrade, the client's node executes commands.</summary>
-public sealed class OptimisticCommandsTests() : RedisCommandsTests(partitions: 0)
+/// <summary>The client's node executes a script that searches all partitions, and commits it with a version check.</summary>
+public sealed class OptimisticCommandsTests : IDisposable
 {
-    [Fact]
-    public void Changes_by_another_client_meanwhile_are_not_lost()
-    {
-        // Between the two that this one does.
-        Server.Node.BeforeWrite = () =>
-        {
-            Server.Node.BeforeWrite = null;
-            Server.Node.Put("n", "\"10\"");
-        };
+    private readonly TestServer _server = new(partitions: 4);
 
-        Assert.Equal(":3|$3|10!", Run("APPEND n !|GET n"));
-    }
+    public void Dispose() => _server.Dispose();
 
     [Fact]
-    public void A_counter_is_written_once_however_often_others_change_it()
+    public void A_concurrent_write_is_not_lost()
     {
-        var writes = 0;
-        Server.Node.BeforeWrite = () =>
-        {
-            Assert.Equal(1, ++writes);
-            Server.Node.Put("n", "10");
-        };
+        BeforeCommit(() => _server.Node.Put("n", "\"10\""));
 
-        Assert.Equal(":11", Run("INCR n"));
+        Assert.Equal(":3", Eval("return redis.call('append', 'n', '!')"));
+        Assert.Equal("$3|10!", _server.Run("GET n"));
     }
 
     [Theory]
-    [InlineData("SET a 1 EX 9|APPEND a 2", true)]
-    [InlineData("SET a 1 EX 9|SET a 2 KEEPTTL", true)]
-    [InlineData("SET a 1 EX 9|MULTI|INCR a|APPEND a 1|EXEC", true)]
-    [InlineData("HSET a f 1|EXPIRE a 9|HINCRBY a f 1", true)]
-    [InlineData("SET a 1 EX 9|MULTI|INCR a|EXPIRE a 8|INCR a|EXEC", false)]
-    [InlineData("SET b 1 EX 9|MULTI|INCR b|RENAME b a|EXEC", false)]
-    [InlineData("SET b 1 EX 9|COPY b a", false)]
-    public void A_change_lets_the_time_to_live_go_on_unless_it_sets_one(string requests, bool goesOn)
+    [InlineData("SET {t}a 1 EX 9", "redis.call('append', '{t}a', 2)", true)]
+    [InlineData("SET {t}a 1 EX 9", "redis.call('set', '{t}a', 2, 'keepttl')", true)]
+    [InlineData("HSET {t}a f 1|EXPIRE {t}a 9", "redis.call('hincrby', '{t}a', 'f', 1)", true)]
+    [InlineData("SET {t}a 1 EX 9", "redis.call('expire', '{t}a', 8) redis.call('incr', '{t}a')", false)]
+    [InlineData("SET {t}b 1 EX 9", "redis.call('incr', '{t}b') redis.call('rename', '{t}b', '{t}a')", false)]
+    [InlineData("SET {t}b 1 EX 9", "redis.call('copy', '{t}b', '{t}a')", false)]
+    public void A_change_keeps_the_deadline_unless_it_sets_one(string setup, string script, bool isKept)
     {
-        Run(requests);
+        _server.Run(setup);
 
-        var ttl = Server.Node.LastCommand switch
-        {
-            Command.Put put => put.Ttl,
-            Command.Transaction transaction => transaction.Changes.Single(change => change.Key == "a").Ttl,
-            var other => throw new InvalidOperationException($"{other}"),
-        };
+        Eval(script);
+
+        var transaction = Assert.IsType<Command.Transaction>(_server.Node.LastCommand);
+        var ttl = transaction.Changes.Single(change => change.Key == "{t}a").Ttl;
         Assert.InRange(ttl.TotalSeconds, 7, 9.001);
-        Assert.Equal(goesOn, TimeToLive.GoesOn(ttl));
-    }
-
-    [Fact]
-    public void A_primary_of_an_older_release_names_all_keys_at_once()
-    {
-        Server.Node.Put("a", "1");
-        // It takes the name of a page for a key.
-        Server.Node.Put(KeyList.Ask(0, 0, 0, "0"), "1");
-
-        Assert.Equal(":2", Run("DBSIZE"));
-        Assert.Equal("a", Run("KEYS a").Split('|')[^1]);
+        Assert.Equal(isKept, TimeToLive.GoesOn(ttl));
     }
 
     [Fact]
     public void A_script_reads_all_keys_as_of_one_moment()
     {
-        Run("MSET a 1 b 1");
-        // After the script has read both, and before it replies.
-        Server.Node.BeforeWrite = () =>
+        _server.Run("MSET {t}a 1 {t}b 1");
+        BeforeCommit(() =>
         {
-            Server.Node.BeforeWrite = null;
-            Server.Node.Put("a", "2");
-            Server.Node.Put("b", "2");
-        };
+            _server.Node.Put("{t}a", "2");
+            _server.Node.Put("{t}b", "2");
+        });
 
-        Assert.Equal(
-            "$2|22",
-            Server.Client.Ask("EVAL", "return redis.call('get', 'a') .. redis.call('get', 'b')", "0")
-        );
+        Assert.Equal("$2|22", Eval("return redis.call('get', '{t}a') .. redis.call('get', '{t}b')"));
     }
 
     [Theory]
     [InlineData("'n' .. math.random(1e9)")]
     [InlineData("table.concat(redis.call('time'))")]
     public void A_script_may_name_its_key_unpredictably(string key) =>
-        Assert.Equal(":1", Server.Client.Ask("EVAL", $"return redis.call('incr', {key})", "0"));
+        Assert.Equal(":1", Eval($"return redis.call('incr', {key})"));
+
+    [Fact]
+    public void A_script_that_writes_a_set_is_refused_and_changes_nothing()
+    {
+        var reply = Eval("redis.call('set', '{t}k', 'v') redis.call('sadd', '{t}s', 'a')");
+
+        Assert.StartsWith("-CROSSSLOT", reply, StringComparison.Ordinal);
+        Assert.Equal(":0", _server.Run("EXISTS {t}k"));
+    }
+
+    private string Eval(string script) => _server.Client.Ask("EVAL", $"redis.call('keys', 'none*') {script}", "0");
+
+    private void BeforeCommit(Action change) =>
+        _server.Node.BeforeWrite = () =>
+        {
+            _server.Node.BeforeWrite = null;
+            change();
+        };
 }

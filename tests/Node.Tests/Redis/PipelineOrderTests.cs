@@ -30,15 +30,4 @@ public sealed class PipelineOrderTests
 
         Assert.Equal("+OK|+OK|:21", server.Run("SET a 10|SET a 20|INCR a"));
     }
-
-    [Fact]
-    public void Writes_keep_their_order_while_older_nodes_are_members()
-    {
-        using var server = new TestServer(partitions: 0);
-        string[] keys = [.. Enumerable.Range(0, 1000).Select(i => $"k{i}")];
-
-        server.Run(string.Join('|', keys.Select(key => $"SET {key} 1")));
-
-        Assert.Equal(keys, keys.Reverse().OrderBy(key => server.Node.Find(key)!.Value.Version));
-    }
 }

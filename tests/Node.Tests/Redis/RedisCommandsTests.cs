@@ -3,18 +3,11 @@ using Failover.Node.Tests.Http;
 
 namespace Failover.Node.Tests.Redis;
 
-public sealed class ExecutedCommandsTests() : RedisCommandsTests(partitions: 1);
-
-/// <summary>Behaviour that is the same whether the primary executes commands or the client's node does.</summary>
-public abstract class RedisCommandsTests(int partitions) : IDisposable
+public sealed class RedisCommandsTests : IDisposable
 {
-    private protected TestServer Server { get; } = new(partitions);
+    private TestServer Server { get; } = new();
 
-    public void Dispose()
-    {
-        Server.Dispose();
-        GC.SuppressFinalize(this);
-    }
+    public void Dispose() => Server.Dispose();
 
     [Theory]
     [InlineData("SET n 5|INCR n|DECRBY n 10|GET n", "+OK|:6|:-4|$2|-4")]
@@ -196,5 +189,5 @@ public abstract class RedisCommandsTests(int partitions) : IDisposable
         Assert.Equal("+OK|:1500", Run($"MSET {keys.Replace(" ", " 1 ", StringComparison.Ordinal)} 1|DEL {keys}"));
     }
 
-    private protected string Run(string requests) => Server.Run(requests);
+    private string Run(string requests) => Server.Run(requests);
 }

@@ -42,7 +42,7 @@ internal sealed class TestServer : IDisposable
             RedisConnections.LimitsOf(settings, new(new(memoryBytes)))
         );
         Loop = new ActorLoop("clients", _failures.Enqueue);
-        Node = new FakeService { Loop = Loop, Primaries = partitions == 0 ? null : new(partitions, limits, pubSub) };
+        Node = new FakeService { Loop = Loop, Primaries = new(partitions, limits, pubSub) };
         Node.Current = Node.Current with { Level = level };
         PubSub = pubSub;
         _tokens = new AccessTokens(settings, saved?.Time ?? TimeProvider.System, NullLogger<AccessTokens>.Instance);

@@ -316,7 +316,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     {
         _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
         Leads(Peer);
-        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2) { Executes = true });
+        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2));
         HoldsLease();
         Acknowledges(NextBatchEnd());
         // The first batch is never answered early.

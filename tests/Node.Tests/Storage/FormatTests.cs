@@ -100,7 +100,7 @@ public sealed class FormatTests : IDisposable
         {
             var memory = new VoterMemory(opened);
             memory.Save(formation.Formation);
-            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.Overlapped } });
+            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.Minimum } });
             Assert.Equal([6, 6, 6], Formats("node", "acceptor", "formation"));
 
             memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.SafeDefaults } });

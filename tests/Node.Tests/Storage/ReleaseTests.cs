@@ -116,7 +116,7 @@ public sealed class ReleaseTests : IDisposable
 
     private static ReplicatedMap Replay(Recovered recovered)
     {
-        var map = new ReplicatedMap(recovered.Snapshot.Entries, default);
+        var map = new ReplicatedMap(recovered.Snapshot.Entries);
         foreach (var entry in recovered.Entries.Where(e => e.Sequence > recovered.Snapshot.At.Sequence))
             map.Apply(entry.Command, entry.Sequence);
         return map;

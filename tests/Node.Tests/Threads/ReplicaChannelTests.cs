@@ -34,11 +34,8 @@ public sealed class ReplicaChannelTests : IDisposable
             new("one"),
             new ReplicaMessage.Ack(new(3), new ReplicaId(new("one"), default), 7)
         );
-        Meet(Level.Unnamed);
+        Meet(Level.Newest);
         await Connect();
-        Assert.False(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other), message));
-
-        Meet(Level.Named);
 
         Assert.True(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other), message));
         Assert.Equal(message, await arrived.Task.WaitAsync(Soon));
@@ -48,7 +45,7 @@ public sealed class ReplicaChannelTests : IDisposable
     [Fact]
     public async Task A_stranger_who_sends_anything_there_loses_his_connection_and_nobody_else_does()
     {
-        Meet(Level.Named);
+        Meet(Level.Newest);
         using var stranger = new TcpClient();
         await stranger.ConnectAsync("127.0.0.1", AddressOf(_other).Port!.Value);
         var frame = new byte[] { 0, 0, 0, 0, 0xFF, 0xFF, 0xFF };

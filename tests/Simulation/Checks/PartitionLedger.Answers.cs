@@ -67,7 +67,6 @@ internal sealed partial class PartitionLedger
         _newest!.Epoch == epoch.Next
         && _newestServing <= epoch
         && _forced <= epoch
-        && world.Register.Newest?.Level >= Core.Membership.Level.Overlapped
         && world.MachineOf(shell.Self.Node).Process is { HasLookedDead: true }
         && world.Now - _views[epoch.Next].ChosenAt <= Core.Leases.Overlap.EndsWithin;
 

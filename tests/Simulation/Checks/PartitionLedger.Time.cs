@@ -42,9 +42,6 @@ internal sealed partial class PartitionLedger
 
     private void OnStamp(Stamp stamp)
     {
-        if (world.Register.Newest is not { Executes: true })
-            throw new Violation("nobody is left behind", $"{stamp.Entry} holds effects before the level allows them");
-
         // A distant stamp reveals a wrong rate that rounding hides between neighbours.
         if (_stamps.Count > 0)
         {

@@ -61,9 +61,6 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             )
         )
         {
-            // Releases from before that level cannot raise versions.
-            if (!(world.Register.Newest?.Level >= Core.Membership.Level.Measured))
-                _highestVersion = 0;
             _forced = view.Epoch;
             _reconciled = false;
         }

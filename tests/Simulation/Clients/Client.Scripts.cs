@@ -10,7 +10,7 @@ internal sealed partial class Client
     private Command.Execute? NewPipeline(PartitionId partition)
     {
         var draws = world.ExecutionRandom;
-        if (world.Register.Newest is not { Executes: true } || !draws.Chance(world.Scenario.ScriptShare))
+        if (world.Register.Newest is null || !draws.Chance(world.Scenario.ScriptShare))
             return null;
 
         var (length, onlyReads) = (draws.Pick([1, 1, 2, 5]), draws.Below(3) == 0);

@@ -17,7 +17,7 @@ internal sealed class QueueWorker(World world, SeededRandom random)
     {
         if (world.IsHealed)
             return;
-        if (world.Register.Newest is not { Executes: true })
+        if (world.Register.Newest is null)
         {
             world.After(TimeSpan.FromMilliseconds(100), Next);
             return;

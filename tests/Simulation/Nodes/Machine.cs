@@ -14,6 +14,8 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>It bears the name of another one, and is none of the formation's.</summary>
     public bool IsOutsider { get; init; }
 
+    public static LevelRange LastRelease => new(default, Level.Minimum);
+
     /// <summary>The levels that the installed program speaks.</summary>
     public LevelRange Speaks { get; set; } = LevelRange.Own;
 

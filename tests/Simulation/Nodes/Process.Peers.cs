@@ -20,7 +20,7 @@ internal sealed partial class Process
             _world.Send(_machine, _machine, deliver);
         if (!_guests.TryGetValue(to, out var other))
             return;
-        Sender? sender = _machine.Speaks.Newest < Level.Named ? null : new Sender(_id, _door.Door.Guests.Formation);
+        var sender = new Sender(_id, _door.Door.Guests.Formation);
         if (isData)
             _world.SendData(_machine, other, Receive);
         else
@@ -28,7 +28,7 @@ internal sealed partial class Process
 
         void Receive(Process p)
         {
-            if (sender is { } named ? p._door.Door.Guests.Hears(named) : p._door.Door.Guests.HearsUnnamed)
+            if (p._door.Door.Guests.Hears(sender))
                 deliver(p);
         }
     }

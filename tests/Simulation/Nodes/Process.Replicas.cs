@@ -35,7 +35,7 @@ internal sealed partial class Process
 
     private void OpenFirstReplicas()
     {
-        var opensAll = _machine.Speaks != LevelRange.Own || (_machine.Formation is null && !_machine.Joins);
+        var opensAll = _machine.Formation is null && !_machine.Joins;
         for (var p = 0; p < _machine.Logs.Length && _machine.HasData; p++)
         {
             var partition = new PartitionId(p);

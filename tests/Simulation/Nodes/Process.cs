@@ -63,7 +63,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             Incarnation = new Incarnation(machine.Run),
             Voters = Voters,
             Speaks = machine.Speaks,
-            Profile = machine.Speaks == LevelRange.Own ? Profile : null,
+            Profile = Profile,
             Lease = settings.Lease,
             Detection = settings.Detection,
             SlowNodeProbation = TimeSpan.FromSeconds(2),
@@ -237,7 +237,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     {
         if (_world.Logs)
             _world.Log($"{_machine.Name} decides: {effect}");
-        if (effect is PolicyEffect.Propose { Change: Change.RaiseLevel or Change.Create { Level.Value: > 0 } })
+        if (effect is PolicyEffect.Propose { Change: Change.RaiseLevel or Change.Create { Level.Value: > 4 } })
             _world.LevelProposedAt ??= _world.Now;
         switch (effect)
         {

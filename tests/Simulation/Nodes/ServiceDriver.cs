@@ -25,7 +25,7 @@ internal sealed class ServiceDriver(World world, Process process)
     public void Look()
     {
         world.For(process.Machine, world.Now + _lookEvery, Look);
-        if (process.State is not { } state || state.Level < Level.Measured)
+        if (process.State is not { } state)
             return;
 
         var lease = process.Board.LeaseOf(default).Current;

@@ -50,7 +50,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     public bool IsUp { get; private set; }
 
-    /// <summary>Its process cannot read executed entries.</summary>
+    /// <summary>Its process runs the last release.</summary>
     public bool IsOlderRelease { get; private set; }
 
     public SiteMachine Other { get; set; } = null!;
@@ -101,7 +101,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 Self = _node,
                 Incarnation = new Incarnation(Run),
                 Voters = new Electorate([_node], []),
-                Speaks = IsOlderRelease ? new LevelRange(Level.Unnamed, Level.Measured) : LevelRange.Own,
+                Speaks = IsOlderRelease ? Machine.LastRelease : LevelRange.Own,
                 Lease = new LeaseOptions { Interval = SitesWorld.BeatEvery },
             },
             _board,
@@ -285,8 +285,6 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         _isReleasePending = effects.Exists(effect => effect is ReplicaEffect.ReleaseLease);
         Replica.Data.AppliedInStep.Clear();
         _changes?.EndStep();
-        if (Replica.Entries.Time > 0 && (IsOlderRelease || Other.IsOlderRelease))
-            throw new Violation("nobody is left behind", $"{this} has executed entries");
     }
 
     public void Perform(ReplicaEffect effect)

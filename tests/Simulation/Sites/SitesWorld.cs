@@ -271,8 +271,6 @@ internal sealed partial class SitesWorld
                 PartitionLedger.VersionRule,
                 $"{site.Name} issued {stored.Version} after {_highestVersion}"
             );
-        // Releases from before that level cannot raise versions.
-        if (Sites.All(s => s.State?.Executes == true))
             _highestVersion = Math.Max(_highestVersion, stored.Version);
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
@@ -301,7 +299,7 @@ internal sealed partial class SitesWorld
             throw new Violation("one site is active in the end", $"{_a} {_b}");
         if (active.Replica.View!.IsBelowFloor || SiteState.TermOf(active.Replica.Epoch) != active.State!.Site!.Term)
             throw new Violation("a restore reaches its epoch in a new term", $"{active}");
-        if (!active.State.Executes)
+        if (active.State.Level != Core.Membership.Level.Newest)
             throw new Violation("both sites reach the newest level", $"{active}");
         var (map, copy) = (active.Replica.Committed, active.Other.Replica.Committed);
         // The clients go on writing: the copy may be a moment behind.

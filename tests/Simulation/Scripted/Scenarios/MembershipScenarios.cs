@@ -68,13 +68,13 @@ internal static class MembershipScenarios
             ChangeVoters(c, new Change.AddVoter(c.C.Name));
             prepares.Release();
             c.RunFor(Ms(1_000));
-            Expect(c.State.Level == default, "nobody is left behind");
+            Expect(c.State.Level == Level.Minimum, "nobody is left behind");
         })
         {
             Before = c =>
             {
                 foreach (var node in c.World.Machines)
-                    node.Speaks = default;
+                    node.Speaks = Machine.LastRelease;
             },
         };
 

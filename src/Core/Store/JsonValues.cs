@@ -1,12 +1,11 @@
-using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
 
-namespace Failover.Core.Legacy;
+namespace Failover.Core.Store;
 
-/// <summary>Converts the untyped values of format 3, of older nodes and of <see cref="StoredValue"/>.</summary>
+/// <summary>Converts the untyped values of format 3 and of <see cref="StoredValue"/>.</summary>
 internal static class JsonValues
 {
-    /// <summary>Older releases recognise a hash by this whitespace, which HTTP strips from what clients store.</summary>
+    /// <summary>This whitespace marks an untyped value as a hash. HTTP strips it from what clients store.</summary>
     public static ReadOnlySpan<byte> HashPrefix => "{ \t "u8;
 
     public static Value Parse(Bytes json)

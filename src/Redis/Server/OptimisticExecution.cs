@@ -3,11 +3,11 @@ using Failover.Redis.Commands;
 using Failover.Redis.Execution;
 using Failover.Redis.Routing;
 
-namespace Failover.Redis.Legacy;
+namespace Failover.Redis.Server;
 
 /// <summary>
 /// Executes a unit on the client's node, against copies of the keys that it reads, and commits it with a version check. This
-/// serves formations below protocol level 3, and units that no single partition can execute.
+/// serves units that no single partition can execute.
 /// </summary>
 /// <remarks>
 /// The copies are JSON, which cannot stand for a list, set, sorted set or stream. Such a key has its type and no content here, so a
@@ -35,28 +35,14 @@ internal sealed class OptimisticExecution(
     int IRemoteKeys.Seed => _seed++;
 
     public string Unsupported =>
-        formation.Executes
-            ? "CROSSSLOT lists, sets, sorted sets and streams need all keys of the request in one partition"
-                + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "")
-            : "ERR this command is available when all nodes are upgraded (protocol level 3)";
+        "CROSSSLOT lists, sets, sorted sets and streams need all keys of the request in one partition"
+                + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "");
 
     /// <param name="findScript">Fetches the source of a digest.</param>
     public async Task<UnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)
     {
-        var (header, commands) = Parse(unit);
-        // Of many clients that increment one counter, only one would pass the version check.
-        if (
-            header.Kind == UnitKind.Command
-            && AmountOf(commands[0]) is { } amount
-            && commands[0][1].Length <= executor.Limits.KeyBytes
-            && RedisLimits.KeyIn(header.Database, commands[0][1]) is var counter
-            && !ReservedKeys.Contains(counter.Span)
-            && await formation.Write(new Command.Add(counter, amount)) is CommandResult.Added added
-        )
-            return UnitReply.Of(Reply.Integer(added.Sum));
-
         var scripts = new StoredMap();
-        foreach (var command in commands)
+        foreach (var command in Parse(unit))
         {
             if (
                 command is [var name, var digest, ..]
@@ -100,24 +86,15 @@ internal sealed class OptimisticExecution(
     IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) =>
         _listed.TryAdd((database, pattern), null) ? [] : _listed[(database, pattern)] ?? [];
 
-    private static (Unit Header, List<Bytes[]> Commands) Parse(Bytes unit)
+    private static List<Bytes[]> Parse(Bytes unit)
     {
         var reader = new PackedReader(unit.Memory);
-        var (header, commands) = (Unit.Read(ref reader), new List<Bytes[]>());
+        Unit.Read(ref reader);
+        List<Bytes[]> commands = [];
         while (!reader.IsAtEnd)
             commands.Add([.. Unit.ReadWords(ref reader, [])]);
-        return (header, commands);
+        return commands;
     }
-
-    private static long? AmountOf(Bytes[] command) =>
-        CommandTable.Find(command[0])?.Name switch
-        {
-            "INCR" => 1,
-            "DECR" => -1,
-            "INCRBY" => command[2].ToNumber(),
-            "DECRBY" when command[2].ToNumber() is not long.MinValue and var amount => -amount,
-            _ => null,
-        };
 
     private UnitReply Attempt(Bytes unit)
     {
@@ -156,7 +133,7 @@ internal sealed class OptimisticExecution(
     private async Task<(StoredValue? Value, RecordType? Type)> Fetch(Bytes key)
     {
         var value = await formation.Read(key);
-        var mayBeCollection = formation.Executes && value is { Json.Span: [(byte)'[' or (byte)'{', ..] };
+        var mayBeCollection = value is { Json.Span: [(byte)'[' or (byte)'{', ..] };
         return (value, mayBeCollection ? DataType.Named(await typeOf(key)) as RecordType : null);
     }
 
