@@ -17,7 +17,7 @@ internal static class BackupLinks
 
     public const string ExpiringOrBinary = "expiring or binary";
 
-    /// <summary>The groups of keys that docs/upgrade.md filters out for older releases. That can leave a dangling link and no gap.</summary>
+    /// <summary>The groups of keys that the manual of 0.4.0 filters out. That can leave a dangling link and no gap.</summary>
     public static readonly ImmutableArray<string> Groups = [Expiring, Binary, ExpiringOrBinary];
 
     public static bool IsIn(string group, string key, bool expires) =>

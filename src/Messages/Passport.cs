@@ -88,6 +88,9 @@ public sealed class Passport : IExtension
     {
         if (_issue is not { } issue)
             return true;
-        return Messages.Seal.Read(message) is { } seal && seal.Kind == kind && issue.Guests.Hears(seal.From) && issue.Trusts(message, kind, seal);
+        return Messages.Seal.Read(message) is { } seal
+            && seal.Kind == kind
+            && issue.Guests.Hears(seal.From)
+            && issue.Trusts(message, kind, seal);
     }
 }

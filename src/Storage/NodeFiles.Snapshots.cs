@@ -64,7 +64,13 @@ internal sealed partial class NodeFiles
 
     private SnapshotJob SharedJob(Slot slot, Snapshot snapshot, long firstFrame)
     {
-        var entry = new CatalogEntry(slot.Entry.Partition, slot.Entry.Id, ReplicaKind.Shared, ++_lastSnapshot, firstFrame);
+        var entry = new CatalogEntry(
+            slot.Entry.Partition,
+            slot.Entry.Id,
+            ReplicaKind.Shared,
+            ++_lastSnapshot,
+            firstFrame
+        );
         var (path, superseded, covered) = (_layout.Snapshot(entry), slot.Superseded, slot.Bytes);
         long length = 0;
         return new SnapshotJob(

@@ -135,7 +135,14 @@ internal sealed partial class NodeFiles : IDisposable
     {
         var slot = _slots[partition];
         if (slot.Entry.Kind is ReplicaKind.Absent or ReplicaKind.Empty)
-            (slot.Entry, _mustSave) = (slot.Entry with { Kind = ReplicaKind.Shared, FirstFrame = _log.NextFrame }, true);
+            (slot.Entry, _mustSave) = (
+                slot.Entry with
+                {
+                    Kind = ReplicaKind.Shared,
+                    FirstFrame = _log.NextFrame,
+                },
+                true
+            );
         return slot;
     }
 

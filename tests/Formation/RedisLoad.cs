@@ -158,7 +158,7 @@ public sealed class RedisLoad : IAsyncDisposable
             scripts = await Count(scripts, async () =>
                 (long)await map.ScriptEvaluateAsync(Script, [Key("lua"), scripted], [value])
             );
-                await EditHash(map, $"{name}-hash", value);
+            await EditHash(map, $"{name}-hash", value);
             // The first key was written before any restart or upgrade.
             var (ttl, _) = await Send(
                 async () => await map.KeyTimeToLiveAsync($"{name}-ex-1") ?? TimeSpan.Zero,

@@ -103,11 +103,7 @@ internal static class ArbitraryReplication
         from sender in AnyReplica
         from epochs in Many(AnyEpochStart)
         from last in AnyPosition
-        select (ReplicaMessage)
-            new ReplicaMessage.Attach(epoch, sender, epochs, last)
-            {
-                Run = new(last.Sequence / 2),
-            },
+        select (ReplicaMessage)new ReplicaMessage.Attach(epoch, sender, epochs, last) { Run = new(last.Sequence / 2) },
         from epoch in AnyEpoch
         from parcel in Number
         from length in Gen.Choose(0, 100)

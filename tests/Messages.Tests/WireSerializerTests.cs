@@ -97,9 +97,13 @@ public sealed class WireSerializerTests : Akka.TestKit.Xunit.TestKit
 
         Assert.Equal("Q", _serializer.Manifest(write));
         Assert.Equal(
-            "08-07-10-03-22-0A-0A-08-0A-01-6B-12-01-31-18-05-2A-07-0A-01-63-10-09-18-02",
+            "08-07-10-03-22-0A-3A-08-01-01-6B-01-31-01-05-00-2A-07-0A-01-63-10-09-18-02",
             BitConverter.ToString(_serializer.ToBinary(write))
         );
+
+        // Release 0.4.0 does not pack this command.
+        var unpacked = Convert.FromHexString("08071003220A0A080A016B12013118052A070A016310091802");
+        Assert.Equal(write, _serializer.FromBinary(unpacked, "Q"));
     }
 
     private object Sent(object message) =>

@@ -47,10 +47,7 @@ internal sealed class Upgrade
     private static async Task<Row> Run(Order order, LocalFormation formation, string from, string to)
     {
         await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Patience);
-        await using var redis = new RedisLoad(
-            [.. formation.Nodes.Select(node => node.Redis)],
-            order.Writers
-        );
+        await using var redis = new RedisLoad([.. formation.Nodes.Select(node => node.Redis)], order.Writers);
         await using var http = new SessionLoad(Stage.Endpoints(formation), 1);
         await using var locks = new LockLoad(Stage.Endpoints(formation));
         var upgrade = new Upgrade(formation, redis, http, locks, [.. formation.Settings]);
@@ -69,10 +66,7 @@ internal sealed class Upgrade
     private async Task ReplaceAll(string command, params string[] settings)
     {
         _formation.Command = command;
-        _formation.Configure([
-            .. _settings,
-            .. settings,
-        ]);
+        _formation.Configure([.. _settings, .. settings]);
         foreach (var node in _formation.Nodes)
         {
             var start = Stopwatch.GetTimestamp();

@@ -176,7 +176,8 @@ internal sealed class MapImport(FormationApi api, int partitions)
         };
 
     /// <summary>The node runs release 0.4.0, or its formation is still at that release's level.</summary>
-    private static bool CannotStage(ApiAnswer answer) => answer is { Status: 404 or 405 } or { Status: 409, Problem.Reason: "conflict" };
+    private static bool CannotStage(ApiAnswer answer) =>
+        answer is { Status: 404 or 405 } or { Status: 409, Problem.Reason: "conflict" };
 
     private static string Together(MapLine[] lines)
     {

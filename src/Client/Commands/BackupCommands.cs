@@ -91,10 +91,8 @@ internal static class BackupCommands
                         surroundings.Error.WriteLine(
                             $"failover: warning: skipped key '{incomplete}', because {name} ends within its value"
                         );
-                    if (
-                        !check.IsTail
-                        && !parsed.GetValue(noBump)
-                        ) await MapImport.BumpAsync(api, check.HighestVersion, cancel);
+                    if (!check.IsTail && !parsed.GetValue(noBump))
+                        await MapImport.BumpAsync(api, check.HighestVersion, cancel);
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
                     var import = new MapImport(api, partitions);
                     var count = await import.WriteAsync(Lines().Where(line => line.Key != check.IncompleteKey), cancel);

@@ -86,7 +86,7 @@ internal static class StatusView
             .. partitions,
             .. cluster.LevelHeldBy is { Count: > 0 } held
                 ? [$"protocol level {cluster.Level} pending an upgrade of {string.Join(", ", held)}"]
-            : Array.Empty<string>(),
+                : Array.Empty<string>(),
             .. roundTrips is [] ? Array.Empty<string>() : [$"round trip to {string.Join(", ", roundTrips)}"],
             .. MemoryView.Summary(cluster),
             .. cluster.Paused ? ["automatic failover PAUSED"] : Array.Empty<string>(),

@@ -15,7 +15,6 @@ internal static class Overlap
     public static readonly TimeSpan EndsWithin = Longest * LeaseOptions.Margin;
 
     /// <summary>Whether the view may be accepted early. An unclean primary could lack what its predecessor acknowledges meanwhile.</summary>
-    public static bool Applies(View view) => view.Epoch > Epoch.None.Next
-        && !view.Follows
-        && !view.Unclean.Contains(view.Epoch);
+    public static bool Applies(View view) =>
+        view.Epoch > Epoch.None.Next && !view.Follows && !view.Unclean.Contains(view.Epoch);
 }

@@ -46,7 +46,8 @@ public sealed partial class Doorkeeper
     {
         var isMigrating = Guests.Level < Level.Minimum;
         var detail =
-            caller.Speaks.Newest < Level.Minimum ? "its release is older than 0.4.0: stop all nodes, upgrade them, and start them again"
+            caller.Speaks.Newest < Level.Minimum
+                ? "its release is older than 0.4.0: stop all nodes, upgrade them, and start them again"
             : isMigrating && caller.Speaks.Newest == Level.Minimum
                 ? $"the formation is at protocol level {Guests.Level}: run `failover upgrade` with release 0.4.0 first, or upgrade all nodes at once"
             : !caller.Speaks.Contains(Guests.Level ?? default)

@@ -162,8 +162,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
 
     /// <summary>Whether the entry enters the log only when this follower has it. Other followers get it like any entry.</summary>
     private static bool IsAwaited(ChunkedEntry entry, Follower follower) =>
-        follower
-            is { Counts: true, Removing: false, Progress: Progress.Idle or Progress.Replicating }
+        follower is { Counts: true, Removing: false, Progress: Progress.Idle or Progress.Replicating }
         && ProgressOf(entry, follower) is not { GivenUp: true }
         && !HasAll(entry, follower);
 

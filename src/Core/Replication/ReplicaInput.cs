@@ -35,8 +35,7 @@ public abstract record ReplicaInput
 
         /// <summary>Whether the states differ in something besides the views that a replica acts on.</summary>
         internal static bool ConcernsAll(FormationState before, FormationState after) =>
-            (before.Site, before.Level, before.CopyCount)
-            != (after.Site, after.Level, after.CopyCount);
+            (before.Site, before.Level, before.CopyCount) != (after.Site, after.Level, after.CopyCount);
     }
 
     /// <summary>The result of a <see cref="LinkCheck"/>.</summary>

@@ -254,11 +254,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
             return;
         }
 
-        var snapshot = follower.Snapshot ??= new(
-            context.Epoch,
-            _data.TakeSnapshot(),
-            context.Options
-        );
+        var snapshot = follower.Snapshot ??= new(context.Epoch, _data.TakeSnapshot(), context.Options);
         context.Send(follower.Id.Node, snapshot.Current);
         follower.BytesInFlight = snapshot.CurrentBytes;
         follower.Await(Progress.Snapshot, snapshot.At.Sequence, Now);

@@ -257,11 +257,11 @@ public sealed class Router(
     private bool CoversAllAttempts(Errand errand, RefusalKind kind) =>
         (errand.Unanswered == 0 && !errand.MayBeLogged)
         || kind switch
-            {
-                RefusalKind.Conflict => true,
-                RefusalKind.Full => errand.Unanswered == 0 && !errand.HasOverlappingAttempts,
-                _ => false,
-            };
+        {
+            RefusalKind.Conflict => true,
+            RefusalKind.Full => errand.Unanswered == 0 && !errand.HasOverlappingAttempts,
+            _ => false,
+        };
 
     private void End(Errand errand, RoutedAnswer answer, ICollection<RouterEffect> effects)
     {

@@ -15,7 +15,11 @@ public abstract partial record Change
             state.Level >= To ? new ChangeResult.Unchanged(state)
             : VotersSince < state.VotersSince ? new ChangeResult.Refused("the voters changed concurrently")
             : new ChangeResult.Next(
-                (state with { Level = To }).Next(signature, DecisionKind.LevelRaised, $"all members support protocol level {To}")
+                (state with { Level = To }).Next(
+                    signature,
+                    DecisionKind.LevelRaised,
+                    $"all members support protocol level {To}"
+                )
             );
     }
 

@@ -10,11 +10,11 @@ public abstract partial record Change
     {
         public ChangeResult Apply(FormationState state, Signature signature) =>
             Applied(state, signature) switch
-                {
-                    (_, { } refusal) => new ChangeResult.Refused(refusal),
-                    var (next, _) when next.Version == state.Version => new ChangeResult.Unchanged(state),
-                    var (next, _) => new ChangeResult.Next(next),
-                };
+            {
+                (_, { } refusal) => new ChangeResult.Refused(refusal),
+                var (next, _) when next.Version == state.Version => new ChangeResult.Unchanged(state),
+                var (next, _) => new ChangeResult.Next(next),
+            };
 
         protected abstract (FormationState Next, string? Refusal) Applied(FormationState state, Signature signature);
 

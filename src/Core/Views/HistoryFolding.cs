@@ -16,10 +16,7 @@ internal static class HistoryFolding
     public static ImmutableArray<HistoryEvent> With(FormationState state, HistoryEvent decision)
     {
         var history = state.History;
-        if (
-            state.Views.Count > MostAlike
-            && IndexToFoldInto(history, decision) is { } at
-        )
+        if (state.Views.Count > MostAlike && IndexToFoldInto(history, decision) is { } at)
             return history.SetItem(at, history[at] with { Others = history[at].Others + 1 });
         return history.Length < FormationState.HistoryLimit ? history.Add(decision) : history.RemoveAt(0).Add(decision);
     }

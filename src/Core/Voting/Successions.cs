@@ -16,11 +16,7 @@ internal sealed class Successions(NodeId self, StatusBoard board)
             return;
         foreach (var (partition, view) in state.Views)
         {
-            if (
-                view.Primary.Node != self
-                || before?.ViewOf(partition)?.Epoch == view.Epoch
-                || !Overlap.Applies(view)
-            )
+            if (view.Primary.Node != self || before?.ViewOf(partition)?.Epoch == view.Epoch || !Overlap.Applies(view))
                 continue;
             var succession = _waiting[partition] = new Succession(view.Epoch, now);
             board.LeaseOf(partition).AwaitsPredecessor = true;

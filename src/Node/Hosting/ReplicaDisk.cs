@@ -33,11 +33,7 @@ internal sealed partial class ReplicaDisk : IDisposable
         (_disk, _local) = (disk, local);
         if (!settings.Replication.Durable || !settings.HasData)
             return;
-        var callbacks = new NodeStoreCallbacks
-        {
-            Synced = metrics.LogFsync,
-            Reported = Deliver,
-        };
+        var callbacks = new NodeStoreCallbacks { Synced = metrics.LogFsync, Reported = Deliver };
         // After the sends: the writer may preempt the loop, and the standbys' syncs are on the longer path.
         if (local.Loop is { } loop)
             callbacks = callbacks with { Defer = loop.AfterSends, DeferShared = loop.WhenIdle };

@@ -146,10 +146,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
 
     private void Send(Request request, int size, IActorRef replica)
     {
-        if (
-            PartSender.IsLargeRequest(size)
-            && !replica.Path.Address.HasLocalScope
-        )
+        if (PartSender.IsLargeRequest(size) && !replica.Path.Address.HasLocalScope)
             _context.ActorOf(PartSender.ForRequest(replica, request));
         else
             replica.Tell(request, _context.Self);

@@ -36,7 +36,7 @@ internal sealed class OptimisticExecution(
 
     public string Unsupported =>
         "CROSSSLOT lists, sets, sorted sets and streams need all keys of the request in one partition"
-                + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "");
+        + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "");
 
     /// <param name="findScript">Fetches the source of a digest.</param>
     public async Task<UnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)

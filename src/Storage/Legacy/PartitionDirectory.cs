@@ -15,7 +15,10 @@ internal static class PartitionDirectory
             log.Recover(replay.Read);
             return log.Segments is []
                 ? throw new CorruptFileException(LogSegment.PathIn(directory, log.NextFrame), 0, "is missing")
-                : replay.Result() with { TailCut = log.TailCut };
+                : replay.Result() with
+                {
+                    TailCut = log.TailCut,
+                };
         }
 
         if (disk.List(directory).Any(Format1Reader.Has))

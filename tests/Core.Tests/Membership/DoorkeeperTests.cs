@@ -119,7 +119,11 @@ public sealed class DoorkeeperTests : DoorkeeperStories
     [Theory]
     [InlineData(5, 4, "its release supports protocol level 4 at most, but the formation is at level 5")]
     [InlineData(3, 3, "its release is older than 0.4.0: stop all nodes, upgrade them, and start them again")]
-    [InlineData(3, 4, "the formation is at protocol level 3: run `failover upgrade` with release 0.4.0 first, or upgrade all nodes at once")]
+    [InlineData(
+        3,
+        4,
+        "the formation is at protocol level 3: run `failover upgrade` with release 0.4.0 first, or upgrade all nodes at once"
+    )]
     public void A_release_that_is_too_old_is_refused_by_name(int level, int supported, string reason)
     {
         GivenMember();
@@ -162,7 +166,6 @@ public sealed class DoorkeeperTests : DoorkeeperStories
         GivenStarted(Formation, State(3, ViewOf(1, ReplicaA)) with { Level = new(1), IsSigned = true });
 
         Assert.True(Door.Guests.MustSign);
-        Assert.False(Door.Guests.HearsUnnamed);
     }
 
     [Fact]

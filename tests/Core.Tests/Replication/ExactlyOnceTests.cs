@@ -124,7 +124,10 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Persisted(1, 2);
         Writes(8, "other", Session(4));
 
-        Spelled.Equal([Answer(8, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1)))], Flushes());
+        Spelled.Equal(
+            [Answer(8, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1)))],
+            Flushes()
+        );
         Assert.DoesNotContain("other", Replica.Committed.Keys);
     }
 

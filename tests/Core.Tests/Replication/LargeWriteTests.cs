@@ -183,7 +183,14 @@ public sealed class LargeWriteTests : ReplicaStories
         new(new(1), 1, Length, offset, new Bytes(Content.Slice(offset, length)));
 
     private static ReplicaMessage.Placed Placed(LogEntry entry, long commit) =>
-        new(new(1), Pos(1, entry.Sequence - 1), entry.Position, 1, new Bytes(Delta.Encode(Content.Span, entry.Record)), commit);
+        new(
+            new(1),
+            Pos(1, entry.Sequence - 1),
+            entry.Position,
+            1,
+            new Bytes(Delta.Encode(Content.Span, entry.Record)),
+            commit
+        );
 
     /// <summary>Where they begin, and how long they are.</summary>
     private static (int Offset, int Length)[] Parts(ImmutableArray<ReplicaEffect> effects) =>

@@ -74,8 +74,7 @@ public abstract class ReplicaStories
     private protected ImmutableArray<ReplicaEffect> Reads(View? view) =>
         Step(new ReplicaInput.FormationRead(view, view is null ? 0 : ++_version));
 
-    private protected ImmutableArray<ReplicaEffect> Sees(View view) =>
-        Step(Committed(view, ++_version));
+    private protected ImmutableArray<ReplicaEffect> Sees(View view) => Step(Committed(view, ++_version));
 
     private protected static ReplicaInput Committed(View view, long version, SiteState? site = null) =>
         new ReplicaInput.ViewCommitted(view, version, site);

@@ -36,11 +36,11 @@ public sealed class SnapshotSessionTests
     [Fact]
     public void Sessions_travel_in_parts_of_bounded_size()
     {
-        var (outgoing, incoming) = (
-            new OutgoingSnapshot(new(1), Crowded, Options, splitsSessions: true),
-            new IncomingSnapshot(Crowded.At)
-        );
+        var (outgoing, incoming) = (new OutgoingSnapshot(new(1), Crowded, Options), new IncomingSnapshot(Crowded.At));
 
+        // The first part holds the map.
+        incoming.Add(outgoing.Current);
+        outgoing.Advance();
         for (incoming.Add(outgoing.Current); !outgoing.Current.Final; incoming.Add(outgoing.Current))
         {
             Assert.InRange(outgoing.Current.Sessions.Sum(session => session.Answers.Length), 1, PartBytes / 32);

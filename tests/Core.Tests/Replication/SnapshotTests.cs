@@ -97,7 +97,10 @@ public sealed class SnapshotTests : ReplicaStories
 
         AcksAllParts();
 
-        Spelled.Same(Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 9)), Acks(ReplicaC, 4).OfType<ReplicaEffect.Send>().Single());
+        Spelled.Same(
+            Send(C, Replicate(1, Pos(1, 4), [Put(1, 5)], 9)),
+            Acks(ReplicaC, 4).OfType<ReplicaEffect.Send>().Single()
+        );
     }
 
     [Fact]
@@ -129,17 +132,7 @@ public sealed class SnapshotTests : ReplicaStories
         Assert.Empty(Replica.Committed);
 
         Spelled.Equal(
-            [
-                ConfirmPart(1),
-                new ReplicaEffect.Install(
-                    new Snapshot(
-                        Pos(1, 4),
-                        [Starts(1, 1)],
-                        MapOf(K),
-                        []
-                    )
-                ),
-            ],
+            [ConfirmPart(1), new ReplicaEffect.Install(new Snapshot(Pos(1, 4), [Starts(1, 1)], MapOf(K), []))],
             Receives(B, FinalPart(1))
         );
         Assert.Equal((Pos(1, 4), 4), (Replica.Last, Replica.Commit));

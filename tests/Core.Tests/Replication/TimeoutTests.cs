@@ -165,6 +165,7 @@ public sealed class TimeoutTests : ReplicaStories
     [Fact]
     public void Entries_that_travel_for_long_are_not_sent_again_and_their_follower_is_not_given_up()
     {
+        Options = Options with { PartBytes = 8 << 20 };
         GivenPrimary(ReplicaB);
         Step(new ReplicaInput.Write(new RequestToken(7), new Command.Put("k", new string('x', 8 << 20)), Session(7)));
         Flushes();

@@ -102,7 +102,7 @@ public sealed class ReplicatedMapTests
             new Command.Transaction([new("a", 1), new("new", 0)], [new("a", "3"), new("b", null)])
         );
         Assert.Equal([new("a", new StoredValue("3", 3))], _map.Snapshot());
-        Assert.Equal(new ReplicatedMap(_map.Snapshot(), default).Size, _map.Size);
+        Assert.Equal(new ReplicatedMap(_map.Snapshot()).Size, _map.Size);
     }
 
     [Fact]
@@ -113,10 +113,10 @@ public sealed class ReplicatedMapTests
         Assert.Equal(new StoredValue("-1", 2), _map.Find("n"));
 
         Apply(new Command.Put("n", "\"41\"", Ttl: Ms(300)));
-        _map.Now = At(100);
+        _map.Entries.Time = Ms(100).Ticks;
         Answers(new CommandResult.Added(42), new Command.Add("n", 1));
-        Assert.Equal(new StoredValue("42", 4, Ms(200)), _map.Find("n"));
-        Assert.Equal(new ReplicatedMap(_map.Snapshot(), default).Size, _map.Size);
+        Assert.Equal(new StoredValue("42", 4, Ms(200)), _map.Entries.Find("n", Ms(100).Ticks));
+        Assert.Equal(new ReplicatedMap(_map.Snapshot()).Size, _map.Size);
     }
 
     [Theory]
@@ -165,35 +165,16 @@ public sealed class ReplicatedMapTests
     }
 
     [Fact]
-    public void A_key_with_a_time_to_live_is_due_when_that_is_over()
-    {
-        Apply(new Command.Put("lock", "1", Ttl: Ms(300)));
-        Apply(new Command.Put("k", "1"));
-
-        _map.Now = At(299);
-        Assert.Empty(_map.Expire());
-        Assert.Equal(new StoredValue("1", 1, Ms(1)), _map.Find("lock"));
-
-        _map.Now = At(300);
-        Assert.Equal(At(300), _map.NextExpiry);
-        Assert.Equal([new Command.Delete("lock", IfVersion: 1)], _map.Expire());
-        Assert.Equal(new StoredValue("1", 1, Ms(1)), _map.Find("lock"));
-
-        Apply(new Command.Delete("lock", IfVersion: 1));
-        Assert.Null(_map.NextExpiry);
-    }
-
-    [Fact]
     public void Every_write_begins_its_time_anew_and_one_without_a_time_lets_the_key_stay()
     {
         Apply(new Command.Put("k", "1", Ttl: Ms(300)));
-        _map.Now = At(200);
+        _map.Entries.Time = Ms(200).Ticks;
         Apply(new Command.Transaction([], [new("k", "1", Ms(300))]));
-        Assert.Equal(At(500), _map.NextExpiry);
+        Assert.Equal(Ms(500).Ticks, _map.Entries.ItemOf("k").Deadline);
 
         Apply(new Command.Update([new("k", "2")]));
 
-        Assert.Null(_map.NextExpiry);
+        Assert.Equal(0, _map.Entries.ItemOf("k").Deadline);
     }
 
     [Fact]
@@ -203,7 +184,7 @@ public sealed class ReplicatedMapTests
         Apply(new Command.Put("stays", "1"));
         for (var i = 1; i <= 200; i++)
         {
-            _map.Now = At(i);
+            _map.Entries.Time = Ms(i).Ticks;
             // What is left was read some time before.
             var left = TimeToLive.GoingOn(Ms(301 - i));
             Apply(new Command.Put("k", "2", Ttl: left));
@@ -211,14 +192,12 @@ public sealed class ReplicatedMapTests
             Apply(new Command.Put("stays", "3"));
         }
 
-        Assert.Equal(At(300), _map.NextExpiry);
-        Assert.Equal(Ms(300), _map.Snapshot()["k"].Ttl);
-        Assert.Equal(new ReplicatedMap(_map.Snapshot(), default).Size, _map.Size);
+        Assert.Equal(Ms(300).Ticks, _map.Entries.ItemOf("k").Deadline);
 
         // Where its time is over already, it begins with what was left.
         Apply(new Command.Delete("k"));
         Apply(new Command.Put("k", "4", Ttl: TimeToLive.GoingOn(Ms(100))));
-        Assert.Equal(At(301), _map.NextExpiry);
+        Assert.InRange(_map.Entries.ItemOf("k").Deadline, Ms(300).Ticks, Ms(301).Ticks);
     }
 
     [Fact]
@@ -235,26 +214,6 @@ public sealed class ReplicatedMapTests
 
         Assert.Equal(default, TimeToLive.GoingOn(default));
         Assert.False(TimeToLive.GoesOn(default));
-    }
-
-    [Fact]
-    public void A_key_from_a_snapshot_lives_its_whole_time_again()
-    {
-        Apply(new Command.Put("k", "1", Ttl: Ms(300)));
-        _map.Now = At(200);
-
-        Assert.Equal(At(500), new ReplicatedMap(_map.Snapshot(), _map.Now).NextExpiry);
-    }
-
-    [Fact]
-    public void Keys_are_due_in_the_order_of_their_times()
-    {
-        Apply(new Command.Put("b", "1", Ttl: Ms(2)));
-        Apply(new Command.Put("c", "1", Ttl: Ms(1)));
-        Apply(new Command.Put("a", "1", Ttl: Ms(2)));
-        _map.Now = At(2);
-
-        Assert.Equal(["c", "a", "b"], _map.Expire().Select(delete => delete.Key));
     }
 
     private void Answers(CommandResult expected, Command command) => Assert.Equal(expected, Apply(command));

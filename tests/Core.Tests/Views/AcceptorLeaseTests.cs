@@ -108,7 +108,7 @@ public sealed class AcceptorLeaseTests : AcceptorStories
         Now += Ms(30);
 
         Spelled.Equal(
-            [Tell(new RegisterMessage.Promise(Round(2), Round(1), OfA, [new HeldLease(P0, new(1), A, Ms(70))]))],
+            [Tell(new RegisterMessage.Promise(Round(2), Round(1), OfA, [new HeldLease(P0, new(1), A, Ms(45))]))],
             Step(new AcceptorInput.ProcessGone(A, FirstRun))
         );
         Spelled.Equal([], Step(new AcceptorInput.ProcessGone(A, FirstRun)));
@@ -232,16 +232,18 @@ public sealed class AcceptorLeaseTests : AcceptorStories
     }
 
     [Fact]
-    public void A_process_that_is_gone_keeps_its_lease_for_two_heartbeats_only()
+    public void A_process_that_is_gone_keeps_its_lease_for_three_claims_only()
     {
         Claim(A, FirstRun, 1);
 
         Now += Ms(20);
         Spelled.Equal([], Step(new AcceptorInput.ProcessGone(A, FirstRun)));
 
-        Spelled.Equal([Leased(2, 80, A)], Accept(2, OfB));
-        Now += Ms(80);
-        Spelled.Equal([Tell(new RegisterMessage.Accepted(Round(2)))], Accept(2, OfB).Skip(1));
+        // An unclean successor may not overlap with the grant.
+        var unclean = State(2, ViewOf(2, ReplicaB).AsUnclean());
+        Spelled.Equal([Leased(2, 55, A)], Accept(2, unclean));
+        Now += Ms(55);
+        Spelled.Equal([Tell(new RegisterMessage.Accepted(Round(2)))], Accept(2, unclean).Skip(1));
     }
 
     [Fact]
@@ -273,8 +275,8 @@ public sealed class AcceptorLeaseTests : AcceptorStories
 
         Step(new AcceptorInput.Claimed(A, SecondRun, 0, Now, []));
 
-        Spelled.Equal([Leased(2, 100, A)], Accept(2, OfB));
-        Now += Ms(100);
+        Spelled.Equal([Leased(2, 75, A)], Accept(2, OfB));
+        Now += Ms(75);
         Spelled.Equal([Tell(new RegisterMessage.Accepted(Round(2)))], Accept(2, OfB).Skip(1));
     }
 

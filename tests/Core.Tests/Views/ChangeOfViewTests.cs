@@ -41,7 +41,18 @@ public sealed class ChangeOfViewTests
 
     [Fact]
     public void A_forced_replica_that_was_not_in_sync_is_alone_since_the_others_hold_another_history() =>
-        Becomes(ViewOf(4, NewReplicaB), ToB with { Target = NewReplicaB, Kind = DecisionKind.Forced });
+        Becomes(
+            ViewOf(RestoredEpochs.First.Value, NewReplicaB) with
+            {
+                Floor = RestoredEpochs.First,
+                WritableFrom = RestoredEpochs.First,
+            },
+            ToB with
+            {
+                Target = NewReplicaB,
+                Kind = DecisionKind.Forced,
+            }
+        );
 
     [Fact]
     public void A_forced_replica_that_is_in_sync_keeps_the_others() =>

@@ -54,7 +54,7 @@ public sealed class OverlapTests : AcceptorStories
     }
 
     [Fact]
-    public void Only_a_clean_direct_successor_that_knows_the_rule_is_accepted_early()
+    public void Only_a_clean_direct_successor_is_accepted_early()
     {
         Exits();
         View[] views =

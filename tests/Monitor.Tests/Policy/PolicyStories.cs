@@ -74,7 +74,10 @@ public abstract class PolicyStories
                         null
                     )),
             ]
-        );
+        )
+        {
+            Speaks = new(default, Core.Membership.Level.Minimum),
+        };
 
     private protected static NodeReport With(NodeReport report, Func<ReplicaReport, ReplicaReport> change) =>
         report with

@@ -20,7 +20,7 @@ public sealed class SlowNodeTests : PolicyStories
 
         Spelled.Equal(
             [new PolicyEffect.MoveAway(P0, new(1), A, C, "a is slow", [Evidence])],
-            IsSlow(ReplicaA, ReplicaRole.Primary)
+            Moves(IsSlow(ReplicaA, ReplicaRole.Primary))
         );
     }
 
@@ -30,12 +30,12 @@ public sealed class SlowNodeTests : PolicyStories
         Hears(Report(ReplicaB, ReplicaRole.Standby) with { IsStopping = true });
         Hears(Report(ReplicaC, ReplicaRole.Standby) with { IsStopping = true });
 
-        Assert.Empty(IsSlow(ReplicaA, ReplicaRole.Primary));
+        Assert.Empty(Moves(IsSlow(ReplicaA, ReplicaRole.Primary)));
     }
 
     [Fact]
     public void A_primary_that_is_no_slower_than_its_peers_stays() =>
-        Assert.Empty(IsSlow(ReplicaA, ReplicaRole.Primary, isOutlier: false));
+        Assert.Empty(Moves(IsSlow(ReplicaA, ReplicaRole.Primary, isOutlier: false)));
 
     [Theory]
     [InlineData(true)]
@@ -54,9 +54,9 @@ public sealed class SlowNodeTests : PolicyStories
             Slowness = new(Evidence, IsOutlier: true),
         };
 
-        Assert.Empty(Step(slow));
+        Assert.Empty(Moves(Step(slow)));
         Assert.Equal(Now + Ms(1_500), NextDeadline);
-        Assert.Empty(Step(slow with { Slowness = slow.Slowness with { IsRecovering = recovers } }));
+        Assert.Empty(Moves(Step(slow with { Slowness = slow.Slowness with { IsRecovering = recovers } })));
 
         Assert.Equal(recovers ? 0 : 1, After(1_500).OfType<PolicyEffect.MoveAway>().Count());
     }
@@ -66,7 +66,7 @@ public sealed class SlowNodeTests : PolicyStories
     {
         Learns(_state with { Version = 2, Paused = true });
 
-        Assert.Empty(IsSlow(ReplicaA, ReplicaRole.Primary));
+        Assert.Empty(Moves(IsSlow(ReplicaA, ReplicaRole.Primary)));
     }
 
     [Fact]
@@ -100,6 +100,9 @@ public sealed class SlowNodeTests : PolicyStories
         After(10_000);
         Assert.Equal(new(B, null), Proposed<Change.RecordSlowness>(Hears(Report(ReplicaB, ReplicaRole.Standby))));
     }
+
+    private static IEnumerable<PolicyEffect> Moves(ImmutableArray<PolicyEffect> effects) =>
+        effects.Where(effect => effect is not PolicyEffect.Propose { Change: Change.RecordSlowness });
 
     private static T Proposed<T>(ImmutableArray<PolicyEffect> effects) =>
         Assert.IsType<T>(Assert.IsType<PolicyEffect.Propose>(Assert.Single(effects)).Change);

@@ -173,11 +173,8 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public Task<ServiceAnswer<KeyPage>> ListKeys(
-        PartitionId partition,
-        Command.ListKeys request,
-        TimeSpan timeout
-    ) => Task.FromResult<ServiceAnswer<KeyPage>>(KeyPage.Decode(Run(partition, request)));
+    public Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout) =>
+        Task.FromResult<ServiceAnswer<KeyPage>>(KeyPage.Decode(Run(partition, request)));
 
     public async Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
     {

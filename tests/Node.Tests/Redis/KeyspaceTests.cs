@@ -11,7 +11,6 @@ public sealed class KeyspaceTests
     private const string TooLong = "-ERR the key is too long (failover.limits.key)";
 
     [Theory]
-    [InlineData(0, 2)]
     [InlineData(1, 4)]
     [InlineData(1, 5)]
     [InlineData(3, 5)]
@@ -55,7 +54,6 @@ public sealed class KeyspaceTests
     }
 
     [Theory]
-    [InlineData(0, 2)]
     [InlineData(1, 4)]
     [InlineData(3, 5)]
     public void No_key_of_database_0_is_a_key_of_another_database(int partitions, int level)

@@ -54,7 +54,7 @@ public sealed class OptimisticCommandsTests : IDisposable
     [InlineData("'n' .. math.random(1e9)")]
     [InlineData("table.concat(redis.call('time'))")]
     public void A_script_may_name_its_key_unpredictably(string key) =>
-        Assert.Equal(":1", Eval($"return redis.call('incr', {key})"));
+        Assert.Equal(":1", Eval($"return redis.call('incr', '{{t}}' .. {key})"));
 
     [Fact]
     public void A_script_that_writes_a_set_is_refused_and_changes_nothing()

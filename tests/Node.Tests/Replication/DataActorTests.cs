@@ -294,6 +294,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
     private void Leads(params ReplicaId[] others)
     {
+        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
         _data.Tell(new ReplicaInput.FormationRead(null, 0));
         ExpectRole(ReplicaRole.Joining, 0);
         _data.Tell(new ReplicaInput.ViewCommitted(State(1, 1, others).ViewOf(P0)!, 1));
@@ -314,12 +315,9 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     /// <returns>The batch's last sequence number.</returns>
     private long AnswersEarly(Action meanwhile)
     {
-        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
         Leads(Peer);
-        _data.Tell(new ReplicaInput.ViewCommitted(State(2, 1, Peer).ViewOf(P0)!, 2));
         HoldsLease();
         Acknowledges(NextBatchEnd());
-        // The first batch is never answered early.
         Put(0);
         Acknowledges(NextBatchEnd());
         ExpectMsg<Answer>();

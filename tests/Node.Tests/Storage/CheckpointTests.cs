@@ -28,7 +28,6 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Store.Append(Entries(1, 1, 200, 2_000));
         PersistedUntil(At(1, 200));
         Assert.True(Store.LogBytesSinceSnapshot > 400_000);
-        var files = Disk.Files.Count();
 
         Hold("pwrite", ".snapshot");
         var done = Store.Checkpoint(SnapshotAt(At(1, 190)));
@@ -39,7 +38,7 @@ public sealed class CheckpointTests : ReplicaStoreStories
         Release(2);
 
         Assert.True(await done);
-        Assert.True(Disk.Files.Count() < files);
+        Assert.InRange(Catalog.Load(Disk, "/data/store")!.FirstSegment, 2, long.MaxValue);
         Assert.True(Store.LogBytesSinceSnapshot < 1_000);
         var recovered = Reopen();
         Assert.Equal(At(1, 190), recovered.Snapshot.At);

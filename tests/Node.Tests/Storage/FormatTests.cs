@@ -66,7 +66,11 @@ public sealed class FormatTests : IDisposable
     public void A_small_file_is_never_downgraded()
     {
         new DurableFile("/votes", _disk) { Format = FileFormat.Level5 }.Save([1, 2, 3]);
-        Assert.StartsWith("FOVRNOD80.5.0", System.Text.Encoding.ASCII.GetString(_disk["/votes"]), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "FOVRNOD80.5.0",
+            System.Text.Encoding.ASCII.GetString(_disk["/votes"]),
+            StringComparison.Ordinal
+        );
 
         var file = new DurableFile("/votes", _disk);
         Assert.Equal([1, 2, 3], file.Load());

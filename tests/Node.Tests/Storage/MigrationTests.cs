@@ -117,7 +117,13 @@ public sealed class MigrationTests
         var file = SnapshotFile.Read(disk, disk.List(Own, SnapshotFile.Extension).Single());
         var ownLog = new LogReader(disk, Own, FileFormat.Legacy, own.Data, file.FirstFrame);
         ownLog.Recover(_ => { });
-        var entry = new CatalogEntry(Partition, own.Data, ReplicaKind.Shared, FirstFrame: 1, PrivateEnd: ownLog.NextFrame);
+        var entry = new CatalogEntry(
+            Partition,
+            own.Data,
+            ReplicaKind.Shared,
+            FirstFrame: 1,
+            PrivateEnd: ownLog.NextFrame
+        );
         disk.Move(Own, Layout.Retired(entry));
 
         var catalog = new Catalog(new(Guid.NewGuid()), 1, 1, [entry]);

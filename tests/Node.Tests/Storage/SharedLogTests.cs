@@ -142,7 +142,8 @@ public sealed class SharedLogTests : ReplicaStoreStories
 
         Assert.True(await idle.Checkpoint(SnapshotAt(At(1, 3))));
 
-        Assert.Single(Disk.List("/data/store", LogSegment.Extension));
+        var catalog = Catalog.Load(Disk, "/data/store")!;
+        Assert.Equal(catalog.LastSegment, catalog.FirstSegment);
         Reopen();
         Same(Entries(1, 4, 5), Open(Other).Recovered.Entries);
     }
@@ -165,12 +166,9 @@ public sealed class SharedLogTests : ReplicaStoreStories
         Assert.Equal((At(1, 3), At(1, 5)), (recovered.Snapshot.At, recovered.Tail));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_deleted_replica_leaves_no_files_and_its_successor_is_empty_with_a_new_id(bool shares)
+    [Fact]
+    public async Task A_deleted_replica_leaves_no_files_and_its_successor_is_empty_with_a_new_id()
     {
-        Shares = shares;
         var before = Open();
         Store.Append(Entries(1, 1, 5));
         Assert.True(await Store.Checkpoint(SnapshotAt(At(1, 3))));

@@ -11,7 +11,10 @@ internal static class StorageSamples
     public static LogEntry Entry(long epoch, long sequence, int valueLength = 8) =>
         new(
             At(epoch, sequence),
-            Executed(At(epoch, sequence), Set($"key{sequence % 10}", $"{epoch}:{sequence}{new string('x', valueLength)}")).Command,
+            Executed(
+                At(epoch, sequence),
+                Set($"key{sequence % 10}", $"{epoch}:{sequence}{new string('x', valueLength)}")
+            ).Command,
             new SessionStamp("client", sequence, sequence, At(epoch, sequence - 1))
         );
 

@@ -68,7 +68,10 @@ public sealed class TornLogTests
         {
             var (files, recovered) = OpenWith(Changed(at));
 
-            Assert.Equal((Segment, (long)_ends.LastOrDefault(end => end <= at)), (files.Damage!.Path, files.Damage.Offset));
+            Assert.Equal(
+                (Segment, (long)_ends.LastOrDefault(end => end <= at)),
+                (files.Damage!.Path, files.Damage.Offset)
+            );
             Assert.NotEqual(_id, recovered.Data);
             Assert.Empty(recovered.Entries);
         }

@@ -83,7 +83,7 @@ public sealed class LoopDispatcherTests : IDisposable
         ConfigurationFactory.ParseString(
             $$"""
             {{LoopDispatcher.Heartbeats}} {
-              type = "Failover.Node.Threads.LoopDispatcherConfigurator, Failover.Node"
+              type = "Failover.Transport.Loop.LoopDispatcherConfigurator, Failover.Transport"
               throughput = 10
             }
             """

@@ -55,7 +55,7 @@ internal sealed class Cluster
         Until(() => World.Machines.All(m => m.Process is not null));
         World.MoveMonitor(Monitor);
         Until(() => World.WhatIsWrong() is null);
-            Until(() => World.Machines.All(m => m.Process?.State is { Members.Count: > 0 }));
+        Until(() => World.Machines.All(m => m.Process?.State is { Members.Count: > 0 }));
         SwitchOver(A);
         Write();
 

@@ -271,7 +271,7 @@ internal sealed partial class SitesWorld
                 PartitionLedger.VersionRule,
                 $"{site.Name} issued {stored.Version} after {_highestVersion}"
             );
-            _highestVersion = Math.Max(_highestVersion, stored.Version);
+        _highestVersion = Math.Max(_highestVersion, stored.Version);
         _newestTerm = term;
         _acknowledged.Add(key, (stored.Version, session));
         _timeline.Add((key, term, Now));

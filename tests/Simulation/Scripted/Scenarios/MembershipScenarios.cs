@@ -74,7 +74,7 @@ internal static class MembershipScenarios
             Before = c =>
             {
                 foreach (var node in c.World.Machines)
-                    node.Speaks = Machine.LastRelease;
+                    node.Speaks = Nodes.Machine.LastRelease;
             },
         };
 
