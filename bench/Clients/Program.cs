@@ -1,4 +1,4 @@
-// How long client libraries take to recover when the primary is killed, frozen or cut off. See docs/reconnecting.md. Needs root.
+// How long client libraries take to recover when the primary is killed, frozen or cut off. See docs/develop/redis.md#reconnecting. Needs root.
 //   dotnet run -c Release --project bench/Clients -- [kill|freeze|cut]… [--rounds N] [--python PATH]
 using System.CommandLine;
 using Failover.Bench.Clients;

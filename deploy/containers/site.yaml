@@ -1,4 +1,4 @@
-# A patch that turns the nodes of kubernetes.yaml into one of two sites. See docs/kubernetes.md and docs/two-sites.md.
+# A patch that turns the nodes of kubernetes.yaml into one of two sites. See docs/operate/kubernetes.md and docs/operate/two-sites.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,7 +1,7 @@
 # Alerts for every formation that is scraped under the job "failover" with a "formation" label.
 #   promtool check rules alerts.yml
 #   promtool test rules alerts.test.yml
-# See docs/monitoring.md#alerts.
+# See docs/operate/monitoring.md#alerts.
 
 groups:
   - name: failover

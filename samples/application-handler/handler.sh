@@ -1,5 +1,5 @@
 #!/bin/sh
-# An application handler: runs worker.sh while this node is primary. See docs/applications.md#handlers.
+# An application handler: runs worker.sh while this node is primary. See docs/develop/applications.md#handlers.
 # The node calls it repeatedly with the same role, so it must be idempotent.
 #   handler.sh DIRECTORY     the directory may be shared by all nodes, or local to this one
 set -eu

@@ -1,4 +1,4 @@
-// Writes a billing entry ten times per second, on one of three nodes. See docs/service.md for how to start them.
+// Writes a billing entry ten times per second, on one of three nodes. See docs/develop/service.md for how to start them.
 using System.Globalization;
 using Failover.Node;
 

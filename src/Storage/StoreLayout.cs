@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Failover.Storage;
 
-/// <summary>The names of the replicas' files in a data directory. <c>docs/formats.md</c> lists them.</summary>
+/// <summary>The names of the replicas' files in a data directory. <c>docs/internals/formats.md</c> lists them.</summary>
 internal sealed partial record StoreLayout(string Root)
 {
     private const string Prefix = "partition-";

@@ -19,7 +19,7 @@ internal sealed class PopWorkload : IWorkload
 
     private static readonly TimeSpan JobTime = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>As <c>docs/queues.md</c> advises. A worker whose replies always take longer loses a job with every attempt.</summary>
+    /// <summary>As <c>docs/develop/redis.md#job-queues</c> advises. A worker whose replies always take longer loses a job with every attempt.</summary>
     private static readonly TimeSpan UsualSocketTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ShortSocketTimeout = TimeSpan.FromMilliseconds(50);
 

@@ -30,7 +30,7 @@ cd "$source"
 export NUGET_PACKAGES=$cache
 follow README.md 'dotnet (pack|tool install)'
 for page in service client akka-lease testing; do
-    follow "docs/$page.md" 'dotnet pack'
+    follow "docs/develop/$page.md" 'dotnet pack'
     # Each page adds the same feed, and NuGet refuses a duplicate.
     dotnet nuget remove source failover
 done
@@ -41,27 +41,27 @@ unset ArtifactsPath
 export NUGET_PACKAGES=$home/cache NUGET_FALLBACK_PACKAGES=$cache
 dotnet new web -o "$home/billing" --no-restore
 cd "$home/billing"
-follow docs/service.md 'dotnet add package'
+follow docs/develop/service.md 'dotnet add package'
 cp "$source"/samples/billing/{Program.cs,node.conf} .
 dotnet publish -v quiet -o bin/self-contained --self-contained --use-current-runtime
 dotnet build -v quiet -o bin/app
 
 dotnet new console -o "$home/client" --no-restore
 cd "$home/client"
-follow docs/client.md 'dotnet add package'
-follow docs/akka-lease.md 'dotnet add package'
+follow docs/develop/client.md 'dotnet add package'
+follow docs/develop/akka-lease.md 'dotnet add package'
 cp "$here/Program.cs" .
 dotnet build -v quiet -o bin/app -warnaserror -p:AnalysisMode=Recommended -p:NuGetAudit=false
 
 dotnet new worker -o "$home/worker" --no-restore
 cd "$home/worker"
 rm Worker.cs
-follow docs/service.md 'dotnet add package'
+follow docs/develop/service.md 'dotnet add package'
 cp "$source"/samples/worker/*.cs .
 dotnet new xunit -o "$home/worker-tests" --no-restore
 cd "$home/worker-tests"
 rm UnitTest1.cs
-follow docs/testing.md 'dotnet add package'
+follow docs/develop/testing.md 'dotnet add package'
 dotnet add reference ../worker
 cp "$source"/samples/worker-tests/*.cs .
 dotnet test
@@ -69,7 +69,7 @@ dotnet test
 dotnet new worker -o "$home/shop" --no-restore
 cd "$home/shop"
 rm Worker.cs
-follow docs/service.md 'dotnet add package'
+follow docs/develop/service.md 'dotnet add package'
 dotnet add package Akka.Cluster.Hosting --version "$(sed -n 's/.*<AkkaVersion>\(.*\)<.*/\1/p' "$source/Directory.Packages.props")"
 cp "$source"/samples/shop/{*.cs,node.conf} .
 dotnet publish -v quiet -o bin/app --use-current-runtime -p:PublishReadyToRun=true

@@ -67,7 +67,7 @@ public sealed partial class ExampleTests
     {
         var examples = (
             from page in Directory
-                .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md")
+                .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
                 .Append(Path.Combine(Repository.Root, "README.md"))
             let text = File.ReadAllText(page)
             from Match block in Block().Matches(text)

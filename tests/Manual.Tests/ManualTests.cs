@@ -27,9 +27,9 @@ public sealed partial class ManualTests
 
     [Fact]
     public void The_README_lists_every_page() =>
-        Assert.All(Directory.GetFiles(Path.Combine(Root, "docs"), "*.md"), page =>
+        Assert.All(Files(Path.Combine(Root, "docs"), "*.md"), page =>
             Assert.Contains(
-                $"](docs/{Path.GetFileName(page)}) |",
+                $"](docs/{Path.GetFileName(Path.GetDirectoryName(page))}/{Path.GetFileName(page)}) |",
                 File.ReadAllText(Path.Combine(Root, "README.md")),
                 StringComparison.Ordinal
             )
@@ -67,7 +67,7 @@ public sealed partial class ManualTests
     [GeneratedRegex(@"\]\((?!https?:)(?<path>[^)#\s]*)(#(?<anchor>[^)\s]+))?\)")]
     private static partial Regex Link();
 
-    [GeneratedRegex(@"(?<![\w/])docs/[a-z-]+\.md")]
+    [GeneratedRegex(@"(?<![\w/])docs/[a-z/-]+\.md")]
     private static partial Regex Page();
 
     [GeneratedRegex("```.*?```", RegexOptions.Singleline)]

@@ -3,7 +3,7 @@ using NetArchTest.Rules;
 
 namespace Failover.Node.Tests;
 
-/// <summary>Dependencies point one way, as <c>docs/architecture.md</c> describes.</summary>
+/// <summary>Dependencies point one way, as <c>docs/internals/architecture.md</c> describes.</summary>
 [Trait("Tier", "Slow")]
 public sealed class ArchitectureTests
 {

@@ -57,7 +57,7 @@ internal static class RestartTable
         Task<double> Rate(TimeSpan time) => Task.Run(() => load.Run(time).PerSecond, stop);
     }
 
-    /// <summary>The procedure of docs/maintenance.md.</summary>
+    /// <summary>The procedure of docs/operate/maintenance.md.</summary>
     private static async Task RestartInTurn(Ours ours, CancellationToken stop)
     {
         var primary = await ours.InSync(stop);

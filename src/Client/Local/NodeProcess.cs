@@ -15,7 +15,7 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
 
     // The shell replaces itself with the node, so the process id is the node's own, and the log file belongs to the node: it
     // outlives this program. With a session of its own the node does not receive the terminal's Ctrl+C. The runtime reads the
-    // exported settings only from its environment; docs/sizing.md explains them.
+    // exported settings only from its environment; docs/operate/sizing.md explains them.
     private const string Script = $$"""
         exec </dev/null >>"$1" 2>&1; shift
         echo "{{Beginning}}$(date '+%Y-%m-%d %H:%M:%S')"

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace Failover.Client.Migration;
 
-/// <summary>Reads one Redis key in pages, and converts it to the JSON of a backup. See docs/backup.md.</summary>
+/// <summary>Reads one Redis key in pages, and converts it to the JSON of a backup. See docs/operate/backup.md.</summary>
 /// <param name="execute">Sends a command to the key's server and database.</param>
 internal sealed class RedisValueReader(Func<string, object[], Task<RedisResult>> execute, RedisKey key)
 {

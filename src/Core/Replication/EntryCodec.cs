@@ -5,7 +5,7 @@ namespace Failover.Core.Replication;
 
 /// <summary>
 /// The bytes of an entry: the kind of command, its parameters, the position, and the session if there is one.
-/// A new kind of entry needs a new format: see <c>docs/formats.md</c>.
+/// A new kind of entry needs a new format: see <c>docs/internals/formats.md</c>.
 /// </summary>
 public static class EntryCodec
 {

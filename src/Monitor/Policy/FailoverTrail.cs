@@ -1,7 +1,7 @@
 namespace Failover.Monitor.Policy;
 
 /// <summary>When one partition failed over by itself, on the clock of the process that watches it.</summary>
-/// <remarks>The back-off is a function of these instants alone; see "Back-off" in docs/protocol.md.</remarks>
+/// <remarks>The back-off is a function of these instants alone; see "Back-off" in docs/internals/protocol.md.</remarks>
 internal sealed class FailoverTrail
 {
     private readonly TimeSpan _min;

@@ -2,7 +2,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>Tells clients where each key's primary is, through <c>GET /routes</c> and headers. See docs/client.md.</summary>
+/// <summary>Tells clients where each key's primary is, through <c>GET /routes</c> and headers. See docs/develop/client.md.</summary>
 internal static class ClientRoutes
 {
     private const string FormationHeader = "Failover-Formation";

@@ -4,7 +4,7 @@ using Failover.Core.Membership;
 
 namespace Failover.Node.Http;
 
-/// <summary><c>GET /state/export</c>: the whole map as JSON lines. See docs/backup.md.</summary>
+/// <summary><c>GET /state/export</c>: the whole map as JSON lines. See docs/operate/backup.md.</summary>
 internal static class ExportEndpoint
 {
     private const int FlushBytes = 32 << 10;

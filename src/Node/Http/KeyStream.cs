@@ -4,7 +4,7 @@ using Failover.Node.Feed;
 
 namespace Failover.Node.Http;
 
-/// <summary><c>GET /events?key=…</c> and <c>?prefix=…</c>: a watch as server-sent events. See docs/watches.md.</summary>
+/// <summary><c>GET /events?key=…</c> and <c>?prefix=…</c>: a watch as server-sent events. See docs/develop/http.md#watches.</summary>
 internal sealed class KeyStream(INodeService node, NodeSettings settings)
 {
     /// <summary>Clients of release 0.4.0 resume only a stream that has this header.</summary>

@@ -3,7 +3,7 @@ using Failover.Core.Views;
 
 namespace Failover.Node.Metrics;
 
-/// <summary>The node's spans. They carry no keys or values. See docs/monitoring.md.</summary>
+/// <summary>The node's spans. They carry no keys or values. See docs/operate/monitoring.md.</summary>
 internal static class NodeTraces
 {
     public const string SourceName = "Failover.Node";

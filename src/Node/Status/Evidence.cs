@@ -76,7 +76,7 @@ internal sealed record Evidence(
             return new(
                 OutageCause.VotersLost,
                 $"no majority, because {emptied}",
-                "restore the original data directories, or follow \"Too many voters lost their disks\" in docs/recovery.md"
+                "restore the original data directories, or follow \"Too many voters lost their disks\" in docs/operate/recovery.md"
             );
 
         string[] reasons =

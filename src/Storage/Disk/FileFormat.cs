@@ -4,7 +4,7 @@ namespace Failover.Storage.Disk;
 
 /// <summary>
 /// A file begins with seven letters for its kind and one character for its format number. All kinds share one sequence
-/// of numbers; see <c>docs/formats.md</c>.
+/// of numbers; see <c>docs/internals/formats.md</c>.
 /// </summary>
 internal static class FileFormat
 {

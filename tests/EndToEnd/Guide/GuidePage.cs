@@ -3,7 +3,7 @@ using Failover.EndToEnd.Deployment;
 
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>A page in docs/, or a part of one, from which tests take their commands.</summary>
+/// <summary>A page in docs/operate, or a part of one, from which tests take their commands.</summary>
 internal sealed partial class GuidePage(string location, string text)
 {
     /// <summary>The only code block here, without the indentation of its list item.</summary>
@@ -13,7 +13,7 @@ internal sealed partial class GuidePage(string location, string text)
             : throw new InvalidOperationException($"{location} must have exactly one sh block");
 
     public static GuidePage Section(string page, string heading) =>
-        new GuidePage(page, File.ReadAllText($"{DeploymentTools.Repository}/docs/{page}")).Part(
+        new GuidePage(page, File.ReadAllText($"{DeploymentTools.Repository}/docs/operate/{page}")).Part(
             heading,
             $"^## {Regex.Escape(heading)}$",
             end: "^## "

@@ -1,6 +1,6 @@
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>The tasks of docs/backup.md.</summary>
+/// <summary>The tasks of docs/operate/backup.md.</summary>
 public sealed partial class GuideTests
 {
     private async Task BackUpAndRestore()

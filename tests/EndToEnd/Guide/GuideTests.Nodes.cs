@@ -1,9 +1,9 @@
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>The tasks of docs/nodes.md.</summary>
+/// <summary>The tasks of docs/operate/maintenance.md#membership-changes.</summary>
 public sealed partial class GuideTests
 {
-    private static GuidePage Addition => GuidePage.Section("nodes.md", "Add a node");
+    private static GuidePage Addition => GuidePage.Section("maintenance.md", "Add a node");
 
     private async Task AddNode()
     {
@@ -28,14 +28,14 @@ public sealed partial class GuideTests
         await lost.PowerOff();
         await StartJoining(added);
 
-        await First.Run(GuidePage.Section("nodes.md", "Replace a node").Step("Replace the old node"));
+        await First.Run(GuidePage.Section("maintenance.md", "Replace a node").Step("Replace the old node"));
 
         await AssertMembers(newest: added);
     }
 
     private async Task RemoveNode()
     {
-        var (removal, removed) = (GuidePage.Section("nodes.md", "Remove a node"), _machines[2]);
+        var (removal, removed) = (GuidePage.Section("maintenance.md", "Remove a node"), _machines[2]);
 
         await First.Run(removal.Step("Remove it from the formation"));
 

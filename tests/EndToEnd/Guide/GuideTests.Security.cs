@@ -1,6 +1,6 @@
 namespace Failover.EndToEnd.Guide;
 
-/// <summary>The tasks of docs/tls.md and docs/access.md.</summary>
+/// <summary>The tasks of docs/operate/security.md.</summary>
 public sealed partial class GuideTests
 {
     private const string Key = "/kv-store/v1/kv/probe";
@@ -30,7 +30,7 @@ public sealed partial class GuideTests
 
     private async Task RotateToken()
     {
-        var rotation = GuidePage.Section("access.md", "Rotate a token");
+        var rotation = GuidePage.Section("security.md", "Rotate a token");
         var install = $"cp /mnt/credentials/tokens .\n{rotation.Step("Install the file")}";
         var (old, processes) = (await Token("app"), await NodeProcesses());
 
@@ -57,7 +57,7 @@ public sealed partial class GuideTests
 
     private async Task RenewCertificate()
     {
-        var renewal = GuidePage.Section("tls.md", "Renew a certificate");
+        var renewal = GuidePage.Section("security.md", "Renew a certificate");
         const string served = "openssl s_client -connect node-0:8080 2>/dev/null | openssl x509 -noout -serial";
         var (old, processes) = (await First.Run(served), await NodeProcesses());
 

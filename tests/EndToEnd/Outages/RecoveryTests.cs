@@ -115,7 +115,7 @@ public sealed class RecoveryTests
         );
         Assert.Equal(503, (await formation.Get(outdated, "/kv-store/v1/kv/k")).Status);
 
-        // Restores the votes by copying the survivor's files. docs/recovery.md uses `failover recover` instead.
+        // Restores the votes by copying the survivor's files. docs/operate/recovery.md uses `failover recover` instead.
         await formation.CutPower([outdated, .. emptied]);
         foreach (var node in emptied)
         foreach (var file in (string[])["acceptor", "formation"])

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Tests.Hosting;
 
-/// <summary>A start without a file or a setting, as docs/service.md describes it. Every default port is a free one.</summary>
+/// <summary>A start without a file or a setting, as docs/develop/service.md describes it. Every default port is a free one.</summary>
 public sealed class NoSettingsTests
 {
     [Fact]

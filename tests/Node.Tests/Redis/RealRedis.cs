@@ -66,6 +66,6 @@ internal sealed class RealRedisTheoryAttribute : TheoryAttribute
         : base(sourceFilePath, sourceLineNumber)
     {
         if (!RealRedis.IsInstalled)
-            Skip = "Redis 7.2 is not installed: see docs/redis.md";
+            Skip = "Redis 7.2 is not installed: see docs/develop/redis.md";
     }
 }
