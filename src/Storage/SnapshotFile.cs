@@ -3,7 +3,7 @@ using Failover.Core.Store;
 
 namespace Failover.Storage;
 
-/// <summary>A snapshot on disk, or in transit to the other site. <c>docs/internals/formats.md</c> has the layout.</summary>
+/// <summary>A snapshot on disk, or in transit to the other site. <c>docs/internals/formats.md</c> describes it.</summary>
 /// <param name="Data">The replica that it belongs to.</param>
 /// <param name="FirstFrame">The snapshot replaces the log's frames before this one.</param>
 internal sealed record SnapshotFile(DataId Data, long FirstFrame, Snapshot Snapshot)
