@@ -1,7 +1,7 @@
 namespace Failover.Core;
 
 /// <summary>A point on one process's monotonic clock. Instants of different processes cannot be compared.</summary>
-public readonly record struct Instant(TimeSpan SinceStart) : IComparable<Instant>
+internal readonly record struct Instant(TimeSpan SinceStart) : IComparable<Instant>
 {
     public static readonly Instant Zero;
 

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Failover.Core;
 
 /// <summary>Conditions that only a bug can break. They stay on in release builds: a node stops serving rather than guess.</summary>
-public static class Invariant
+internal static class Invariant
 {
     /// <exception cref="InvariantViolatedException">The condition is false.</exception>
     public static void Holds(
@@ -18,4 +18,4 @@ public static class Invariant
 }
 
 /// <summary>The impossible happened. The caller must stop using the state machine.</summary>
-public sealed class InvariantViolatedException(string what) : Exception($"Invariant violated: {what}");
+internal sealed class InvariantViolatedException(string what) : Exception($"Invariant violated: {what}");

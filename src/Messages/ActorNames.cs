@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Failover.Messages;
 
 /// <summary>Where each actor of a node is found below <c>/user</c>. The same on every node, so that peers need no look-up.</summary>
-public static class ActorNames
+internal static class ActorNames
 {
     /// <summary>The actor system's name: part of every address.</summary>
     public const string System = "failover";

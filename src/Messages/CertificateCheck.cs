@@ -9,7 +9,7 @@ namespace Failover.Messages;
 /// <remarks>Any thread may use it. Nothing is asked over the network: neither lists of revoked certificates nor missing ones.</remarks>
 /// <param name="authorities">The trust anchors: roots, intermediate CAs, or the expected certificates themselves.</param>
 /// <param name="alone">Whether the authorities that the machine trusts count for nothing.</param>
-public sealed class CertificateCheck(X509Certificate2Collection authorities, bool alone)
+internal sealed class CertificateCheck(X509Certificate2Collection authorities, bool alone)
 {
     /// <summary>The environment variable that names the file with the authorities of servers.</summary>
     public const string VariableName = "FAILOVER_CA";

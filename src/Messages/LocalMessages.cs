@@ -8,39 +8,39 @@ namespace Failover.Messages;
 
 /// <summary>Asks the voter for a change. Its end comes back as <see cref="ChangeEnded"/>.</summary>
 /// <param name="Patience">How long to try for a majority.</param>
-public sealed record ProposeChange(Change Change, TimeSpan Patience);
+internal sealed record ProposeChange(Change Change, TimeSpan Patience);
 
-public sealed record ChangeEnded(Change Change, ProposalOutcome Outcome);
+internal sealed record ChangeEnded(Change Change, ProposalOutcome Outcome);
 
 /// <summary>Asks the voter for <see cref="FormationRead"/>, as soon as a majority has told it.</summary>
-public sealed record ReadFormation
+internal sealed record ReadFormation
 {
     public static readonly ReadFormation Instance = new();
 }
 
 /// <summary>A majority told the state for the first time since this process started; null: no formation exists.</summary>
-public sealed record FormationRead(FormationState? State);
+internal sealed record FormationRead(FormationState? State);
 
 /// <summary>A state newer than all before is committed. Published on the node's event stream.</summary>
-public sealed record StateLearned(FormationState State);
+internal sealed record StateLearned(FormationState State);
 
 /// <summary>A node was met, or met anew. Published on the node's event stream.</summary>
-public sealed record NodeMet(NodeInfo Node);
+internal sealed record NodeMet(NodeInfo Node);
 
 /// <summary>A removed node's process is gone. Published on the node's event stream.</summary>
 internal sealed record NodeForgotten(NodeInfo Node);
 
 /// <summary>The receiver tells the sender every <see cref="VoterEffect.Observed"/> from now on.</summary>
-public sealed record ObserveNodes
+internal sealed record ObserveNodes
 {
     public static readonly ObserveNodes Instance = new();
 }
 
 /// <summary>The sender runs a decider: from now on the voter tells it each <see cref="PolicyInput"/>.</summary>
-public sealed record AddDecider(DeciderStation Decider);
+internal sealed record AddDecider(DeciderStation Decider);
 
 /// <summary>An operator forces a failover; answered with <see cref="FailoverForced"/>.</summary>
-public sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
+internal sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
 {
     /// <summary>The operator, for the history.</summary>
     internal string? By { get; init; }
@@ -50,7 +50,7 @@ public sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
 internal sealed record ForceBootstrap(string? By);
 
 /// <summary>How a forced failover or bootstrap ended.</summary>
-public abstract record FailoverForced
+internal abstract record FailoverForced
 {
     private FailoverForced() { }
 
@@ -64,4 +64,4 @@ public abstract record FailoverForced
 
 /// <summary>Something for an operator to read. Published on the node's event stream.</summary>
 /// <param name="Kind"><c>view</c>, <c>membership</c>, <c>decision</c>, <c>heartbeat</c>, <c>report</c>, <c>role</c>, <c>health</c> or <c>application</c>.</param>
-public sealed record Happening(string Kind, string Message);
+internal sealed record Happening(string Kind, string Message);

@@ -10,7 +10,7 @@ namespace Failover.Messages;
 /// console, has none: it seals nothing and listens to everybody.
 /// </summary>
 /// <remarks>One actor renews it, any thread uses it.</remarks>
-public sealed class Passport : IExtension
+internal sealed class Passport : IExtension
 {
     private volatile Issue? _issue;
 

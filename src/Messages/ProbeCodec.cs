@@ -12,7 +12,7 @@ using Google.Protobuf;
 namespace Failover.Messages;
 
 /// <summary>Frames on a probe connection: a 4-byte big-endian length, then that many bytes of protobuf.</summary>
-public static class ProbeCodec
+internal static class ProbeCodec
 {
     public const int HeaderBytes = 4;
 

@@ -17,7 +17,7 @@ namespace Failover.Messages;
 /// <param name="Kind">The kind of message: bytes that were signed as one kind are no other.</param>
 /// <param name="To">The process that it is meant for; zero if any may read it.</param>
 /// <param name="IsSigned">There is a signature, right or wrong.</param>
-public readonly record struct Seal(byte Kind, ProcessId To, Sender From, bool IsSigned)
+internal readonly record struct Seal(byte Kind, ProcessId To, Sender From, bool IsSigned)
 {
     private const int HeadBytes = 3;
     private const int BodyBytes = 1 + 8 + 8 + 16;

@@ -4,7 +4,7 @@ using System.Text;
 namespace Failover.Messages;
 
 /// <summary>The secrets that the nodes of a formation share: the first one signs, all are accepted. Immutable.</summary>
-public sealed class Secrets
+internal sealed class Secrets
 {
     /// <summary>Of each signature so many bytes travel.</summary>
     public const int SignatureBytes = 16;

@@ -6,7 +6,7 @@ using Google.Protobuf;
 namespace Failover.Messages;
 
 /// <summary>The formation state, and what an acceptor keeps of it on its disk.</summary>
-public static class StateCodec
+internal static class StateCodec
 {
     /// <summary>An acceptor's memory as bytes for its file.</summary>
     public static byte[] Encode(AcceptorState state)

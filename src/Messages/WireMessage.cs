@@ -8,13 +8,13 @@ using Google.Protobuf;
 namespace Failover.Messages;
 
 /// <summary>A message that may leave the process: bound to <see cref="WireSerializer"/> in the configuration.</summary>
-public interface IWireMessage;
+internal interface IWireMessage;
 
 /// <summary>One replica to another, both of <paramref name="Partition"/>.</summary>
-public sealed record ReplicaEnvelope(PartitionId Partition, NodeId From, ReplicaMessage Message) : IWireMessage;
+internal sealed record ReplicaEnvelope(PartitionId Partition, NodeId From, ReplicaMessage Message) : IWireMessage;
 
 /// <summary>One voter to another.</summary>
-public sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IWireMessage
+internal sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IWireMessage
 {
     /// <inheritdoc cref="Request.Token"/>
     internal string Token { get; init; } = "";
@@ -22,15 +22,15 @@ public sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IW
 
 /// <summary>A node tells who it is and where.</summary>
 /// <param name="Greeting">The answers to the receiver's doorkeeper. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
-public sealed record Introduction(NodeInfo Node, Greeting Greeting) : IWireMessage;
+internal sealed record Introduction(NodeInfo Node, Greeting Greeting) : IWireMessage;
 
 /// <summary>A message from a process that this node does not listen to, or that nobody signed. Only the desk takes it, which serves clients.</summary>
-public sealed record FromOutside(IWireMessage Message);
+internal sealed record FromOutside(IWireMessage Message);
 
 /// <summary>The identity of a process, and its addresses.</summary>
 /// <param name="Address">Its actor system's address.</param>
 /// <param name="Http">Its HTTP base address; empty if it serves none.</param>
-public sealed record NodeInfo(
+internal sealed record NodeInfo(
     NodeId Node,
     Incarnation Incarnation,
     ImmutableArray<string> Roles,
@@ -58,7 +58,7 @@ public sealed record NodeInfo(
 }
 
 /// <summary>A client's request on its way to the primary. Answered to its sender with the same id.</summary>
-public abstract record Request(long Id, PartitionId Partition) : IWireMessage
+internal abstract record Request(long Id, PartitionId Partition) : IWireMessage
 {
     /// <summary>The access token of a client of the gateway. Nodes send none.</summary>
     internal string Token { get; init; } = "";
@@ -111,10 +111,10 @@ public abstract record Request(long Id, PartitionId Partition) : IWireMessage
     }
 }
 
-public sealed record Answer(long Id, RequestOutcome Outcome) : IWireMessage;
+internal sealed record Answer(long Id, RequestOutcome Outcome) : IWireMessage;
 
 /// <summary>Part of a map; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
-public sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool Final)
+internal sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool Final)
     : IWireMessage
 {
     /// <summary>Between nodes, replaces the entries once the replicated clock has started.</summary>
@@ -123,7 +123,7 @@ public sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, StoredV
 
 /// <summary>Part of a large request; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
 /// <param name="Length">Of the whole.</param>
-public sealed record RequestPart(long Id, int Length, ReadOnlyMemory<byte> Content) : IWireMessage
+internal sealed record RequestPart(long Id, int Length, ReadOnlyMemory<byte> Content) : IWireMessage
 {
     /// <summary>The bytes that the parts make up.</summary>
     public static byte[] Whole(Request request) => RequestCodec.ToWire(request).ToByteArray();
@@ -137,7 +137,7 @@ public sealed record RequestPart(long Id, int Length, ReadOnlyMemory<byte> Conte
     public override int GetHashCode() => HashCode.Combine(Id, Length, Content.Length);
 }
 
-public sealed record NextPart(long Id) : IWireMessage;
+internal sealed record NextPart(long Id) : IWireMessage;
 
 /// <summary>A step of a watch that one node reads from another node's replicas.</summary>
 internal sealed record WatchMessage(long Session, WatchStep Step, Bytes Payload = default) : IWireMessage;
@@ -159,14 +159,14 @@ internal enum WatchStep
 }
 
 /// <summary>The sender wants to make its application primary in this epoch, once the receiver's is none.</summary>
-public sealed record StepAside(NodeId From, Epoch Epoch) : IWireMessage;
+internal sealed record StepAside(NodeId From, Epoch Epoch) : IWireMessage;
 
 /// <summary>The sender's application is no primary, and becomes none in this epoch or an older one.</summary>
-public sealed record SteppedAside(NodeId From, Epoch Epoch) : IWireMessage;
+internal sealed record SteppedAside(NodeId From, Epoch Epoch) : IWireMessage;
 
 /// <summary>A message of the program's own, to an actor that runs on the primary.</summary>
 /// <param name="Epoch">The newest one that the sender knows: its primary has the actor, or another one of a later epoch.</param>
 /// <param name="Serializer">Akka.NET's number of the serializer that wrote it.</param>
 /// <param name="Manifest">What that serializer calls the type.</param>
 /// <param name="Content">Read only once the seal has shown that the sender is one of the formation.</param>
-public sealed record ActorMessage(Epoch Epoch, int Serializer, string Manifest, Bytes Content) : IWireMessage;
+internal sealed record ActorMessage(Epoch Epoch, int Serializer, string Manifest, Bytes Content) : IWireMessage;

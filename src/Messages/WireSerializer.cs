@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Failover.Messages;
 
 /// <summary>Turns <see cref="IWireMessage"/>s into protobuf and back. The manifest chooses the parser; no type is ever loaded by name.</summary>
-public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Of a <see cref="ReplicaEnvelope"/>.</summary>
     public const string ReplicaManifest = "R";

@@ -6,7 +6,7 @@ using Failover.Messages;
 namespace Failover.Monitor;
 
 /// <summary>Turns what the cluster's own failure detector says about members into evidence about nodes.</summary>
-public sealed class ClusterCollector : ReceiveActor
+internal sealed class ClusterCollector : ReceiveActor
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<Address, NodeId> _nodes = [];

@@ -17,7 +17,7 @@ namespace Failover.Monitor;
 /// one. So nothing is taken out that any partition counts as in sync, nor by a node that is cut off itself. One node
 /// does it: the first of those that live.
 /// </remarks>
-public sealed class DeadMemberRemover : ReceiveActor
+internal sealed class DeadMemberRemover : ReceiveActor
 {
     /// <summary>For how long nothing may have been heard of a member.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);

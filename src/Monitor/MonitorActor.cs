@@ -12,7 +12,7 @@ namespace Failover.Monitor;
 /// The host of one <see cref="MonitorPolicy"/>. As the cluster singleton it is the Monitor; on every data node one more stands by,
 /// which may only make its own node primary and only while no Monitor is heard of.
 /// </summary>
-public sealed class MonitorActor : ReceiveActor, IDeciderHost
+internal sealed class MonitorActor : ReceiveActor, IDeciderHost
 {
     private readonly MonitorSetup _setup;
     private readonly Mandate _mandate;
@@ -172,7 +172,7 @@ public sealed class MonitorActor : ReceiveActor, IDeciderHost
 /// <summary>The parts of the node that a <see cref="MonitorActor"/> uses.</summary>
 /// <param name="Replica">The actor of a partition's replica on a node; null while the node has not been met.</param>
 /// <param name="Patience">How long one proposal may take before it is given up and judged anew.</param>
-public sealed record MonitorSetup(
+internal sealed record MonitorSetup(
     PolicyOptions Policy,
     IActorRef Voter,
     MonotonicClock Clock,

@@ -5,7 +5,7 @@ using Failover.Messages;
 namespace Failover.Monitor;
 
 /// <summary>Watches an actor that lives as long as each data node does. Its end is evidence.</summary>
-public sealed class TerminationCollector : ReceiveActor
+internal sealed class TerminationCollector : ReceiveActor
 {
     private readonly Dictionary<ActorPath, NodeId> _watched = [];
     private readonly IActorRef _voter;

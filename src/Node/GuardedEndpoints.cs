@@ -3,7 +3,7 @@ using Failover.Node.Http;
 namespace Failover.Node;
 
 /// <summary>Endpoints of the program's own that are guarded as the node's are.</summary>
-public static class GuardedEndpoints
+internal static class GuardedEndpoints
 {
     /// <summary>
     /// Maps a group with the node's access control; call it after <see cref="FailoverExtensions.MapFailover"/>. If the node has tokens,

@@ -96,3 +96,6 @@ static async Task<Ending> Run(CommandLine commandLine, bool isFirst, Cancellatio
     await app.WaitForShutdownAsync(asked);
     return app.Services.GetRequiredService<NodeHost>().Ending;
 }
+
+/// <summary>The web SDK would make it public, and an application could then not name its own <c>Program</c> in tests.</summary>
+internal sealed partial class Program;

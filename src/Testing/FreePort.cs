@@ -9,7 +9,7 @@ namespace Failover.Testing;
 /// The range lies below the ephemeral ports and below those that <c>failover up</c> chooses, so neither takes a port while its
 /// server is down. Test processes exclude each other by binding a UDP port at a fixed offset, which the kernel frees when they exit.
 /// </remarks>
-public static class FreePort
+internal static class FreePort
 {
     private const int First = 2_100;
     private const int Count = 3_900;

@@ -3,7 +3,7 @@ using Failover.Core.Views;
 
 namespace Failover.Core.Application;
 
-public enum ApplicationRole
+internal enum ApplicationRole
 {
     Standby,
     Primary,
@@ -12,7 +12,7 @@ public enum ApplicationRole
 /// <summary>The role that a node's application should have.</summary>
 /// <param name="Epoch">Of the view that says so: the application's fencing token.</param>
 /// <param name="Primary">The node that leads, which may be this one; null while there is none.</param>
-public sealed record RoleWish(ApplicationRole Role, Epoch Epoch, NodeId? Primary);
+internal sealed record RoleWish(ApplicationRole Role, Epoch Epoch, NodeId? Primary);
 
 /// <param name="Timeout">How long a new primary waits for the others to make theirs a standby.</param>
 /// <param name="Settle">
@@ -20,9 +20,9 @@ public sealed record RoleWish(ApplicationRole Role, Epoch Epoch, NodeId? Primary
 /// this time that it does not lead any more.
 /// </param>
 /// <param name="Repeat">From the end of a run to the next one for the same role, also after a failure.</param>
-public sealed record RoleKeeperOptions(TimeSpan Timeout, TimeSpan Settle, TimeSpan Repeat);
+internal sealed record RoleKeeperOptions(TimeSpan Timeout, TimeSpan Settle, TimeSpan Repeat);
 
-public abstract record RoleKeeperInput
+internal abstract record RoleKeeperInput
 {
     private RoleKeeperInput() { }
 
@@ -50,7 +50,7 @@ public abstract record RoleKeeperInput
     public sealed record RunEnded(string? Failure) : RoleKeeperInput;
 }
 
-public abstract record RoleKeeperEffect
+internal abstract record RoleKeeperEffect
 {
     private RoleKeeperEffect() { }
 
@@ -74,7 +74,7 @@ public abstract record RoleKeeperEffect
 /// a standby.
 /// </summary>
 /// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
-public sealed class RoleKeeper(RoleKeeperOptions options)
+internal sealed class RoleKeeper(RoleKeeperOptions options)
 {
     private readonly Dictionary<NodeId, Epoch> _askers = [];
     private readonly HashSet<NodeId> _aside = [];

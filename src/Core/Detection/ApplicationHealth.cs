@@ -7,7 +7,7 @@ namespace Failover.Core.Detection;
 /// <param name="recoveries">So many good ones in a row make it healthy again. At least 1.</param>
 /// <param name="check">What fails, as the subject of a sentence.</param>
 /// <remarks>Healthy until proven otherwise: a node that has just started has not been asked yet.</remarks>
-public sealed class ApplicationHealth(int failures, int recoveries, string check = "the application's health check")
+internal sealed class ApplicationHealth(int failures, int recoveries, string check = "the application's health check")
 {
     private int _failed;
     private int _passed;

@@ -1,7 +1,7 @@
 namespace Failover.Core.Detection;
 
 /// <summary>When silence becomes suspicion.</summary>
-public sealed record DetectionOptions
+internal sealed record DetectionOptions
 {
     /// <summary>How often heartbeats are sent (<c>failover.heartbeat.interval</c>).</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(25);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Failover.Core.Detection;
 
 /// <summary>The state of the plain connection to a peer's probe port.</summary>
-public enum ProbeState
+internal enum ProbeState
 {
     /// <summary>Never connected yet.</summary>
     Unknown,
@@ -17,7 +17,7 @@ public enum ProbeState
     Refused,
 }
 
-public enum Verdict
+internal enum Verdict
 {
     /// <summary>Nothing was ever heard of it.</summary>
     Unknown,
@@ -32,7 +32,7 @@ public enum Verdict
 
 /// <summary>A judgement with its reasons.</summary>
 /// <param name="Since">When the last sign of life came.</param>
-public sealed record Assessment(Verdict Verdict, ImmutableArray<string> Evidence, Instant? Since)
+internal sealed record Assessment(Verdict Verdict, ImmutableArray<string> Evidence, Instant? Since)
 {
     public static Assessment Unknown { get; } = new(Verdict.Unknown, [], null);
 
@@ -41,7 +41,7 @@ public sealed record Assessment(Verdict Verdict, ImmutableArray<string> Evidence
 
 /// <summary>All that is known about the life of one other process, from every source, and what follows from it.</summary>
 /// <remarks>One owner drives it. Heartbeats decide; the cluster's own detector and watched actors only add to the evidence.</remarks>
-public sealed class PeerHealth(NodeId node, DetectionOptions options)
+internal sealed class PeerHealth(NodeId node, DetectionOptions options)
 {
     private DetectionOptions _options = options;
     private PhiAccrual _phi = new(options);

@@ -4,7 +4,7 @@ namespace Failover.Core.Detection;
 /// How surprising the present silence of a peer is, judged by the rhythm of its past heartbeats (Hayashibara et al.
 /// 2004): φ = 1 means a silence as long as this would be wrong once in 10 times, φ = 8 once in 10⁸.
 /// </summary>
-public sealed class PhiAccrual(DetectionOptions options)
+internal sealed class PhiAccrual(DetectionOptions options)
 {
     private readonly double[] _delays = new double[options.Window];
     private int _count;

@@ -7,7 +7,7 @@ namespace Failover.Core.Leases;
 /// Volatile by design. A voter that has just started does not know what it promised before, so it refuses every
 /// deposition for the longest reliance that the register permits any node. One owner drives it.
 /// </remarks>
-public sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
+internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 {
     private readonly Dictionary<PartitionId, Grant> _grants = [];
     private readonly Dictionary<NodeId, Incarnation> _newest = [];

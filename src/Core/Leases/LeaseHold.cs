@@ -4,7 +4,7 @@ namespace Failover.Core.Leases;
 
 /// <summary>The primary's side of its lease: what its voters granted, and until when a majority of the grants holds.</summary>
 /// <remarks>One owner drives it. All instants are on the holder's own clock; a grant counts from when its heartbeat was sent.</remarks>
-public sealed class LeaseHold(LeaseOptions options)
+internal sealed class LeaseHold(LeaseOptions options)
 {
     /// <summary>A list, because searching a few voters is cheaper than hashing a name.</summary>
     private readonly List<(NodeId Voter, Instant Until)> _grants = [];

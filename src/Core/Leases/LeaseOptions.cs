@@ -1,7 +1,7 @@
 namespace Failover.Core.Leases;
 
 /// <summary>How long a primary may rely on its voters.</summary>
-public sealed record LeaseOptions
+internal sealed record LeaseOptions
 {
     /// <summary>How often a node tells the others that it lives (<c>failover.heartbeat.interval</c>).</summary>
     /// <value>Default 25 ms. Shorter finds death sooner and costs messages.</value>

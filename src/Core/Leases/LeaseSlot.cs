@@ -2,7 +2,7 @@ namespace Failover.Core.Leases;
 
 /// <param name="Epoch">For which the voters granted it.</param>
 /// <param name="HeldUntil">Null when no majority grants it.</param>
-public sealed record Lease(Epoch Epoch, Instant? HeldUntil)
+internal sealed record Lease(Epoch Epoch, Instant? HeldUntil)
 {
     public static Lease None { get; } = new(Epoch.None, null);
 }
@@ -12,7 +12,7 @@ public sealed record Lease(Epoch Epoch, Instant? HeldUntil)
 /// So the replica knows of a renewal without being woken, and of a loss without waiting for a message.
 /// </summary>
 /// <remarks>One thread publishes, one awaits, any reads.</remarks>
-public sealed class LeaseSlot
+internal sealed class LeaseSlot
 {
     private Lease _lease = Lease.None;
     private int _awaited;

@@ -7,7 +7,7 @@ namespace Failover.Core.Membership;
 /// <param name="Level">The newest protocol level that all of them speak.</param>
 /// <param name="Sign">All of them know the secret.</param>
 /// <param name="Holding">Members that keep the level down: they speak no newer one, or do not answer.</param>
-public sealed record Abilities(Level Level, bool Sign, ImmutableArray<NodeId> Holding)
+internal sealed record Abilities(Level Level, bool Sign, ImmutableArray<NodeId> Holding)
 {
     /// <param name="reportOf">The report of a node that lives; null if it does not answer.</param>
     /// <param name="others">Nodes that live besides the voters and the replicas in sync.</param>

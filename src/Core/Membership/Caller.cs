@@ -2,7 +2,7 @@ namespace Failover.Core.Membership;
 
 /// <summary>A process, as it introduces itself.</summary>
 /// <param name="Address">Where the others reach it. No two processes that live have the same one.</param>
-public sealed record Caller(NodeId Node, Incarnation Incarnation, string Address)
+internal sealed record Caller(NodeId Node, Incarnation Incarnation, string Address)
 {
     public ProcessId Process { get; } = ProcessId.Of(Node, Incarnation);
 
@@ -24,7 +24,7 @@ public sealed record Caller(NodeId Node, Incarnation Incarnation, string Address
 
 /// <summary>What two processes say to each other before anything else.</summary>
 /// <param name="AnswerWanted">The receiver should say in turn who it is.</param>
-public sealed record Greeting(Caller From, bool AnswerWanted)
+internal sealed record Greeting(Caller From, bool AnswerWanted)
 {
     /// <summary>Why the sender has nothing to do with the receiver; null if it has no objection.</summary>
     public Objection? Objection { get; init; }
@@ -33,7 +33,7 @@ public sealed record Greeting(Caller From, bool AnswerWanted)
     public bool IsTrusted { get; init; } = true;
 }
 
-public enum ObjectionKind
+internal enum ObjectionKind
 {
     /// <summary>The other one belongs to another formation, or wants to found one with other voters.</summary>
     OtherFormation,
@@ -53,4 +53,4 @@ public enum ObjectionKind
 
 /// <param name="Detail">The rest of a sentence that begins with the names of the two.</param>
 /// <param name="Known">With <see cref="ObjectionKind.Outdated"/>: the newest incarnation that is known.</param>
-public sealed record Objection(ObjectionKind Kind, string Detail, Incarnation? Known = null);
+internal sealed record Objection(ObjectionKind Kind, string Detail, Incarnation? Known = null);

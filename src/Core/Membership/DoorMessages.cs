@@ -3,7 +3,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Membership;
 
 /// <summary>What happened, as a <see cref="Doorkeeper"/> is told.</summary>
-public abstract record DoorInput
+internal abstract record DoorInput
 {
     private DoorInput() { }
 
@@ -23,7 +23,7 @@ public abstract record DoorInput
 }
 
 /// <summary>A task that a doorkeeper gives its host. The host does them in order.</summary>
-public abstract record DoorEffect
+internal abstract record DoorEffect
 {
     private DoorEffect() { }
 

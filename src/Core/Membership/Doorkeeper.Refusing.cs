@@ -1,7 +1,7 @@
 namespace Failover.Core.Membership;
 
 /// <summary>The processes that have nothing to do with this node, and why; and those that refuse it.</summary>
-public sealed partial class Doorkeeper
+internal sealed partial class Doorkeeper
 {
     /// <summary>A refusal that is not repeated for so long is over.</summary>
     private static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(5);

@@ -7,7 +7,7 @@ namespace Failover.Core.Membership;
 
 /// <param name="Self">This process. Its voters are the configured ones, its formation the one that its disk remembers.</param>
 /// <param name="Seeds">Where the others may be.</param>
-public sealed record DoorOptions(Caller Self, IReadOnlyCollection<string> Seeds)
+internal sealed record DoorOptions(Caller Self, IReadOnlyCollection<string> Seeds)
 {
     /// <summary>The formation's state, as far as the disk remembers it. It may be older than the newest.</summary>
     public FormationState? Remembered { get; init; }
@@ -31,7 +31,7 @@ public sealed record DoorOptions(Caller Self, IReadOnlyCollection<string> Seeds)
 /// Pure; exactly one owner drives it and carries the effects out in their order.
 /// </remarks>
 /// <param name="sight">The picture that this node's voter has of another node; null if none.</param>
-public sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSight?> sight)
+internal sealed partial class Doorkeeper(DoorOptions options, Func<NodeId, PeerSight?> sight)
 {
     /// <summary>A process on another machine takes the place of one that has been silent for so long.</summary>
     private static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(1);

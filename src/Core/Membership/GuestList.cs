@@ -3,7 +3,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Membership;
 
 /// <summary>The processes that a node listens to. Immutable; any thread reads.</summary>
-public sealed record GuestList
+internal sealed record GuestList
 {
     /// <param name="formation">The node's own; null before it has heard of one.</param>
     public GuestList(FormationId? formation)

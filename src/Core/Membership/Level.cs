@@ -4,7 +4,7 @@ namespace Failover.Core.Membership;
 /// What nodes may say to each other and write to their disks. It grows by one with each release that adds something an
 /// older one cannot read; the formation keeps the level that all its members know.
 /// </summary>
-public readonly record struct Level(int Value) : IComparable<Level>
+internal readonly record struct Level(int Value) : IComparable<Level>
 {
     /// <summary>That of release 0.4.0. Nodes behave the same at every level up to this one.</summary>
     public static readonly Level Minimum = new(4);
@@ -28,7 +28,7 @@ public readonly record struct Level(int Value) : IComparable<Level>
 }
 
 /// <summary>The levels that a node's program speaks.</summary>
-public readonly record struct LevelRange(Level Oldest, Level Newest)
+internal readonly record struct LevelRange(Level Oldest, Level Newest)
 {
     /// <summary>This program's. It includes level 0, because a peer that knows no formation yet compares it with that.</summary>
     public static readonly LevelRange Own = new(default, Level.Newest);

@@ -1,7 +1,7 @@
 namespace Failover.Core.Membership;
 
 /// <summary>One run of one node, in eight bytes: a message can afford to say who sent it.</summary>
-public readonly record struct ProcessId(ulong Value)
+internal readonly record struct ProcessId(ulong Value)
 {
     /// <summary>The same on every machine and in every release (FNV-1a).</summary>
     public static ProcessId Of(NodeId node, Incarnation incarnation)
@@ -18,4 +18,4 @@ public readonly record struct ProcessId(ulong Value)
 
 /// <summary>The sender of a message, as the message itself names it.</summary>
 /// <param name="Formation">Null: the sender had not heard of one.</param>
-public readonly record struct Sender(ProcessId Process, FormationId? Formation);
+internal readonly record struct Sender(ProcessId Process, FormationId? Formation);

@@ -2,7 +2,7 @@ namespace Failover.Core.Nodes;
 
 /// <summary>Decides when a primary is replaced, and by which node. A node knows no more of it than this.</summary>
 /// <remarks>Pure; its <see cref="DeciderStation"/> drives it.</remarks>
-public interface IDecider
+internal interface IDecider
 {
     /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
     Instant? NextDeadline { get; }
@@ -11,7 +11,7 @@ public interface IDecider
 }
 
 /// <summary>One that decides on this node, beside its voter.</summary>
-public sealed class DeciderStation(IDecider decider, IDeciderHost host) : Station<PolicyInput, PolicyEffect>
+internal sealed class DeciderStation(IDecider decider, IDeciderHost host) : Station<PolicyInput, PolicyEffect>
 {
     protected override void Step(PolicyInput input, List<PolicyEffect> effects) =>
         decider.Step(input, host.Now, effects);

@@ -3,7 +3,7 @@ using Failover.Core.Membership;
 namespace Failover.Core.Nodes;
 
 /// <summary>A node's doorkeeper.</summary>
-public sealed class DoorStation(Doorkeeper door, IDoorHost host) : Station<DoorInput, DoorEffect>
+internal sealed class DoorStation(Doorkeeper door, IDoorHost host) : Station<DoorInput, DoorEffect>
 {
     public Doorkeeper Door => door;
 

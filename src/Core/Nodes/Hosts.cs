@@ -10,7 +10,7 @@ namespace Failover.Core.Nodes;
 /// The world around a node's machines, be it real or simulated. A host sends, stores, wakes and answers. It
 /// decides nothing.
 /// </summary>
-public interface IHost
+internal interface IHost
 {
     /// <summary>The monotonic clock.</summary>
     Instant Now { get; }
@@ -20,7 +20,7 @@ public interface IHost
 }
 
 /// <summary>Where the voter's station lives.</summary>
-public interface IVoterHost : IHost
+internal interface IVoterHost : IHost
 {
     /// <summary>Puts it into the inbox of one of this node's replicas.</summary>
     void Tell(PartitionId partition, ReplicaInput input);
@@ -53,7 +53,7 @@ public interface IVoterHost : IHost
 }
 
 /// <summary>Where a station lives whose machine has changes of the formation's state to propose.</summary>
-public interface IProposingHost : IHost
+internal interface IProposingHost : IHost
 {
     /// <summary>How long one proposal may take before it is given up and judged anew.</summary>
     TimeSpan Patience { get; }
@@ -63,7 +63,7 @@ public interface IProposingHost : IHost
 }
 
 /// <summary>Where a decider's station lives.</summary>
-public interface IDeciderHost : IProposingHost
+internal interface IDeciderHost : IProposingHost
 {
     void Perform(PolicyEffect effect, DeciderStation from);
 
@@ -72,7 +72,7 @@ public interface IDeciderHost : IProposingHost
 }
 
 /// <summary>Where a replica's station lives.</summary>
-public interface IReplicaHost : IProposingHost
+internal interface IReplicaHost : IProposingHost
 {
     void Perform(ReplicaEffect effect);
 
@@ -90,7 +90,7 @@ public interface IReplicaHost : IProposingHost
 }
 
 /// <summary>Where a doorkeeper's station lives.</summary>
-public interface IDoorHost : IHost
+internal interface IDoorHost : IHost
 {
     void Perform(DoorEffect effect);
 
@@ -102,7 +102,7 @@ public interface IDoorHost : IHost
 }
 
 /// <summary>Where a router's station lives.</summary>
-public interface IRouterHost : IHost
+internal interface IRouterHost : IHost
 {
     void Perform(RouterEffect effect);
 
@@ -111,7 +111,7 @@ public interface IRouterHost : IHost
 }
 
 /// <summary>Where the station of a site's keeper lives.</summary>
-public interface ISiteHost : IProposingHost
+internal interface ISiteHost : IProposingHost
 {
     /// <summary>How this site stands; null while its formation is not known.</summary>
     SiteReport? Report();

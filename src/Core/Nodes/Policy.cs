@@ -6,7 +6,7 @@ using Failover.Core.Voting;
 namespace Failover.Core.Nodes;
 
 /// <summary>An event, as a decider is told of it.</summary>
-public abstract record PolicyInput
+internal abstract record PolicyInput
 {
     private PolicyInput() { }
 
@@ -60,10 +60,10 @@ public abstract record PolicyInput
 }
 
 /// <summary>Names an operator's request.</summary>
-public readonly record struct OperatorToken(object Asker);
+internal readonly record struct OperatorToken(object Asker);
 
 /// <summary>A task that a decider gives its host. The host does them in order.</summary>
-public abstract record PolicyEffect
+internal abstract record PolicyEffect
 {
     private PolicyEffect() { }
 

@@ -6,7 +6,7 @@ namespace Failover.Core.Nodes;
 
 /// <summary>One of a node's replicas. Its status, for the voter's thread, stands on the board before any effect is carried out.</summary>
 /// <param name="signOfLifeEvery">How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</param>
-public sealed class ReplicaStation(
+internal sealed class ReplicaStation(
     Replica replica,
     PartitionId partition,
     StatusBoard board,

@@ -3,7 +3,7 @@ using Failover.Core.Routing;
 namespace Failover.Core.Nodes;
 
 /// <summary>A node's router.</summary>
-public sealed class RouterStation(Router router, IRouterHost host) : Station<RouterInput, RouterEffect>
+internal sealed class RouterStation(Router router, IRouterHost host) : Station<RouterInput, RouterEffect>
 {
     public Router Router => router;
 

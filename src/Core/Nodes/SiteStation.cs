@@ -4,7 +4,7 @@ using Failover.Core.Voting;
 namespace Failover.Core.Nodes;
 
 /// <summary>The keeper of one of two sites. Until when the site may acknowledge stands on the board before any effect is carried out.</summary>
-public sealed class SiteStation(SiteKeeper keeper, StatusBoard board, ISiteHost host) : Station<SiteInput, SiteEffect>
+internal sealed class SiteStation(SiteKeeper keeper, StatusBoard board, ISiteHost host) : Station<SiteInput, SiteEffect>
 {
     public SiteKeeper Keeper => keeper;
 

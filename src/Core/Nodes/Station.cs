@@ -8,7 +8,7 @@ namespace Failover.Core.Nodes;
 /// One thread at a time uses it. An input that comes while the machine takes a step, because the step's own effects led to it, waits
 /// in the inbox. An input costs no allocation here.
 /// </remarks>
-public abstract class Station<TInput, TEffect>
+internal abstract class Station<TInput, TEffect>
 {
     private readonly Queue<TInput> _inbox = new();
     private readonly List<TEffect> _effects = [];

@@ -3,7 +3,7 @@ using Failover.Core.Voting;
 namespace Failover.Core.Nodes;
 
 /// <summary>A node's voter. It passes on what it hears to this node's deciders.</summary>
-public sealed class VoterStation(Voter voter, IVoterHost host) : Station<VoterInput, VoterEffect>
+internal sealed class VoterStation(Voter voter, IVoterHost host) : Station<VoterInput, VoterEffect>
 {
     private readonly List<DeciderStation> _deciders = [];
 

@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 /// The bytes of an entry: the kind of command, its parameters, the position, and the session if there is one.
 /// A new kind of entry needs a new format: see <c>docs/internals/formats.md</c>.
 /// </summary>
-public static class EntryCodec
+internal static class EntryCodec
 {
     private const byte Barrier = 0;
     private const byte Put = 1;

@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 /// the followers, to their disks, and to another site.
 /// </summary>
 /// <remarks>Two are equal if their bytes are.</remarks>
-public readonly struct LogEntry : IEquatable<LogEntry>
+internal readonly struct LogEntry : IEquatable<LogEntry>
 {
     internal const int Overhead = 32;
 
@@ -59,7 +59,7 @@ public readonly struct LogEntry : IEquatable<LogEntry>
 /// every retry. All that the request did stands behind it, which is how one that was forgotten is told from a new one.
 /// Null in entries that were written before it was asked for.
 /// </param>
-public sealed record SessionStamp(Bytes Client, long Request, long CompletedBelow, Position? Since = null);
+internal sealed record SessionStamp(Bytes Client, long Request, long CompletedBelow, Position? Since = null);
 
 /// <summary>From which sequence on a log's entries carry an epoch.</summary>
-public readonly record struct EpochStart(Epoch Epoch, long First);
+internal readonly record struct EpochStart(Epoch Epoch, long First);

@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 /// The outcome of reading the log at a start. Committed entries go into the snapshot at once: all entries together would take
 /// several times the memory that the data needs.
 /// </summary>
-public sealed class Replay(Snapshot from, int sessionCapacity)
+internal sealed class Replay(Snapshot from, int sessionCapacity)
 {
     /// <summary>For replicas that lack a little, and for another site.</summary>
     private const int KeptEntries = 50_000;

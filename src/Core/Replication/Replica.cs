@@ -17,7 +17,7 @@ namespace Failover.Core.Replication;
 /// added. Exactly one owner drives an instance. A primary acknowledges only while it holds its lease, so that even a forced
 /// promotion elsewhere cannot let two epochs acknowledge at once.
 /// </remarks>
-public sealed class Replica
+internal sealed class Replica
 {
     private readonly ReplicaContext _context;
     private readonly ReplicaData _data;

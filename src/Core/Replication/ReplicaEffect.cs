@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Replication;
 
 /// <summary>A task that a replica gives its host. The host does them in order.</summary>
-public abstract record ReplicaEffect
+internal abstract record ReplicaEffect
 {
     private ReplicaEffect() { }
 
@@ -74,7 +74,7 @@ public abstract record ReplicaEffect
 }
 
 /// <summary>How a request ended at a replica.</summary>
-public abstract record RequestOutcome
+internal abstract record RequestOutcome
 {
     private RequestOutcome() { }
 
@@ -116,7 +116,7 @@ public abstract record RequestOutcome
     public sealed record Copied(Position Through) : RequestOutcome;
 }
 
-public enum RefusalKind
+internal enum RefusalKind
 {
     Overloaded,
     NotEnoughReplicas,

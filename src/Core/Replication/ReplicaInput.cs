@@ -5,10 +5,10 @@ using Failover.Core.Views;
 namespace Failover.Core.Replication;
 
 /// <summary>Names one request among those that wait at a replica.</summary>
-public readonly record struct RequestToken(long Value);
+internal readonly record struct RequestToken(long Value);
 
 /// <summary>What happened, as a replica is told.</summary>
-public abstract record ReplicaInput
+internal abstract record ReplicaInput
 {
     private ReplicaInput() { }
 

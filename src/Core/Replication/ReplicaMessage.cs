@@ -3,7 +3,7 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>What replicas of one partition say to each other. Each message carries the epoch its sender acts in.</summary>
-public abstract record ReplicaMessage(Epoch Epoch)
+internal abstract record ReplicaMessage(Epoch Epoch)
 {
     /// <summary>The primary's entries behind <paramref name="Previous"/>; without entries, news of what is committed.</summary>
     /// <param name="Previous">The position before the first entry: the receiver must hold exactly it.</param>

@@ -2,7 +2,7 @@ using Failover.Core.Memory;
 
 namespace Failover.Core.Replication;
 
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     public required ReplicaId Self { get; init; }
 

@@ -1,6 +1,6 @@
 namespace Failover.Core.Replication;
 
-public enum ReplicaRole
+internal enum ReplicaRole
 {
     /// <summary>Has not yet heard the formation's state from a majority.</summary>
     Starting,

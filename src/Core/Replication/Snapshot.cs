@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 /// <param name="Epochs">Which epochs the replaced entries carried: needed to find where two logs part.</param>
 /// <param name="Entries">The map.</param>
 /// <param name="Sessions">The clients' remembered answers.</param>
-public sealed record Snapshot(
+internal sealed record Snapshot(
     Position At,
     ImmutableArray<EpochStart> Epochs,
     StoredMap Entries,
@@ -23,7 +23,7 @@ public sealed record Snapshot(
 /// <param name="LastUsed">The client's newest entry: the least recently used session is dropped first.</param>
 /// <param name="Answers">By request, ascending.</param>
 /// <param name="Floor">Before it, the client may have had a session that was dropped; zero if none ever was.</param>
-public sealed record SessionRecord(
+internal sealed record SessionRecord(
     Bytes Client,
     long CompletedBelow,
     Position LastUsed,
@@ -33,4 +33,4 @@ public sealed record SessionRecord(
 
 /// <summary>What became of one request.</summary>
 /// <param name="Fingerprint">Of the command that it carried.</param>
-public readonly record struct SessionAnswer(long Request, uint Fingerprint, CommandResult Result);
+internal readonly record struct SessionAnswer(long Request, uint Fingerprint, CommandResult Result);

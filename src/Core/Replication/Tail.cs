@@ -6,7 +6,7 @@ namespace Failover.Core.Replication;
 /// <param name="Shared">Both have the same up to this version.</param>
 /// <param name="Written">Keys that were written behind it by entries which are not in memory any more, as they stand.</param>
 /// <param name="Entries">The entries behind those, in their order.</param>
-public sealed record Tail(
+internal sealed record Tail(
     PartitionId Partition,
     long Shared,
     ImmutableArray<KeyValuePair<Bytes, StoredValue>> Written,

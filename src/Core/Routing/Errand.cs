@@ -4,7 +4,7 @@ using Failover.Core.Views;
 
 namespace Failover.Core.Routing;
 
-public enum ErrandKind
+internal enum ErrandKind
 {
     Read,
 
@@ -19,7 +19,7 @@ public enum ErrandKind
 }
 
 /// <summary>A request that came in on this node, until it is answered. Its <see cref="Router"/> alone uses it.</summary>
-public abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan patience)
+internal abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan patience)
 {
     public ErrandKind Kind => kind;
 
@@ -90,7 +90,7 @@ public abstract class Errand(ErrandKind kind, PartitionId partition, TimeSpan pa
 }
 
 /// <summary>How an errand ended.</summary>
-public abstract record RoutedAnswer
+internal abstract record RoutedAnswer
 {
     private RoutedAnswer() { }
 

@@ -17,7 +17,7 @@ namespace Failover.Core.Routing;
 /// <param name="incarnation">The run of its process: sessions of another one are another's.</param>
 /// <param name="isMet">Whether there is a way to a node.</param>
 /// <param name="reached">How far a partition's log is known to have come; null if nothing was heard of it.</param>
-public sealed class Router(
+internal sealed class Router(
     NodeId self,
     Incarnation incarnation,
     Func<NodeId, bool> isMet,

@@ -5,7 +5,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Routing;
 
 /// <summary>An event, as a router is told of it.</summary>
-public abstract record RouterInput
+internal abstract record RouterInput
 {
     private RouterInput() { }
 
@@ -32,7 +32,7 @@ public abstract record RouterInput
 }
 
 /// <summary>A task that a router gives its host. The host does them in order.</summary>
-public abstract record RouterEffect
+internal abstract record RouterEffect
 {
     private RouterEffect() { }
 

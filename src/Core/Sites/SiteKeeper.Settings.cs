@@ -3,7 +3,7 @@ using Failover.Core.Membership;
 namespace Failover.Core.Sites;
 
 /// <summary>Where this node's settings differ from what the pair has agreed on, the register counts.</summary>
-public sealed partial class SiteKeeper
+internal sealed partial class SiteKeeper
 {
     /// <inheritdoc cref="SiteReport.Witness"/>
     internal Guid? OwnWitness => options.HasWitness ? _witness?.Record.Witness : Guid.Empty;

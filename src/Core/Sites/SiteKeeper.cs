@@ -15,7 +15,7 @@ namespace Failover.Core.Sites;
 /// own clock, until no more time has been asked for. So neither wall clocks nor the dates of files matter, nor how many nodes
 /// of a site ask.
 /// </remarks>
-public sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
+internal sealed partial class SiteKeeper(SiteOptions options, Instant startedAt)
 {
     /// <summary>The reason for a term that the active site begins by itself.</summary>
     internal const string EpochsRaised = "an import or a loss of writes has raised the epochs";

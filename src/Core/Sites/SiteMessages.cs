@@ -4,7 +4,7 @@ namespace Failover.Core.Sites;
 
 /// <summary>The witness's record of who reigns. Each record has the next number, and a number is given out once.</summary>
 /// <param name="Number">0: there is nothing yet.</param>
-public sealed record WitnessRecord(long Number, long Term, string Holder)
+internal sealed record WitnessRecord(long Number, long Term, string Holder)
 {
     public static readonly WitnessRecord None = new(0, 0, "");
 
@@ -20,7 +20,7 @@ public sealed record WitnessRecord(long Number, long Term, string Holder)
 }
 
 /// <summary>What happened, as a <see cref="SiteKeeper"/> is told.</summary>
-public abstract record SiteInput
+internal abstract record SiteInput
 {
     private SiteInput() { }
 
@@ -54,7 +54,7 @@ public abstract record SiteInput
 }
 
 /// <summary>A task that a <see cref="SiteKeeper"/> gives its host. A failed request is left unanswered.</summary>
-public abstract record SiteEffect
+internal abstract record SiteEffect
 {
     private SiteEffect() { }
 

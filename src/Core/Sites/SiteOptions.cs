@@ -2,7 +2,7 @@ using Failover.Core.Leases;
 
 namespace Failover.Core.Sites;
 
-public sealed record SiteOptions
+internal sealed record SiteOptions
 {
     /// <summary>This site's name.</summary>
     public required string Name { get; init; }

@@ -7,7 +7,7 @@ namespace Failover.Core.Sites;
 
 /// <summary>How far one site is, as it tells the other one.</summary>
 /// <param name="State">Null before it has joined the pair.</param>
-public sealed record SiteReport(string Name, SiteState? State, ImmutableArray<SiteReport.Partition> Partitions)
+internal sealed record SiteReport(string Name, SiteState? State, ImmutableArray<SiteReport.Partition> Partitions)
 {
     /// <param name="Last">The primary's last entry; null if no primary answers.</param>
     /// <param name="Settled">The primary plays the part that its site has now: what an active site had begun is over.</param>

@@ -8,7 +8,7 @@ namespace Failover.Core.Sites;
 /// <param name="Active">The site that reigns in the term, or may begin the next one.</param>
 /// <param name="Pair">The formation that was active first: a site that was founded anew is no part of the pair any more.</param>
 /// <param name="Grants">How often this formation has granted the other site time: a takeover is void if that goes on.</param>
-public sealed record SiteState(string Name, long Term, string Active, FormationId Pair, long Grants = 0)
+internal sealed record SiteState(string Name, long Term, string Active, FormationId Pair, long Grants = 0)
 {
     /// <summary>This site has handed over: it serves no more, and the other one need not wait.</summary>
     public bool IsCeded { get; init; }

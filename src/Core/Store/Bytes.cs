@@ -13,7 +13,7 @@ namespace Failover.Core.Store;
 /// </remarks>
 /// <param name="Memory">Nobody changes it any more.</param>
 [SuppressMessage("Usage", "CA2225", Justification = "The constructor does it as well.")]
-public readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable<Bytes>
+internal readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable<Bytes>
 {
     private const string Named = "\u001fbase64 ";
 

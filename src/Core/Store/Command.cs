@@ -7,7 +7,7 @@ using System.Text.Unicode;
 namespace Failover.Core.Store;
 
 /// <summary>A request to a partition's primary, or the content of a log entry.</summary>
-public abstract record Command
+internal abstract record Command
 {
     private Command() { }
 
@@ -156,10 +156,10 @@ public abstract record Command
 /// <summary>A transaction's change of one key.</summary>
 /// <param name="Value">The new value as JSON text; null removes the key.</param>
 /// <param name="Ttl">See <see cref="StoredValue.Ttl"/>.</param>
-public readonly record struct KeyChange(Bytes Key, Bytes? Value, TimeSpan Ttl = default);
+internal readonly record struct KeyChange(Bytes Key, Bytes? Value, TimeSpan Ttl = default);
 
 /// <summary>The result of a command. Kept with the client's session, so that a retry gets the first answer again.</summary>
-public abstract record CommandResult
+internal abstract record CommandResult
 {
     private CommandResult() { }
 

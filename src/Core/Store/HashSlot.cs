@@ -1,7 +1,7 @@
 namespace Failover.Core.Store;
 
 /// <summary>Which partition a key belongs to: Redis Cluster's 16,384 slots, by CRC16 (XMODEM) of the key or of its <c>{tag}</c>.</summary>
-public static class HashSlot
+internal static class HashSlot
 {
     public const int Count = SlotHash.Count;
 

@@ -7,7 +7,7 @@ using System.Text.Unicode;
 namespace Failover.Core.Store;
 
 /// <summary>The map holds JSON, and Redis' clients bytes: text is a JSON string, anything else an object that says its encoding.</summary>
-public static class JsonBytes
+internal static class JsonBytes
 {
     private static ReadOnlySpan<byte> Binary => "{\"encoding\":\"base64\",\"value\":\""u8;
 

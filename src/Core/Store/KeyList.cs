@@ -4,7 +4,7 @@ using System.Text;
 namespace Failover.Core.Store;
 
 /// <summary>The names under which the keys of Redis' databases are stored.</summary>
-public static class KeyList
+internal static class KeyList
 {
     /// <summary>As many databases as Redis has.</summary>
     public const int Databases = 16;

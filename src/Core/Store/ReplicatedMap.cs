@@ -6,11 +6,11 @@ namespace Failover.Core.Store;
 /// <param name="Json">The value as JSON text.</param>
 /// <param name="Version">The writing entry's log sequence, plus its epoch after a restore; larger is later.</param>
 /// <param name="Ttl">Its time to live: for how long it stays after it was written. Zero: until it is deleted. See also <see cref="TimeToLive"/>.</param>
-public readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl = default);
+internal readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl = default);
 
 /// <summary>The replicated dictionary: what the committed entries of one partition add up to.</summary>
 /// <remarks>One owner applies.</remarks>
-public sealed class ReplicatedMap
+internal sealed class ReplicatedMap
 {
     /// <summary>Reporting the keys of a larger flush would hold up every request on the replica's thread.</summary>
     internal const int MaxReportedFlush = 100_000;

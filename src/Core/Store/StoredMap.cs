@@ -6,7 +6,7 @@ namespace Failover.Core.Store;
 /// <remarks>
 /// A copy takes constant time and never changes, so any thread may read it. Only a <see cref="ReplicatedMap"/> changes its own.
 /// </remarks>
-public sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
+internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 {
     private KeyTable?[] _databases = new KeyTable?[1];
     private long _scriptBytes;

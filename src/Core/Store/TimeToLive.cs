@@ -6,7 +6,7 @@ namespace Failover.Core.Store;
 /// do not know the mark take it for what is left of the time, which is true to the millisecond. A kind of record for it could not be
 /// written before every node reads it, and a site cannot ask what the nodes of the other one read.
 /// </remarks>
-public static class TimeToLive
+internal static class TimeToLive
 {
     private const long Unit = TimeSpan.TicksPerMillisecond;
 

@@ -6,7 +6,7 @@ namespace Failover.Core.Views;
 /// <summary>The memory of an acceptor, which it must never lose.</summary>
 /// <param name="Promised">No ballot below this may be accepted.</param>
 /// <param name="AcceptedAt">The ballot of <paramref name="State"/>.</param>
-public sealed record AcceptorState(Ballot Promised, Ballot AcceptedAt, FormationState? State)
+internal sealed record AcceptorState(Ballot Promised, Ballot AcceptedAt, FormationState? State)
 {
     /// <summary>An empty memory: a new acceptor's, or that of one whose disk was lost. Nobody here can tell them apart.</summary>
     public static AcceptorState Initial { get; } = new(Ballot.None, Ballot.None, null) { Forgetful = true };
@@ -15,7 +15,7 @@ public sealed record AcceptorState(Ballot Promised, Ballot AcceptedAt, Formation
     public bool Forgetful { get; init; }
 }
 
-public abstract record AcceptorInput
+internal abstract record AcceptorInput
 {
     private AcceptorInput() { }
 
@@ -60,20 +60,20 @@ public abstract record AcceptorInput
 }
 
 /// <param name="Released">The lease is given back rather than renewed.</param>
-public readonly record struct LeaseClaim(PartitionId Partition, Epoch Epoch, bool Released)
+internal readonly record struct LeaseClaim(PartitionId Partition, Epoch Epoch, bool Released)
 {
     /// <summary>The claimant has not committed its barrier, and may be waiting for its predecessor.</summary>
     internal bool IsPromoting { get; init; }
 }
 
 /// <param name="Granted">Whether the lease is granted.</param>
-public readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, bool Granted)
+internal readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, bool Granted)
 {
     /// <summary>For how long earlier epochs may still rely on the voter. Null unless it knows, and the claimant is being promoted.</summary>
     internal TimeSpan? PredecessorEndsIn { get; init; }
 }
 
-public abstract record AcceptorEffect
+internal abstract record AcceptorEffect
 {
     private AcceptorEffect() { }
 
@@ -108,7 +108,7 @@ public abstract record AcceptorEffect
 /// </summary>
 /// <param name="formation">The formation that this node is known to belong to; null if it has never heard of a committed state.</param>
 /// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
-public sealed class Acceptor(
+internal sealed class Acceptor(
     AcceptorState recovered,
     LeaseGrants grants,
     NodeId self,

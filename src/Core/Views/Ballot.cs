@@ -4,7 +4,7 @@ namespace Failover.Core.Views;
 /// A proposer's turn at the register. Ordered by round first; the proposing process makes it unique, so that a
 /// proposer that restarted and forgot its rounds can never repeat one.
 /// </summary>
-public readonly record struct Ballot(long Round, NodeId Proposer, Incarnation Incarnation) : IComparable<Ballot>
+internal readonly record struct Ballot(long Round, NodeId Proposer, Incarnation Incarnation) : IComparable<Ballot>
 {
     /// <summary>Below every ballot that was ever used.</summary>
     public static readonly Ballot None;

@@ -3,7 +3,7 @@ using Failover.Core.Membership;
 namespace Failover.Core.Views;
 
 /// <summary>The members agree on what all of them can do, so that none does it before the last one can.</summary>
-public abstract partial record Change
+internal abstract partial record Change
 {
     /// <summary>All members speak this level. There is no way back: older releases are refused from now on.</summary>
     public sealed record RaiseLevel(Level To) : Change

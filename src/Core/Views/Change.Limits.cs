@@ -1,6 +1,6 @@
 namespace Failover.Core.Views;
 
-public abstract partial record Change
+internal abstract partial record Change
 {
     /// <summary>A node replaces its own limits. This is routine, so the history omits it.</summary>
     internal sealed record RecordLimits(NodeId Node, NodeLimits Limits) : Change

@@ -4,7 +4,7 @@ using Failover.Core.Membership;
 namespace Failover.Core.Views;
 
 /// <summary>The register records what operators ask for, and the Monitor executes it. So a command survives the loss of any node.</summary>
-public abstract partial record Change
+internal abstract partial record Change
 {
     internal abstract record OfMembers : Change
     {

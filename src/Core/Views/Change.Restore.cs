@@ -2,7 +2,7 @@ using Failover.Core.Membership;
 
 namespace Failover.Core.Views;
 
-public abstract partial record Change
+internal abstract partial record Change
 {
     /// <summary>Asks every primary to begin an epoch of at least <paramref name="Floor"/>. Logs and in-sync sets stay as they are.</summary>
     internal sealed record RaiseEpochs(Epoch Floor) : Change

@@ -3,7 +3,7 @@ using Failover.Core.Sites;
 namespace Failover.Core.Views;
 
 /// <summary>Which of two sites is active, and what this formation has promised to the other one.</summary>
-public abstract partial record Change
+internal abstract partial record Change
 {
     public abstract record OfSite : Change
     {

@@ -1,6 +1,6 @@
 namespace Failover.Core.Views;
 
-public abstract partial record Change
+internal abstract partial record Change
 {
     /// <summary>Notes in the history that a node is slow, or has recovered. Nothing depends on the entry.</summary>
     /// <param name="Evidence">Null if the node has recovered.</param>

@@ -1,7 +1,7 @@
 namespace Failover.Core.Views;
 
 /// <summary>The list of voters changes by one node, in three steps.</summary>
-public abstract partial record Change
+internal abstract partial record Change
 {
     /// <summary>The first step: from now on majorities of both lists are needed.</summary>
     public abstract record OfVoters(NodeId Node) : Change

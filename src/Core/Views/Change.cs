@@ -7,7 +7,7 @@ namespace Failover.Core.Views;
 /// A guarded change of the formation state, as a value: the register may apply it to any later state than the
 /// one its proposer saw, so each change names what must still be true.
 /// </summary>
-public abstract partial record Change
+internal abstract partial record Change
 {
     private Change() { }
 
@@ -369,14 +369,14 @@ public abstract partial record Change
 
 /// <param name="At">The proposer's wall clock.</param>
 /// <param name="By">The proposing node.</param>
-public sealed record Signature(WallTime At, NodeId By)
+internal sealed record Signature(WallTime At, NodeId By)
 {
     /// <summary>A lower bound of the time that one wrong clock cannot raise; null if the proposer has none.</summary>
     internal WallTime? Earliest { get; init; }
 }
 
 /// <summary>The result of a change.</summary>
-public abstract record ChangeResult
+internal abstract record ChangeResult
 {
     private ChangeResult() { }
 

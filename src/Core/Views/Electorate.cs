@@ -3,7 +3,7 @@ namespace Failover.Core.Views;
 /// <summary>Whose majority decides. While the list of voters changes, majorities of both lists are needed.</summary>
 /// <param name="Voters">The list that counts. During a change it is the new one.</param>
 /// <param name="Former">The list before the change that is under way; empty when there is none.</param>
-public readonly record struct Electorate(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> Former)
+internal readonly record struct Electorate(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> Former)
 {
     public static implicit operator Electorate(ImmutableArray<NodeId> voters) => new(voters, []);
 

@@ -11,7 +11,7 @@ namespace Failover.Core.Views;
 /// <param name="Paused">Automatic failover is switched off; nothing else is.</param>
 /// <param name="Maintenance">Nodes that must not be made primary.</param>
 /// <param name="History">The newest decisions, oldest first, at most <see cref="HistoryLimit"/>.</param>
-public sealed record FormationState(
+internal sealed record FormationState(
     FormationId Formation,
     long Version,
     ImmutableArray<NodeId> Voters,
@@ -148,7 +148,7 @@ public sealed record FormationState(
 /// <param name="At">The decider's wall clock, for people.</param>
 /// <param name="By">The node whose proposal it was.</param>
 /// <param name="Evidence">The facts that it was decided on, a sentence each.</param>
-public sealed record HistoryEvent(
+internal sealed record HistoryEvent(
     long Version,
     WallTime At,
     NodeId By,
@@ -174,7 +174,7 @@ public sealed record HistoryEvent(
 /// <param name="Detected">From the last sign of life to the suspicion.</param>
 /// <param name="Decided">From the suspicion, or the release of the lease, to the committed view.</param>
 /// <param name="Promoted">From the committed view's arrival at the new primary to its barrier's commit.</param>
-public sealed record PhaseTimes(double Detected, double Decided, double Promoted)
+internal sealed record PhaseTimes(double Detected, double Decided, double Promoted)
 {
     /// <summary>
     /// Of a switchover, which begins with it instead of a detection: from the last request that was admitted until all that
@@ -185,7 +185,7 @@ public sealed record PhaseTimes(double Detected, double Decided, double Promoted
     public double Total => (Drained ?? 0) + Detected + Decided + Promoted;
 }
 
-public enum DecisionKind
+internal enum DecisionKind
 {
     Created,
     Failover,

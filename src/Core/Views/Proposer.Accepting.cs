@@ -1,7 +1,7 @@
 namespace Failover.Core.Views;
 
 /// <summary>The second half of a round: the change applied to what was read, and a majority's acceptance of the result.</summary>
-public sealed partial class Proposer
+internal sealed partial class Proposer
 {
     private void Apply(FormationState? current, Instant now, ICollection<ProposerEffect> effects)
     {

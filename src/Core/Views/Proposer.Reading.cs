@@ -1,7 +1,7 @@
 namespace Failover.Core.Views;
 
 /// <summary>The first half of a round: promises, and which state among the answers may be built upon.</summary>
-public sealed partial class Proposer
+internal sealed partial class Proposer
 {
     private void Prepare(Instant now, ICollection<ProposerEffect> effects)
     {

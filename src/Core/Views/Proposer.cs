@@ -7,7 +7,7 @@ namespace Failover.Core.Views;
 /// a majority, applies the change to it and has a majority accept the result.
 /// </summary>
 /// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
-public sealed partial class Proposer(ProposerOptions options)
+internal sealed partial class Proposer(ProposerOptions options)
 {
     private readonly Queue<ProposerInput.Propose> _waiting = new();
     private readonly Dictionary<NodeId, RegisterMessage.Promise> _promises = [];

@@ -1,9 +1,9 @@
 namespace Failover.Core.Views;
 
 /// <summary>Names one proposal among those of one proposer.</summary>
-public readonly record struct ProposalId(long Value);
+internal readonly record struct ProposalId(long Value);
 
-public abstract record ProposerInput
+internal abstract record ProposerInput
 {
     private ProposerInput() { }
 
@@ -23,7 +23,7 @@ public abstract record ProposerInput
     public sealed record DeadlineReached : ProposerInput;
 }
 
-public abstract record ProposerEffect
+internal abstract record ProposerEffect
 {
     private ProposerEffect() { }
 
@@ -35,7 +35,7 @@ public abstract record ProposerEffect
     public sealed record Finished(ProposalId Id, ProposalOutcome Outcome) : ProposerEffect;
 }
 
-public abstract record ProposalOutcome
+internal abstract record ProposalOutcome
 {
     private ProposalOutcome() { }
 

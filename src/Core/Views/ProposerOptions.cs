@@ -1,6 +1,6 @@
 namespace Failover.Core.Views;
 
-public sealed record ProposerOptions
+internal sealed record ProposerOptions
 {
     public required NodeId Self { get; init; }
 

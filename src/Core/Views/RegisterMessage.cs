@@ -1,7 +1,7 @@
 namespace Failover.Core.Views;
 
 /// <summary>What voters say to each other: proposers and acceptors (CASPaxos, Rystsov 2018, §2.2), and news of what is committed.</summary>
-public abstract record RegisterMessage
+internal abstract record RegisterMessage
 {
     private RegisterMessage() { }
 
@@ -49,7 +49,7 @@ public abstract record RegisterMessage
 }
 
 /// <summary>An acceptor's promise to a primary: no state with a later epoch of the partition for this long.</summary>
-public readonly record struct HeldLease(PartitionId Partition, Epoch Epoch, NodeId Holder, TimeSpan Remaining)
+internal readonly record struct HeldLease(PartitionId Partition, Epoch Epoch, NodeId Holder, TimeSpan Remaining)
 {
     /// <summary>The newest version that the holder knows, if it is older than what the acceptor has accepted; null: it stands in no later version's way.</summary>
     public long? Known { get; init; }

@@ -4,7 +4,7 @@ namespace Failover.Core.Views;
 /// <param name="Epoch">Grows by one with every change of primary; changes of the in-sync set keep it.</param>
 /// <param name="Primary">The one replica that may acknowledge in this epoch.</param>
 /// <param name="InSync">Ordered by node; always contains the primary.</param>
-public sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<ReplicaId> InSync)
+internal sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<ReplicaId> InSync)
 {
     private const int UncleanKept = 8;
 

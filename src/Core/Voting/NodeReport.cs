@@ -9,7 +9,7 @@ namespace Failover.Core.Voting;
 /// <param name="Version">The newest committed state it knows; 0 for none.</param>
 /// <param name="Monitoring">The Monitor singleton runs on it.</param>
 /// <param name="Replicas">Sorted by partition.</param>
-public sealed record NodeReport(
+internal sealed record NodeReport(
     NodeId Node,
     Incarnation Incarnation,
     FormationId? Formation,
@@ -134,7 +134,7 @@ internal enum Obstacle
 /// <param name="WriteTime">How long they took, added up.</param>
 /// <param name="Data">Bytes of memory that its data takes. Releases up to 0.3.0 report their fullest partition.</param>
 /// <param name="MaxData">How many it may take; 0: the node holds no data.</param>
-public sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, long MaxData)
+internal sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, long MaxData)
 {
     /// <summary>Its memory budget; null from a release that has none.</summary>
     internal IReadOnlyList<MemoryShare>? Memory { get; init; }
@@ -146,7 +146,7 @@ public sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, lon
 /// <param name="Released">It has given its lease back and serves no more in this epoch.</param>
 /// <param name="Idle">For how long the replica's own work has stood still. Heartbeats carry zero until it counts as hung.</param>
 /// <param name="Trouble">Why it cannot take part; null when all is well.</param>
-public sealed record ReplicaReport(
+internal sealed record ReplicaReport(
     PartitionId Partition,
     ReplicaId Replica,
     ReplicaRole Role,

@@ -8,7 +8,7 @@ namespace Failover.Core.Voting;
 
 /// <summary>A replica's role and position.</summary>
 /// <param name="ActiveAt">When it last did anything.</param>
-public sealed record ReplicaStatus(
+internal sealed record ReplicaStatus(
     PartitionId Partition,
     ReplicaId Replica,
     ReplicaRole Role,
@@ -50,7 +50,7 @@ public sealed record ReplicaStatus(
 /// for its heartbeats and publishes the leases. A replica that hangs shows as idle and does not silence its node.
 /// </summary>
 /// <remarks>Each entry has one writer; any thread reads.</remarks>
-public sealed class StatusBoard(int partitions)
+internal sealed class StatusBoard(int partitions)
 {
     private readonly ReplicaStatus?[] _replicas = new ReplicaStatus?[partitions];
     private readonly LeaseSlot[] _leases = [.. Enumerable.Range(0, partitions).Select(_ => new LeaseSlot())];

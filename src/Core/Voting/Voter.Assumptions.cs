@@ -3,7 +3,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>Reports violations of what the protocol relies on: once in the log, and in every heartbeat while they last.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     private ImmutableArray<string> _warnings = [];
 

@@ -6,7 +6,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>The leases of what this node leads: claimed with each heartbeat, held by the voters' answers.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     /// <summary>A shorter lapse only delays requests, and is not reported as an obstacle.</summary>
     private static readonly TimeSpan ReportLapseAfter = TimeSpan.FromMilliseconds(500);

@@ -6,7 +6,7 @@ namespace Failover.Core.Voting;
 
 /// <summary>A voter's newest picture of another node.</summary>
 /// <param name="LastHeartbeat">On this node's clock.</param>
-public sealed record PeerSight(
+internal sealed record PeerSight(
     NodeReport? Report,
     Instant? LastHeartbeat,
     double Phi,
@@ -25,7 +25,7 @@ public sealed record PeerSight(
 }
 
 /// <summary>Which nodes live, and who is told of it.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     /// <summary>How often everybody who watches is told of every node. News are told at once.</summary>
     private static readonly TimeSpan TellEvery = TimeSpan.FromMilliseconds(250);

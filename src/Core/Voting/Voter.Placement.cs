@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>Makes this node's replicas follow the placement in the register.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     /// <summary>The replicas that the host has been asked to start or to delete, and has not yet.</summary>
     private readonly HashSet<PartitionId> _changing = [];

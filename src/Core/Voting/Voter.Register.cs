@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>The register of the formation's state: votes, proposals, and what this node knows to be committed.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(2);
 

@@ -5,7 +5,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>The voter's news for this node's replicas.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     private void TellReplica(PartitionId partition, ReplicaInput input) =>
         _effects.Add(new VoterEffect.TellReplica(partition, input));

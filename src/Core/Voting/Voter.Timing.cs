@@ -7,7 +7,7 @@ using Failover.Core.Views;
 namespace Failover.Core.Voting;
 
 /// <summary>Measures round trips and disk syncs, and derives this node's lease terms and timeouts from them.</summary>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     private static readonly ProposalId Recording = new(-2);
 

@@ -6,7 +6,7 @@ using Failover.Core.Views;
 
 namespace Failover.Core.Voting;
 
-public sealed record VoterOptions
+internal sealed record VoterOptions
 {
     public required NodeId Self { get; init; }
 
@@ -45,7 +45,7 @@ public sealed record VoterOptions
 /// were added. Exactly one owner drives an instance. It puts together <see cref="Acceptor"/>, <see cref="Proposer"/>,
 /// <see cref="PeerHealth"/> and <see cref="LeaseHold"/>.
 /// </remarks>
-public sealed partial class Voter
+internal sealed partial class Voter
 {
     private readonly VoterOptions _options;
     private readonly ReportCache _reports;

@@ -8,7 +8,7 @@ namespace Failover.Core.Voting;
 
 /// <summary>A node says that it lives, and claims the leases of what it leads.</summary>
 /// <param name="SentAt">On the sender's clock; the answer gives it back unchanged.</param>
-public sealed record Heartbeat(NodeReport Report, Instant SentAt)
+internal sealed record Heartbeat(NodeReport Report, Instant SentAt)
 {
     /// <summary>Null from a release that states none.</summary>
     internal LeaseTerms? Terms { get; init; }
@@ -19,7 +19,7 @@ public sealed record Heartbeat(NodeReport Report, Instant SentAt)
 
 /// <summary>A voter's answer to the claims of a heartbeat.</summary>
 /// <param name="SentAt">The heartbeat's instant.</param>
-public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
+internal sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
 {
     /// <summary>The claim's <see cref="LeaseTerms.Reliance"/>, which the voter will honour; null from a release that ignores terms.</summary>
     internal TimeSpan? Reliance { get; init; }
@@ -35,7 +35,7 @@ public sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnsw
 }
 
 /// <summary>What happened, as a voter is told.</summary>
-public abstract record VoterInput
+internal abstract record VoterInput
 {
     private VoterInput() { }
 
@@ -105,7 +105,7 @@ public abstract record VoterInput
 }
 
 /// <summary>A task that a voter gives its host. The host does them in order.</summary>
-public abstract record VoterEffect
+internal abstract record VoterEffect
 {
     private VoterEffect() { }
 

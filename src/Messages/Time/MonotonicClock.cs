@@ -1,7 +1,7 @@
 namespace Failover.Messages;
 
 /// <summary>A process's monotonic clock, as the core counts time. Any thread may read it.</summary>
-public sealed class MonotonicClock(TimeProvider time)
+internal sealed class MonotonicClock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
 

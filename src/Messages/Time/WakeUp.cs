@@ -8,7 +8,7 @@ namespace Failover.Messages;
 /// thread. The actor need neither set it with each message that it handles nor be woken to find that nothing is due.
 /// <see cref="At"/> is the actor's; the scheduler may fire on any thread.
 /// </remarks>
-public sealed class WakeUp(IScheduler scheduler, MonotonicClock clock, IActorRef actor, object message)
+internal sealed class WakeUp(IScheduler scheduler, MonotonicClock clock, IActorRef actor, object message)
 {
     private readonly Lock _lock = new();
     private Instant? _due;

@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Monitor.Policy;
 
 /// <summary>The partitions that fail over by themselves too often: something is wrong that no failover mends.</summary>
-public static class FailoverAlarms
+internal static class FailoverAlarms
 {
     /// <summary>More automatic failovers than this within <see cref="Window"/> are too many.</summary>
     public const int Tolerated = 3;

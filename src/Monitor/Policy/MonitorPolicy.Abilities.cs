@@ -5,7 +5,7 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>The features of a newer release are used once all members have them.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     private bool _agreeing;
 

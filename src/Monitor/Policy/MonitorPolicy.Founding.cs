@@ -6,7 +6,7 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>The first state of a formation.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     /// <summary>Since when all configured voters have been up; null while one is missing.</summary>
     private Instant? _allVotersSince;

@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Monitor.Policy;
 
 /// <summary>Moves the primary role away from a node that is slow, or whose application is unhealthy. As in a switchover, no request fails.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     /// <summary>After how long a primary that could not hand over, or did not answer, is asked again.</summary>
     private static readonly TimeSpan MoveAgainAfter = TimeSpan.FromSeconds(1);

@@ -4,7 +4,7 @@ using Failover.Core.Views;
 namespace Failover.Monitor.Policy;
 
 /// <summary>The actions that an operator may force.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     private void OnFailoverForced(PolicyInput.FailoverForced forced, Instant now, ICollection<PolicyEffect> effects)
     {

@@ -8,7 +8,7 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>Promotes a restarted replica only if its log is the longest in the in-sync set, or after a wait.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     private readonly Dictionary<PartitionId, (Epoch Epoch, Instant Since)> _recoveryWaits = [];
 

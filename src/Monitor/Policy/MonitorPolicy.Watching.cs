@@ -6,7 +6,7 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>Whether each partition's primary lives, and who takes over when it does not.</summary>
-public sealed partial class MonitorPolicy
+internal sealed partial class MonitorPolicy
 {
     /// <summary>The partitions whose primary is down, unhealthy, unheard of or being replaced: any input may matter to them.</summary>
     private readonly HashSet<PartitionId> _unsettled = [];

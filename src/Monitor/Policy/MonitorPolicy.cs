@@ -12,7 +12,7 @@ namespace Failover.Monitor.Policy;
 /// any number of instances may run, late or wrong, without harm.
 /// </summary>
 /// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
-public sealed partial class MonitorPolicy : IDecider
+internal sealed partial class MonitorPolicy : IDecider
 {
     private readonly PolicyOptions _options;
     private readonly PolicyContext _context;

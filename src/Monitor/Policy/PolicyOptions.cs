@@ -2,7 +2,7 @@ using Failover.Core.Detection;
 
 namespace Failover.Monitor.Policy;
 
-public sealed record PolicyOptions
+internal sealed record PolicyOptions
 {
     public required NodeId Self { get; init; }
 
@@ -64,7 +64,7 @@ public sealed record PolicyOptions
     public TimeSpan BackOffMax { get; init; } = TimeSpan.FromSeconds(60);
 }
 
-public enum Mandate
+internal enum Mandate
 {
     /// <summary>The Monitor: founds the formation and decides every failover.</summary>
     Monitor,

@@ -4,11 +4,11 @@ namespace Failover.Monitor.Policy;
 
 /// <summary>One switchover of a plan.</summary>
 /// <param name="Epoch">The epoch that the partition must still be in: a view that has moved on makes the plan void.</param>
-public sealed record PrimaryMove(PartitionId Partition, Epoch Epoch, NodeId From, NodeId To);
+internal sealed record PrimaryMove(PartitionId Partition, Epoch Epoch, NodeId From, NodeId To);
 
 /// <param name="Moves">Empty when nothing can become more even.</param>
 /// <param name="Spread">How many primaries each node leads before the moves, in words.</param>
-public sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string Spread);
+internal sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string Spread);
 
 /// <summary>Plans the fewest switchovers after which the primaries are spread as evenly as the in-sync sets allow.</summary>
 /// <remarks>
@@ -17,7 +17,7 @@ public sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string Spr
 /// least two fewer. Each step follows a cheapest such chain, where taking back an earlier move has a negative cost: successive
 /// shortest paths for a flow of convex cost, so neither the spread nor the number of moves can be improved.
 /// </remarks>
-public static class Rebalancing
+internal static class Rebalancing
 {
     /// <param name="isUp">Whether a node was heard just now. A partition whose primary is not needs a failover, and is left alone.</param>
     /// <param name="hasLease">Whether services follow a partition. Those are spread by themselves, or a node might get only partitions without work.</param>
