@@ -43,7 +43,7 @@ internal static class ActorNode
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Longer than any of them takes.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>In the current directory is <c>node.conf</c>. The answers lie beside it.</summary>
     public static Task<int> Run(string kind) => kind == Ours ? RunOurs() : RunSingleton(kind == QuickSingleton);
@@ -97,7 +97,7 @@ internal static class ActorNode
         {
             try
             {
-                var pid = await proxy.Ask<int>("who", Patience);
+                var pid = await proxy.Ask<int>("who", Timeout);
                 lock (answers)
                     answers.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{DateTime.UtcNow:O} {pid}"));
             }

@@ -6,7 +6,7 @@ namespace Failover.Bench.Failover;
 /// <remarks><c>build/old-release</c> builds each once from the repository's history, and caches it.</remarks>
 internal static class Release
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     /// <param name="commit">Or the path of a <c>failover.dll</c> that is already built.</param>
     /// <returns>The path of its assembly.</returns>
@@ -18,7 +18,7 @@ internal static class Release
         var root = await CommandLine.Run(
             "git",
             ["-C", AppContext.BaseDirectory, "rev-parse", "--show-toplevel"],
-            Patience
+            Timeout
         );
         if (root.ExitCode != 0)
             throw new InvalidOperationException(
@@ -28,7 +28,7 @@ internal static class Release
         var built = await CommandLine.Run(
             Path.Combine(root.Output.Trim(), "build", "old-release"),
             [commit, "-nodeReuse:false", "-p:UseSharedCompilation=false"],
-            Patience
+            Timeout
         );
         var client = Path.Combine(built.Succeeded().Output.Trim(), "src", "Client");
         return Directory

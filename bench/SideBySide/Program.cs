@@ -142,10 +142,10 @@ static async Task<string> Lose(Entrant entrant, Measure fault, int rounds, Cance
     var losses = new Loss[rounds];
     for (var round = 0; round < rounds; round++)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(TimeSpan.FromMinutes(2));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(TimeSpan.FromMinutes(2));
         await using var contestant = entrant.Make();
-        losses[round] = await Loss.Of(contestant, fault, patience.Token);
+        losses[round] = await Loss.Of(contestant, fault, timeout.Token);
     }
     var gaps = losses.Select(l => l.Gap.TotalMilliseconds).ToArray();
     return $"{Quantile.Of(gaps, 0.5), 4:0} ms | {gaps.Max(), 4:0} ms | {losses.Sum(l => l.Acknowledged), 12} | {losses.Sum(l => l.Lost), 4}";

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Failover.Client;
 using Failover.Client.Commands;
 
-var surroundings = Surroundings.OfThisProcess();
+var environment = CommandEnvironment.OfThisProcess();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
 using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrupt);
@@ -10,11 +10,11 @@ try
 {
     if (!ProcessArguments.AreText(args))
     {
-        surroundings.Error.WriteLine("failover: an argument is not valid UTF-8");
+        environment.Error.WriteLine("failover: an argument is not valid UTF-8");
         return ExitCode.BadUsage;
     }
 
-    return await Application.RunAsync(args, surroundings);
+    return await Application.RunAsync(args, environment);
 }
 catch (IOException)
 {
@@ -25,5 +25,5 @@ catch (IOException)
 void Interrupt(PosixSignalContext context)
 {
     context.Cancel = true;
-    surroundings.Interruption.Signal();
+    environment.Interruption.Signal();
 }

@@ -84,7 +84,7 @@ internal readonly record struct Position(Epoch Epoch, long Sequence) : IComparab
     /// log stays contiguous. Both grow along a log, and so does their sum.
     /// </summary>
     internal long Version =>
-        Epoch >= Views.RestoredEpochs.First && !Mutant.KeepVersions ? Epoch.Value + Sequence : Sequence;
+        Epoch >= Consensus.RestoredEpochs.First && !Mutant.KeepVersions ? Epoch.Value + Sequence : Sequence;
 
     public int CompareTo(Position other)
     {

@@ -57,7 +57,7 @@ internal static class Mutant
     public static bool VoteWithoutMemory => Is("vote-without-memory");
     public static bool IgnoreGrant => Is("ignore-grant");
     public static bool ForgetPredecessor => Is("forget-predecessor");
-    public static bool SkipSuccession => Is("skip-succession");
+    public static bool SkipLeaseWait => Is("skip-succession");
     public static bool CommitInOverlap => Is("commit-in-overlap");
     public static bool StaleRead => Is("stale-read");
     public static bool ForgetSession => Is("forget-session");
@@ -65,7 +65,7 @@ internal static class Mutant
     public static bool ServeBeforeCatchUp => Is("serve-before-catch-up");
     public static bool ShrinkBeforeCommit => Is("shrink-before-commit");
     public static bool NaiveVoters => Is("naive-voters");
-    public static bool OutdatedElectorate => Is("outdated-electorate");
+    public static bool OutdatedVoterConfiguration => Is("outdated-electorate");
     public static bool SettleEarly => Is("settle-early");
     public static bool ExpireEarly => Is("expire-early");
     public static bool MeetAnyone => Is("meet-anyone");

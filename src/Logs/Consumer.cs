@@ -8,9 +8,9 @@ namespace Failover.Logs;
 internal sealed partial class Consumer(
     ISource source,
     Store store,
-    SetAsideFile aside,
+    DeadLetterFile aside,
     LossFile losses,
-    Circuits circuits,
+    CircuitBreakers circuits,
     LogMetrics metrics,
     LogSettings settings,
     TimeProvider time,

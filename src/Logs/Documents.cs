@@ -25,7 +25,7 @@ internal sealed record StoredEvent(long Number, string Id, string Level, string 
 internal sealed record StatusDocument(
     string Node, string? Consumer, long Epoch, long Processed, long Duplicates, long Lag, double? LastGapMs,
     string Source, string Store, IReadOnlyDictionary<string, string> Circuits, IReadOnlyList<PartitionStatus> Partitions,
-    string? Problem, IReadOnlyList<Trouble> Troubles, int SetAside, string SetAsideFile)
+    string? Problem, IReadOnlyList<PersistentError> Troubles, int SetAside, string SetAsideFile)
 {
     /// <summary>Whether the lag is known: source and store have answered.</summary>
     [JsonIgnore]

@@ -9,7 +9,7 @@ namespace Failover.Logs;
 internal sealed record LogEvent
 {
     /// <summary>More would not fit into an index of PostgreSQL.</summary>
-    private const int LongestName = 200;
+    private const int MaxName = 200;
 
     public required string Level { get; init; }
 
@@ -32,8 +32,8 @@ internal sealed record LogEvent
     /// <remarks>A property would swallow a sender's field of the same name, even if it were ignored.</remarks>
     public string? Problem() =>
         Level is null || Source is null || Message is null ? "level, source and message must be text, not null"
-        : Level.Length is 0 or > LongestName || Source.Length is 0 or > LongestName || Id?.Length is 0 or > LongestName
-            ? $"level, source and id must have 1 to {LongestName} characters"
+        : Level.Length is 0 or > MaxName || Source.Length is 0 or > MaxName || Id?.Length is 0 or > MaxName
+            ? $"level, source and id must have 1 to {MaxName} characters"
         : Level.Contains('\0') || Source.Contains('\0') || Message.Contains('\0') || Id?.Contains('\0') == true
             ? "the event contains a NUL character (U+0000), which PostgreSQL cannot store"
         : null;

@@ -75,20 +75,20 @@ internal sealed class LogMetrics(MetricFactory metrics)
 
 /// <summary>Looks every few seconds how many events wait, so that Prometheus knows it also when nobody stores them.</summary>
 /// <param name="services">Used late: what the pipeline consists of needs a node that has started.</param>
-internal sealed class WaitingEvents(IServiceProvider services, Circuits circuits, TimeProvider time) : BackgroundService
+internal sealed class WaitingEvents(IServiceProvider services, CircuitBreakers circuits, TimeProvider time) : BackgroundService
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(LookEvery, time);
+        using var timer = new PeriodicTimer(PollInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             var metrics = services.GetRequiredService<LogMetrics>();
             foreach (var (name, circuit) in circuits.All)
                 metrics.Failing(
                     name,
-                    circuit.Trouble is { } trouble ? time.GetUtcNow() - trouble.Since : TimeSpan.Zero
+                    circuit.Fault is { } fault ? time.GetUtcNow() - fault.Since : TimeSpan.Zero
                 );
             metrics.Losses(services.GetRequiredService<LossFile>().All.Count);
             var status = await services.GetRequiredService<StatusReport>().Make(stoppingToken);

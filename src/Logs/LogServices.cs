@@ -27,7 +27,7 @@ internal static class LogServices
         services.AddSingleton(provider => SetAsideIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider => LossesIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider =>
-            Circuits.Create(TimeProvider.System, provider.GetRequiredService<ILogger<Circuits>>())
+            CircuitBreakers.Create(TimeProvider.System, provider.GetRequiredService<ILogger<CircuitBreakers>>())
         );
         // GET /health counts the checks with this tag.
         services
@@ -45,7 +45,7 @@ internal static class LogServices
         return builder.AddPrimaryService<Consumer>();
     }
 
-    private static SetAsideFile SetAsideIn(LogSettings settings, TimeProvider time)
+    private static DeadLetterFile SetAsideIn(LogSettings settings, TimeProvider time)
     {
         var path = Path.Combine(settings.Directory, "set-aside", $"{settings.Node}.ndjson");
         SyncedFiles.Restrict(path);

@@ -26,7 +26,7 @@ internal sealed class LossFile(string path, TimeProvider time)
     }
 
     /// <summary>Null if no loss is recorded.</summary>
-    public Trouble? Trouble =>
+    public PersistentError? Fault =>
         All is [var first, ..] all
             ? new(
                 "accepted events are missing",

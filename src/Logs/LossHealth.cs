@@ -7,6 +7,6 @@ internal sealed class LossHealth(LossFile losses) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>
         Task.FromResult(
-            losses.Trouble is { } loss ? HealthCheckResult.Degraded($"{loss}") : HealthCheckResult.Healthy()
+            losses.Fault is { } loss ? HealthCheckResult.Degraded($"{loss}") : HealthCheckResult.Healthy()
         );
 }

@@ -17,7 +17,7 @@ if (given.FirstOrDefault(option => option.Key is not ("--config" or "--set")) is
 
 try
 {
-    EndGuard.Start();
+    ShutdownWatchdog.Start();
     var builder = WebApplication.CreateSlimBuilder(
         new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
     );

@@ -8,6 +8,6 @@ internal sealed class SharedInboxHealth(SharedInbox inbox) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>
         Task.FromResult(
-            inbox.Trouble is { } trouble ? HealthCheckResult.Degraded($"{trouble}") : HealthCheckResult.Healthy()
+            inbox.Fault is { } fault ? HealthCheckResult.Degraded($"{fault}") : HealthCheckResult.Healthy()
         );
 }

@@ -116,7 +116,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
     /// <summary>Closes the connections. Requests in flight fail, and open watches are cancelled.</summary>
     public void Dispose() => _http.Dispose();
 
-    private Task<ApiAnswer> PutAsync<T>(
+    private Task<ApiResponse> PutAsync<T>(
         string key,
         T value,
         long? version,
@@ -131,7 +131,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         return WriteAsync(request with { IfVersion = version }, cancellation);
     }
 
-    private async Task<ApiAnswer> WriteAsync(ApiRequest request, CancellationToken cancellation)
+    private async Task<ApiResponse> WriteAsync(ApiRequest request, CancellationToken cancellation)
     {
         if (!_idle.TryPop(out var session))
             session = new ClientSession();
@@ -152,7 +152,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
 
     private T Read<T>(string key, JsonElement value) => _json.Read<T>(key, JsonMarshal.GetRawUtf8Value(value));
 
-    private MapEntry<T>? Entry<T>(string key, ApiAnswer answer)
+    private MapEntry<T>? Entry<T>(string key, ApiResponse answer)
     {
         if (answer.IsMissing)
             return null;
@@ -160,9 +160,9 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         return new(Read<T>(key, document.Value), document.Version);
     }
 
-    private static long Written(ApiAnswer answer) => Accepted(answer).Version;
+    private static long Written(ApiResponse answer) => Accepted(answer).Version;
 
-    private static KeyDocument Accepted(ApiAnswer answer)
+    private static KeyDocument Accepted(ApiResponse answer)
     {
         Check(answer);
         try
@@ -175,7 +175,7 @@ public sealed partial class FailoverClient : IReplicatedMap, IDisposable
         }
     }
 
-    private static void Check(ApiAnswer answer)
+    private static void Check(ApiResponse answer)
     {
         if (!answer.IsSuccess)
             throw answer.ToException();

@@ -7,11 +7,11 @@ namespace Failover.Client;
 /// <param name="time">For tests.</param>
 public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
 {
-    private static readonly TimeSpan UsualTtl = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ShortestTtl = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DefaultTtl = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinTtl = TimeSpan.FromSeconds(1);
 
     /// <summary><see cref="MapLock.Lost"/> fires after four fifths of it, and a timer waits at most 49.7 days.</summary>
-    private static readonly TimeSpan LongestTtl = TimeSpan.FromDays(62);
+    private static readonly TimeSpan MaxTtl = TimeSpan.FromDays(62);
 
     private readonly LockHolders _holders = new(map, time ?? TimeProvider.System);
 
@@ -45,9 +45,9 @@ public sealed class MapLocks(IReplicatedMap map, TimeProvider? time = null)
     private async Task<MapLock?> TakeAsync(string name, TimeSpan? ttl, bool waits, CancellationToken cancellation)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        ArgumentOutOfRangeException.ThrowIfLessThan(ttl ?? UsualTtl, ShortestTtl, nameof(ttl));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl ?? UsualTtl, LongestTtl, nameof(ttl));
-        var wanted = new MapLock(map, _holders, KeyOf(name), ttl ?? UsualTtl, time ?? TimeProvider.System);
+        ArgumentOutOfRangeException.ThrowIfLessThan(ttl ?? DefaultTtl, MinTtl, nameof(ttl));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl ?? DefaultTtl, MaxTtl, nameof(ttl));
+        var wanted = new MapLock(map, _holders, KeyOf(name), ttl ?? DefaultTtl, time ?? TimeProvider.System);
         try
         {
             while (!await wanted.TryTakeAsync(cancellation).ConfigureAwait(false))

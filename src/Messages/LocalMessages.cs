@@ -1,5 +1,5 @@
-using Failover.Core.Nodes;
-using Failover.Core.Views;
+using Failover.Core.Drivers;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Messages;
@@ -7,8 +7,8 @@ namespace Failover.Messages;
 // What the actors of one node say to each other. These never leave the process.
 
 /// <summary>Asks the voter for a change. Its end comes back as <see cref="ChangeEnded"/>.</summary>
-/// <param name="Patience">How long to try for a majority.</param>
-internal sealed record ProposeChange(Change Change, TimeSpan Patience);
+/// <param name="Timeout">How long to try for a majority.</param>
+internal sealed record ProposeChange(Change Change, TimeSpan Timeout);
 
 internal sealed record ChangeEnded(Change Change, ProposalOutcome Outcome);
 
@@ -25,10 +25,10 @@ internal sealed record FormationRead(FormationState? State);
 internal sealed record StateLearned(FormationState State);
 
 /// <summary>A node was met, or met anew. Published on the node's event stream.</summary>
-internal sealed record NodeMet(NodeInfo Node);
+internal sealed record PeerAdmitted(NodeInfo Node);
 
 /// <summary>A removed node's process is gone. Published on the node's event stream.</summary>
-internal sealed record NodeForgotten(NodeInfo Node);
+internal sealed record PeerRemoved(NodeInfo Node);
 
 /// <summary>The receiver tells the sender every <see cref="VoterEffect.Observed"/> from now on.</summary>
 internal sealed record ObserveNodes
@@ -37,7 +37,7 @@ internal sealed record ObserveNodes
 }
 
 /// <summary>The sender runs a decider: from now on the voter tells it each <see cref="PolicyInput"/>.</summary>
-internal sealed record AddDecider(DeciderStation Decider);
+internal sealed record AddPolicy(PolicyDriver Policy);
 
 /// <summary>An operator forces a failover; answered with <see cref="FailoverForced"/>.</summary>
 internal sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
@@ -64,4 +64,4 @@ internal abstract record FailoverForced
 
 /// <summary>Something for an operator to read. Published on the node's event stream.</summary>
 /// <param name="Kind"><c>view</c>, <c>membership</c>, <c>decision</c>, <c>heartbeat</c>, <c>report</c>, <c>role</c>, <c>health</c> or <c>application</c>.</param>
-internal sealed record Happening(string Kind, string Message);
+internal sealed record OperatorEvent(string Kind, string Message);

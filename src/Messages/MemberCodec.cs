@@ -1,5 +1,5 @@
 using Failover.Core;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages.Wire;
 
 namespace Failover.Messages;

@@ -10,7 +10,7 @@ namespace Failover.Messages;
 /// <remarks>Any thread may use it.</remarks>
 internal sealed class PartitionLog(ActorSystem system) : IExtension
 {
-    private const int MostLines = 4;
+    private const int MaxLines = 4;
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -25,13 +25,13 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
 
     public static PartitionLog Of(ActorSystem system) => system.WithExtension<PartitionLog, Provider>();
 
-    /// <summary>Logs the line and publishes it as a <see cref="Happening"/>, or only counts it.</summary>
+    /// <summary>Logs the line and publishes it as a <see cref="OperatorEvent"/>, or only counts it.</summary>
     /// <param name="summary">The event, to be followed by "200 more partitions". Lines with equal summaries are counted together.</param>
     public void Announce(ILoggingAdapter log, string kind, PartitionId partition, string summary, string line) =>
         Write(partition, summary, line, message =>
         {
             log.Info("{0}", message);
-            system.EventStream.Publish(new Happening(kind, message));
+            system.EventStream.Publish(new OperatorEvent(kind, message));
         });
 
     /// <inheritdoc cref="Announce" path="/param"/>
@@ -47,7 +47,7 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
 
             if (!burst.Shown.Contains(partition))
             {
-                if (burst.Shown.Count == MostLines)
+                if (burst.Shown.Count == MaxLines)
                 {
                     burst.Counted.Add(partition);
                     return;

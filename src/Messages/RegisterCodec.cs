@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages.Wire;
 
 namespace Failover.Messages;
@@ -16,7 +16,7 @@ internal static class RegisterCodec
             RegisterMessage.Conflict m => Of(RegisterKindPb.RegisterConflict, m.Ballot, m.Promised),
             RegisterMessage.Leased m => Of(RegisterKindPb.RegisterLeased, m.Ballot),
             RegisterMessage.Committed m => Of(RegisterKindPb.RegisterCommitted, Ballot.None, state: m.State),
-            RegisterMessage.Wanted => Of(RegisterKindPb.RegisterWanted, Ballot.None),
+            RegisterMessage.StateRequest => Of(RegisterKindPb.RegisterWanted, Ballot.None),
             _ => throw new ArgumentException($"Unhandled message: {envelope.Message}", nameof(envelope)),
         };
         (wire.From, wire.Token) = (envelope.From.Value, envelope.Token);
@@ -60,7 +60,7 @@ internal static class RegisterCodec
             RegisterKindPb.RegisterCommitted => new RegisterMessage.Committed(
                 state ?? throw new ArgumentException("the committed state is missing", nameof(wire))
             ),
-            RegisterKindPb.RegisterWanted => RegisterMessage.Wanted.Instance,
+            RegisterKindPb.RegisterWanted => RegisterMessage.StateRequest.Instance,
             _ => throw new ArgumentException("unknown register message kind", nameof(wire)),
         };
         return new RegisterEnvelope(new(wire.From), message) { Token = wire.Token };

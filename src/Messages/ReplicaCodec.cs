@@ -81,7 +81,7 @@ internal static class ReplicaCodec
             case ReplicaMessage.Part m:
                 wire.Part = new()
                 {
-                    Parcel = m.Parcel,
+                    Parcel = m.TransferId,
                     Length = m.Length,
                     Offset = m.Offset,
                     Content = CommandCodec.Wrap(m.Content),
@@ -91,7 +91,7 @@ internal static class ReplicaCodec
                 wire.PartTaken = new()
                 {
                     From = CommandCodec.ToWire(m.From),
-                    Parcel = m.Parcel,
+                    Parcel = m.TransferId,
                     Held = m.Held,
                 };
                 break;
@@ -100,7 +100,7 @@ internal static class ReplicaCodec
                 {
                     Previous = CommandCodec.ToWire(m.Previous),
                     At = CommandCodec.ToWire(m.At),
-                    Parcel = m.Parcel,
+                    Parcel = m.TransferId,
                     Rest = CommandCodec.Wrap(m.Rest),
                     Delta = true,
                     Commit = m.Commit,

@@ -100,7 +100,7 @@ internal static class RequestCodec
         };
     }
 
-    public static AnswerPb ToWire(Answer answer)
+    public static AnswerPb ToWire(Response answer)
     {
         var wire = new AnswerPb { Id = answer.Id };
         switch (answer.Outcome)
@@ -142,7 +142,7 @@ internal static class RequestCodec
         return wire;
     }
 
-    public static Answer FromWire(AnswerPb wire) =>
+    public static Response FromWire(AnswerPb wire) =>
         new(
             wire.Id,
             wire.Kind switch

@@ -1,5 +1,5 @@
 using Failover.Core.Sites;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages.Wire;
 using Google.Protobuf;
 
@@ -70,7 +70,7 @@ internal static class StateCodec
             Paused = state.Paused,
             Maintenance = { state.Maintenance.Select(n => n.Value) },
             History = { state.History.Select(ToWire) },
-            Former = { state.Former.Select(v => v.Value) },
+            Former = { state.Previous.Select(v => v.Value) },
             VotersSince = state.VotersSince,
             LeasesNeed = state.LeasesNeed,
             Level = state.Level.Value,
@@ -95,7 +95,7 @@ internal static class StateCodec
             [.. state.History.Select(FromWire)]
         )
         {
-            Former = [.. state.Former.Select(v => new NodeId(v))],
+            Previous = [.. state.Former.Select(v => new NodeId(v))],
             VotersSince = state.VotersSince,
             LeasesNeed = state.LeasesNeed,
             Level = new(state.Level),
@@ -138,7 +138,7 @@ internal static class StateCodec
         new(site.Name, site.Term, site.Active, new(CommandCodec.FromWire(site.Pair)), site.Grants)
         {
             IsCeded = site.Ceded,
-            Holds = new([.. site.Holds.Select(h => new SiteHold(h.Number, new(h.Ticks)))]),
+            Holds = new([.. site.Holds.Select(h => new SiteLease(h.Number, new(h.Ticks)))]),
             OtherStopsWithin = new(site.OtherStopsTicks),
             Witness = site.Witness is { } witness
                 ? new(CommandCodec.FromWire(witness.Id), witness.Generation, witness.Pending)
@@ -150,7 +150,7 @@ internal static class StateCodec
         new()
         {
             Node = node.Value,
-            RelianceTicks = limits.Reliance.Ticks,
+            RelianceTicks = limits.ValidFor.Ticks,
             NoticesTicks = limits.NoticesWithin.Ticks,
             StopsTicks = limits.StopsWithin.Ticks,
         };

@@ -1,7 +1,7 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Google.Protobuf;
 
@@ -21,11 +21,11 @@ internal sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : 
 }
 
 /// <summary>A node tells who it is and where.</summary>
-/// <param name="Greeting">The answers to the receiver's doorkeeper. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
-internal sealed record Introduction(NodeInfo Node, Greeting Greeting) : IWireMessage;
+/// <param name="Handshake">The answers to the receiver's doorkeeper. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
+internal sealed record HandshakeMessage(NodeInfo Node, Handshake Handshake) : IWireMessage;
 
 /// <summary>A message from a process that this node does not listen to, or that nobody signed. Only the desk takes it, which serves clients.</summary>
-internal sealed record FromOutside(IWireMessage Message);
+internal sealed record UnauthenticatedMessage(IWireMessage Message);
 
 /// <summary>The identity of a process, and its addresses.</summary>
 /// <param name="Address">Its actor system's address.</param>
@@ -111,7 +111,7 @@ internal abstract record Request(long Id, PartitionId Partition) : IWireMessage
     }
 }
 
-internal sealed record Answer(long Id, RequestOutcome Outcome) : IWireMessage;
+internal sealed record Response(long Id, RequestOutcome Outcome) : IWireMessage;
 
 /// <summary>Part of a map; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
 internal sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool Final)
@@ -159,10 +159,10 @@ internal enum WatchStep
 }
 
 /// <summary>The sender wants to make its application primary in this epoch, once the receiver's is none.</summary>
-internal sealed record StepAside(NodeId From, Epoch Epoch) : IWireMessage;
+internal sealed record Demote(NodeId From, Epoch Epoch) : IWireMessage;
 
 /// <summary>The sender's application is no primary, and becomes none in this epoch or an older one.</summary>
-internal sealed record SteppedAside(NodeId From, Epoch Epoch) : IWireMessage;
+internal sealed record Demoted(NodeId From, Epoch Epoch) : IWireMessage;
 
 /// <summary>A message of the program's own, to an actor that runs on the primary.</summary>
 /// <param name="Epoch">The newest one that the sender knows: its primary has the actor, or another one of a later epoch.</param>

@@ -20,8 +20,8 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     private const string MapPartManifest = "M";
     private const string RequestPartManifest = "F";
     private const string NextPartManifest = "N";
-    private const string StepAsideManifest = "S";
-    private const string SteppedAsideManifest = "T";
+    private const string DemoteManifest = "S";
+    private const string DemotedManifest = "T";
     private const string ActorMessageManifest = "E";
     private const string WatchManifest = "W";
 
@@ -34,7 +34,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
         true
     );
 
-    private readonly Passport _passport = Passport.Of(system);
+    private readonly MessageAuthenticator _authenticator = MessageAuthenticator.Of(system);
 
     public override int Identifier => 7301;
 
@@ -43,37 +43,37 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
         {
             ReplicaEnvelope => ReplicaManifest,
             RegisterEnvelope => RegisterManifest,
-            Introduction => IntroductionManifest,
+            HandshakeMessage => IntroductionManifest,
             Request => RequestManifest,
-            Answer => AnswerManifest,
+            Response => AnswerManifest,
             MapPart => MapPartManifest,
             RequestPart => RequestPartManifest,
             NextPart => NextPartManifest,
-            StepAside => StepAsideManifest,
-            SteppedAside => SteppedAsideManifest,
+            Demote => DemoteManifest,
+            Demoted => DemotedManifest,
             ActorMessage => ActorMessageManifest,
             WatchMessage => WatchManifest,
             _ => throw new SerializationException($"{o.GetType()} is not a wire message"),
         };
 
-    public override byte[] ToBinary(object obj) => _passport.Seal((byte)Manifest(obj)[0], ToWire(obj));
+    public override byte[] ToBinary(object obj) => _authenticator.Sign((byte)Manifest(obj)[0], ToWire(obj));
 
     internal void Write(IWireMessage message, IBufferWriter<byte> to) =>
-        _passport.Seal((byte)Manifest(message)[0], ToWire(message), to);
+        _authenticator.Sign((byte)Manifest(message)[0], ToWire(message), to);
 
     private IMessage ToWire(object obj) =>
         obj switch
         {
             ReplicaEnvelope m => ReplicaCodec.ToWire(m),
             RegisterEnvelope m => RegisterCodec.ToWire(m),
-            Introduction m => IntroductionCodec.ToWire(m),
+            HandshakeMessage m => HandshakeCodec.ToWire(m),
             Request m => RequestCodec.ToWire(m),
-            Answer m => RequestCodec.ToWire(m),
+            Response m => RequestCodec.ToWire(m),
             MapPart m => RequestCodec.ToWire(m),
             RequestPart m => RequestCodec.ToWire(m),
             NextPart m => new Wire.MoreOfMapPb { Id = m.Id },
-            StepAside m => AsideCodec.ToWire(m.From, m.Epoch),
-            SteppedAside m => AsideCodec.ToWire(m.From, m.Epoch),
+            Demote m => DemotionCodec.ToWire(m.From, m.Epoch),
+            Demoted m => DemotionCodec.ToWire(m.From, m.Epoch),
             WatchMessage m => new Wire.WatchPb
             {
                 Session = m.Session,
@@ -90,7 +90,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             _ => throw new SerializationException($"{obj.GetType()} is not a wire message"),
         };
 
-    /// <returns>The message; as <see cref="FromOutside"/> if this node does not listen to its sender.</returns>
+    /// <returns>The message; as <see cref="UnauthenticatedMessage"/> if this node does not listen to its sender.</returns>
     /// <exception cref="SerializationException">The manifest or the bytes are not of this protocol.</exception>
     public override object FromBinary(byte[] bytes, string manifest) => Read(bytes, manifest);
 
@@ -98,9 +98,9 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     internal object Read(ReadOnlySpan<byte> bytes, string manifest)
     {
         var message = Parse(bytes, manifest);
-        return message is Introduction || _passport.Hears(bytes, (byte)manifest[0])
+        return message is HandshakeMessage || _authenticator.Accepts(bytes, (byte)manifest[0])
             ? message
-            : new FromOutside(message);
+            : new UnauthenticatedMessage(message);
     }
 
     private IWireMessage Parse(ReadOnlySpan<byte> bytes, string manifest)
@@ -111,17 +111,17 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             {
                 ReplicaManifest => ReplicaCodec.FromWire(ReplicaParser.ParseFrom(bytes)),
                 RegisterManifest => RegisterCodec.FromWire(Wire.RegisterEnvelopePb.Parser.ParseFrom(bytes)),
-                IntroductionManifest => IntroductionCodec.FromWire(
+                IntroductionManifest => HandshakeCodec.FromWire(
                     Wire.IntroductionPb.Parser.ParseFrom(bytes),
-                    _passport.Trusts(bytes, (byte)manifest[0])
+                    _authenticator.Trusts(bytes, (byte)manifest[0])
                 ),
                 RequestManifest => RequestCodec.FromWire(RequestParser.ParseFrom(bytes)),
                 AnswerManifest => RequestCodec.FromWire(AnswerParser.ParseFrom(bytes)),
                 MapPartManifest => RequestCodec.FromWire(Wire.MapPartPb.Parser.ParseFrom(bytes)),
                 RequestPartManifest => RequestCodec.FromWire(Wire.RequestPartPb.Parser.ParseFrom(bytes)),
                 NextPartManifest => new NextPart(Wire.MoreOfMapPb.Parser.ParseFrom(bytes).Id),
-                StepAsideManifest => AsideCodec.Asked(Wire.AsidePb.Parser.ParseFrom(bytes)),
-                SteppedAsideManifest => AsideCodec.Done(Wire.AsidePb.Parser.ParseFrom(bytes)),
+                DemoteManifest => DemotionCodec.Asked(Wire.AsidePb.Parser.ParseFrom(bytes)),
+                DemotedManifest => DemotionCodec.Done(Wire.AsidePb.Parser.ParseFrom(bytes)),
                 ActorMessageManifest => ToActor(Wire.ActorMessagePb.Parser.ParseFrom(bytes)),
                 WatchManifest => ToWatch(Wire.WatchPb.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"unknown manifest '{manifest}'"),

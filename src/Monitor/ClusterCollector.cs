@@ -16,7 +16,7 @@ internal sealed class ClusterCollector : ReceiveActor
     public ClusterCollector(IActorRef voter)
     {
         _voter = voter;
-        Receive<NodeMet>(m => OnNodeMet(m.Node));
+        Receive<PeerAdmitted>(m => OnPeerAdmitted(m.Node));
         Receive<ClusterEvent.UnreachableMember>(m => OnReachability(m.Member.Address, reachable: false));
         Receive<ClusterEvent.ReachableMember>(m => OnReachability(m.Member.Address, reachable: true));
         Receive<ClusterEvent.MemberUp>(m => OnReachability(m.Member.Address, reachable: true));
@@ -26,7 +26,7 @@ internal sealed class ClusterCollector : ReceiveActor
 
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerAdmitted));
         _cluster.Subscribe(
             Self,
             ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
@@ -41,7 +41,7 @@ internal sealed class ClusterCollector : ReceiveActor
         Context.System.EventStream.Unsubscribe(Self);
     }
 
-    private void OnNodeMet(NodeInfo node)
+    private void OnPeerAdmitted(NodeInfo node)
     {
         var address = Address.Parse(node.Address);
         _nodes[address] = node.Node;

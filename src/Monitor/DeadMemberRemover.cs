@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 
@@ -20,7 +20,7 @@ namespace Failover.Monitor;
 internal sealed class DeadMemberRemover : ReceiveActor
 {
     /// <summary>For how long nothing may have been heard of a member.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -34,8 +34,8 @@ internal sealed class DeadMemberRemover : ReceiveActor
     public DeadMemberRemover(NodeId self, IActorRef voter, MonotonicClock clock)
     {
         (_self, _voter, _clock) = (self, voter, clock);
-        Receive<NodeMet>(m => _nodes[m.Node.Node] = m.Node);
-        Receive<NodeForgotten>(m => IsMember(m.Node), m => _cluster.Down(Address.Parse(m.Node.Address)));
+        Receive<PeerAdmitted>(m => _nodes[m.Node.Node] = m.Node);
+        Receive<PeerRemoved>(m => IsMember(m.Node), m => _cluster.Down(Address.Parse(m.Node.Address)));
         Receive<StateLearned>(m => _state = m.State);
         Receive<VoterEffect.Observed>(OnObserved);
     }
@@ -45,9 +45,9 @@ internal sealed class DeadMemberRemover : ReceiveActor
 
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerAdmitted));
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
-        Context.System.EventStream.Subscribe(Self, typeof(NodeForgotten));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerRemoved));
         _voter.Tell(ObserveNodes.Instance);
     }
 
@@ -56,7 +56,7 @@ internal sealed class DeadMemberRemover : ReceiveActor
     private void OnObserved(VoterEffect.Observed observed)
     {
         _verdicts[observed.Node] = observed.Assessment.Verdict;
-        if (observed.Assessment is not { Verdict: Verdict.Dead, Since: { } since } || _clock.Now - since < Patience)
+        if (observed.Assessment is not { Verdict: Verdict.Dead, Since: { } since } || _clock.Now - since < Timeout)
             return;
         if (_nodes.TryGetValue(observed.Node, out var info) && IsMember(info) && MayRemove(observed.Node))
         {
@@ -68,7 +68,7 @@ internal sealed class DeadMemberRemover : ReceiveActor
     private bool MayRemove(NodeId node) =>
         _state is { } state
         && state.Views.Values.All(v => v.On(node) is null)
-        && state.Electorate.IsMajority(Lives)
+        && state.VoterConfiguration.IsMajority(Lives)
         && _verdicts.Keys.Where(Lives).Min() == _self;
 
     private bool Lives(NodeId node) => _verdicts.GetValueOrDefault(node) == Verdict.Alive;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Monitor.Policy;
@@ -12,62 +12,62 @@ namespace Failover.Monitor;
 /// The host of one <see cref="MonitorPolicy"/>. As the cluster singleton it is the Monitor; on every data node one more stands by,
 /// which may only make its own node primary and only while no Monitor is heard of.
 /// </summary>
-internal sealed class MonitorActor : ReceiveActor, IDeciderHost
+internal sealed class MonitorActor : ReceiveActor, IPolicyHost
 {
     private readonly MonitorSetup _setup;
-    private readonly Mandate _mandate;
-    private readonly DeciderStation _decider;
-    private readonly WakeUp _wakeUp;
+    private readonly PolicyRole _policyRole;
+    private readonly PolicyDriver _policy;
+    private readonly DeadlineTimer _timer;
     private readonly List<PolicyEffect.AnswerWith> _awaited = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly PartitionLog _partitionLog = PartitionLog.Of(Context.System);
     private readonly Dictionary<PartitionId, (long Id, PolicyEffect.MoveAway Move)> _moves = [];
     private long _questions;
 
-    public MonitorActor(MonitorSetup setup, Mandate mandate)
+    public MonitorActor(MonitorSetup setup, PolicyRole policyRole)
     {
         _setup = setup;
-        _mandate = mandate;
-        _decider = new DeciderStation(new MonitorPolicy(setup.Policy with { Mandate = mandate }), this);
-        _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, Self, PolicyInput.DeadlineReached.Instance);
+        _policyRole = policyRole;
+        _policy = new PolicyDriver(new MonitorPolicy(setup.Policy with { PolicyRole = policyRole }), this);
+        _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, Self, PolicyInput.DeadlineReached.Instance);
 
         Receive<PolicyInput.ProposalEnded>(OnProposalEnded);
-        Receive<PolicyInput>(_decider.Tell);
+        Receive<PolicyInput>(_policy.Tell);
         Receive<ForceFailover>(m =>
-            _decider.Tell(new PolicyInput.FailoverForced(new(Sender), m.Partition, m.AcceptDataLoss) { By = m.By })
+            _policy.Tell(new PolicyInput.FailoverForced(new(Sender), m.Partition, m.AcceptDataLoss) { By = m.By })
         );
-        Receive<ForceBootstrap>(m => _decider.Tell(new PolicyInput.BootstrapForced(new(Sender), m.By)));
-        Receive<Answer>(OnAnswer);
+        Receive<ForceBootstrap>(m => _policy.Tell(new PolicyInput.BootstrapForced(new(Sender), m.By)));
+        Receive<Response>(OnAnswer);
     }
 
     public Instant Now => _setup.Clock.Now;
 
     public WallTime WallNow => _setup.Clock.WallNow;
 
-    public TimeSpan Patience => _setup.Patience;
+    public TimeSpan Timeout => _setup.Timeout;
 
     /// <param name="setup">Where the node's other actors are.</param>
-    /// <param name="mandate">The decisions that this instance may take.</param>
-    public static Props Props(MonitorSetup setup, Mandate mandate) =>
-        Akka.Actor.Props.Create(() => new MonitorActor(setup, mandate));
+    /// <param name="policyRole">The decisions that this instance may take.</param>
+    public static Props Props(MonitorSetup setup, PolicyRole policyRole) =>
+        Akka.Actor.Props.Create(() => new MonitorActor(setup, policyRole));
 
     protected override void PreStart()
     {
-        if (_mandate == Mandate.Monitor)
+        if (_policyRole == PolicyRole.Monitor)
         {
             _setup.Voter.Tell(new VoterInput.MonitorRuns(true));
             Context.System.EventStream.Publish(
-                new Happening("decision", $"the Monitor is running on {_setup.Policy.Self}")
+                new OperatorEvent("decision", $"the Monitor is running on {_setup.Policy.Self}")
             );
         }
 
-        _setup.Voter.Tell(new AddDecider(_decider));
+        _setup.Voter.Tell(new AddPolicy(_policy));
     }
 
     protected override void PostStop()
     {
-        _wakeUp.At(null);
-        if (_mandate == Mandate.Monitor)
+        _timer.At(null);
+        if (_policyRole == PolicyRole.Monitor)
             _setup.Voter.Tell(new VoterInput.MonitorRuns(false));
     }
 
@@ -88,7 +88,7 @@ internal sealed class MonitorActor : ReceiveActor, IDeciderHost
             );
         }
 
-        _decider.Tell(ended);
+        _policy.Tell(ended);
     }
 
     /// <summary>Asks the primary itself: nobody else can let requests wait until the next one serves.</summary>
@@ -110,19 +110,19 @@ internal sealed class MonitorActor : ReceiveActor, IDeciderHost
             );
     }
 
-    private void OnAnswer(Answer answer)
+    private void OnAnswer(Response answer)
     {
         if (_moves.Values.FirstOrDefault(m => m.Id == answer.Id).Move is not { } move)
             return;
         _moves.Remove(move.Partition);
-        _decider.Tell(PolicyInput.MoveEnded.With(move, answer.Outcome));
+        _policy.Tell(PolicyInput.MoveEnded.With(move, answer.Outcome));
     }
 
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
-    public void Wake(DeciderStation decider, Instant? at) => _wakeUp.At(at);
+    public void Wake(PolicyDriver policy, Instant? at) => _timer.At(at);
 
-    public void Perform(PolicyEffect effect, DeciderStation from)
+    public void Perform(PolicyEffect effect, PolicyDriver from)
     {
         switch (effect)
         {
@@ -134,7 +134,7 @@ internal sealed class MonitorActor : ReceiveActor, IDeciderHost
                 break;
             case PolicyEffect.Alarm alarm:
                 _log.Warning("{0}", alarm.Message);
-                Context.System.EventStream.Publish(new Happening("decision", alarm.Message));
+                Context.System.EventStream.Publish(new OperatorEvent("decision", alarm.Message));
                 break;
             case PolicyEffect.Refuse refuse:
                 AnswerOperator(refuse.Token, new FailoverForced.Refused(refuse.Reason));
@@ -166,16 +166,16 @@ internal sealed class MonitorActor : ReceiveActor, IDeciderHost
         );
 
     private static void AnswerOperator(OperatorToken token, FailoverForced answer) =>
-        ((IActorRef)token.Asker).Tell(answer);
+        ((IActorRef)token.ReplyTo).Tell(answer);
 }
 
 /// <summary>The parts of the node that a <see cref="MonitorActor"/> uses.</summary>
 /// <param name="Replica">The actor of a partition's replica on a node; null while the node has not been met.</param>
-/// <param name="Patience">How long one proposal may take before it is given up and judged anew.</param>
+/// <param name="Timeout">How long one proposal may take before it is given up and judged anew.</param>
 internal sealed record MonitorSetup(
     PolicyOptions Policy,
     IActorRef Voter,
     MonotonicClock Clock,
     Func<NodeId, PartitionId, IActorRef?> Replica,
-    TimeSpan Patience
+    TimeSpan Timeout
 );

@@ -13,7 +13,7 @@ internal sealed class TerminationCollector : ReceiveActor
     public TerminationCollector(NodeId self, IActorRef voter)
     {
         _voter = voter;
-        Receive<NodeMet>(m => m.Node.HasData && m.Node.Node != self, m => OnNodeMet(m.Node));
+        Receive<PeerAdmitted>(m => m.Node.HasData && m.Node.Node != self, m => OnPeerAdmitted(m.Node));
         Receive<ActorIdentity>(m => m.Subject is not null, m => Watch(new NodeId((string)m.MessageId), m.Subject));
         Receive<Terminated>(OnTerminated);
     }
@@ -21,11 +21,11 @@ internal sealed class TerminationCollector : ReceiveActor
     public static Props Props(NodeId self, IActorRef voter) =>
         Akka.Actor.Props.Create(() => new TerminationCollector(self, voter));
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(PeerAdmitted));
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private static void OnNodeMet(NodeInfo node) =>
+    private static void OnPeerAdmitted(NodeInfo node) =>
         // A path alone names no incarnation; only a resolved reference ends when its actor does.
         Context.ActorSelection($"{node.Address}/user/{ActorNames.Router}").Tell(new Identify(node.Node.Value));
 

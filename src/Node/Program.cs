@@ -5,7 +5,7 @@ using Failover.Node.Application;
 using Failover.Node.Hosting;
 
 // What comes in on a socket is handed on by the thread that waited for it: one switch of threads less for each message.
-Environment.SetEnvironmentVariable(OperatorProgram.InlineCompletions, "1");
+Environment.SetEnvironmentVariable(ExternalCommand.InlineCompletions, "1");
 
 // A request to end counts whenever it comes: also while one run of the node ends and the next one begins.
 using var asked = new CancellationTokenSource();
@@ -23,10 +23,10 @@ try
     }
 
     // A node that the others took out of the cluster can join again, but only as a new run.
-    var ending = Ending.Removed;
-    for (var run = 0; ending == Ending.Removed && !asked.IsCancellationRequested; run++)
+    var ending = ExitReason.Removed;
+    for (var run = 0; ending == ExitReason.Removed && !asked.IsCancellationRequested; run++)
         ending = await Run(commandLine, isFirst: run == 0, asked.Token);
-    if (ending != Ending.Broken)
+    if (ending != ExitReason.Broken)
         return 0;
     Console.Error.WriteLine("error: the node stopped unexpectedly; see its log");
     return 1;
@@ -65,14 +65,14 @@ catch (Exception unexpected)
 void End(PosixSignalContext signal)
 {
     signal.Cancel = true;
-    EndGuard.EndWithin(EndGuard.Orderly);
+    ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
     asked.Cancel();
 }
 
-static async Task<Ending> Run(CommandLine commandLine, bool isFirst, CancellationToken asked)
+static async Task<ExitReason> Run(CommandLine commandLine, bool isFirst, CancellationToken asked)
 {
     if (!asked.IsCancellationRequested)
-        EndGuard.CallOff();
+        ShutdownWatchdog.CallOff();
     var builder = WebApplication.CreateSlimBuilder(
         new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
     );
@@ -87,7 +87,7 @@ static async Task<Ending> Run(CommandLine commandLine, bool isFirst, Cancellatio
             app.Logger,
             asked
         );
-        EndGuard.Start();
+        ShutdownWatchdog.Start();
     }
 
     using var traces = app.StartTraceExport();

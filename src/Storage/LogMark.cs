@@ -9,7 +9,7 @@ namespace Failover.Storage;
 internal readonly record struct LogMark(bool IsTruncation, long Sequence)
 {
     /// <summary>An estimate, for accounting.</summary>
-    public const int UsualBytes = 4;
+    public const int DefaultBytes = 4;
 
     public void WriteTo(BinaryWriter writer)
     {

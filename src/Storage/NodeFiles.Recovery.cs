@@ -33,7 +33,7 @@ internal sealed partial class NodeFiles
 
     /// <summary>Creates the replica if there is none, and cancels its snapshots. No records may be pending.</summary>
     /// <returns>A function that yields the replica's content, on any thread, before the replica writes again.</returns>
-    public Func<Recovered> Load(PartitionId partition)
+    public Func<RecoveredReplica> Load(PartitionId partition)
     {
         var slot = SlotOf(partition);
         slot.CancelSnapshots();
@@ -209,7 +209,7 @@ internal sealed partial class NodeFiles
     {
         var slot = _slots[partition] = Slot.Absent(partition);
         slot.Entry = slot.Entry with { Kind = ReplicaKind.Empty };
-        slot.Found = new Recovered(slot.Entry.Id, Snapshot.Empty, [], [problem], TailCut: null);
+        slot.Found = new RecoveredReplica(slot.Entry.Id, Snapshot.Empty, [], [problem], TailCut: null);
         _mustSave = true;
     }
 

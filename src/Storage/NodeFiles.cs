@@ -86,7 +86,7 @@ internal sealed partial class NodeFiles : IDisposable
 
     public void Add(PartitionId partition, LogEntry entry) => LogOf(partition, entry.Record.Length).Add(entry);
 
-    public void Add(PartitionId partition, LogMark mark) => LogOf(partition, LogMark.UsualBytes).Add(mark);
+    public void Add(PartitionId partition, LogMark mark) => LogOf(partition, LogMark.DefaultBytes).Add(mark);
 
     /// <summary>Makes all changes durable: with one write and one sync, if they are only records.</summary>
     /// <param name="listAll">Also lists new empty replicas in the catalog.</param>
@@ -172,7 +172,7 @@ internal sealed partial class NodeFiles : IDisposable
         public CatalogEntry Entry { get; set; } = entry;
 
         /// <summary>The recovered state, kept until the replica is opened.</summary>
-        public Recovered? Found { get; set; }
+        public RecoveredReplica? Found { get; set; }
 
         /// <summary>The replica needs no earlier frame of the shared log. Null if it needs none at all.</summary>
         public long? Pin { get; set; }

@@ -96,7 +96,7 @@ internal sealed partial class NodeStore : IDisposable
 
     /// <summary>Recovers all replicas in a data directory and starts the threads.</summary>
     /// <exception cref="StorageException">
-    /// An I/O error. Corruption is reported in <see cref="Damage"/> and <see cref="Recovered.Problems"/> instead.
+    /// An I/O error. Corruption is reported in <see cref="Damage"/> and <see cref="RecoveredReplica.Problems"/> instead.
     /// </exception>
     public static NodeStore Open(string root, StorageOptions options, NodeStoreCallbacks callbacks, IDisk? disk = null)
     {
@@ -113,7 +113,7 @@ internal sealed partial class NodeStore : IDisposable
 
     /// <summary>Opens or creates a replica, and closes the partition's previous store. It waits for the writer thread.</summary>
     /// <exception cref="StorageException">An I/O error, now or earlier.</exception>
-    public (ReplicaStore Store, Recovered Recovered) Open(PartitionId partition, StorageCallbacks callbacks)
+    public (ReplicaStore Store, RecoveredReplica Recovered) Open(PartitionId partition, StorageCallbacks callbacks)
     {
         var (session, request) = (new StoreSession(partition, callbacks), new StoreOperation.Open());
         lock (_lock)

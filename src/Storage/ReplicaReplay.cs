@@ -6,7 +6,7 @@ namespace Failover.Storage;
 /// <summary>Rebuilds one replica from its snapshot and its sections of a log.</summary>
 internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccount? memory = null)
 {
-    private readonly Replay _replay = new(snapshot, ReplicaOptions.UsualSessionCapacity) { Memory = memory };
+    private readonly Replay _replay = new(snapshot, ReplicaOptions.DefaultSessionCapacity) { Memory = memory };
 
     /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>
     private readonly Position _start = snapshot.At;
@@ -14,7 +14,7 @@ internal sealed class ReplicaReplay(DataId data, Snapshot snapshot, MemoryAccoun
     /// <summary>The length of all records read.</summary>
     public long Bytes { get; private set; }
 
-    public Recovered Result() =>
+    public RecoveredReplica Result() =>
         new(data, _replay.Committed, LargeAllocation.Run(() => _replay.Entries), [], TailCut: null);
 
     /// <exception cref="CorruptFileException">The records do not continue the earlier ones.</exception>

@@ -24,7 +24,7 @@ internal sealed record StorageCallbacks
 /// <see cref="SyncingFor"/> are thread-safe. After a failure or once the store is closed, operations are ignored and never
 /// acknowledged.
 /// </remarks>
-internal sealed class ReplicaStore(NodeStore node, StoreSession session, Recovered recovered) : IDisposable
+internal sealed class ReplicaStore(NodeStore node, StoreSession session, RecoveredReplica recovered) : IDisposable
 {
     private readonly StoreTail _tail = new(recovered);
 

@@ -10,7 +10,7 @@ internal static class SessionCodec
     public static void Write(BinaryWriter writer, ImmutableArray<SessionRecord> sessions, Action flush)
     {
         var scratch = new PackedBuffer();
-        sessions = ForgottenSessions.Expand(sessions, ReplicaOptions.UsualSessionCapacity);
+        sessions = EvictedSessions.Expand(sessions, ReplicaOptions.DefaultSessionCapacity);
         writer.Write(sessions.Length);
         foreach (var session in sessions)
         {
@@ -37,7 +37,7 @@ internal static class SessionCodec
         using var reader = new BinaryReader(new MemoryStream(bytes));
         return
         [
-            .. ForgottenSessions.Collapse(
+            .. EvictedSessions.Collapse(
                 reader.ReadList(r => new SessionRecord(
                     r.ReadText(),
                     r.Read7BitEncodedInt64(),

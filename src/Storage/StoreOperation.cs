@@ -47,7 +47,7 @@ internal readonly record struct StoreOperation(
     public sealed record Open : Request
     {
         /// <summary>Set before <see cref="Request.Done"/> completes.</summary>
-        public Func<Recovered>? Load { get; set; }
+        public Func<RecoveredReplica>? Load { get; set; }
     }
 
     public sealed record Close;

@@ -12,7 +12,7 @@ internal sealed class StoreTail
     private readonly List<LogEntry> _entries = [];
     private Position _floor;
 
-    public StoreTail(Recovered recovered)
+    public StoreTail(RecoveredReplica recovered)
     {
         _floor = recovered.Snapshot.At;
         Append([.. recovered.Entries.Where(e => e.Sequence > _floor.Sequence)], committed: 0);

@@ -219,8 +219,8 @@ public sealed class InMemoryReplicatedMap(TimeProvider? time = null, JsonSeriali
 
     private void Set(string key, Stored? stored)
     {
-        if (_entries.Remove(key, out var former) && former.Expiry != stored?.Expiry)
-            former.Expiry?.Dispose();
+        if (_entries.Remove(key, out var previous) && previous.Expiry != stored?.Expiry)
+            previous.Expiry?.Dispose();
         if (stored is not null)
             _entries[key] = stored;
         foreach (var watch in _watches.Where(watch => watch.Key == key))

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Event;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 
@@ -10,7 +10,7 @@ namespace Failover.Testing;
 internal sealed class Journal
 {
     /// <summary>Only a formation that is stuck takes this long.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
 
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(20);
 
@@ -46,8 +46,8 @@ internal sealed class Journal
             case VoterEffect.Observed observed:
                 _observed[(node, observed.Node)] = observed;
                 break;
-            case Happening happening:
-                Note($"{node}: {happening.Kind}: {happening.Message}");
+            case OperatorEvent operatorEvent:
+                Note($"{node}: {operatorEvent.Kind}: {operatorEvent.Message}");
                 break;
             case LogEvent entry:
                 // Warnings and errors arrive through the JournalLogger.
@@ -87,7 +87,7 @@ internal sealed class Journal
     /// <exception cref="TimeoutException">The message includes the journal.</exception>
     public async Task Until(string what, Func<Task<bool>> holds, TimeSpan? timeout = null)
     {
-        using var limit = new CancellationTokenSource(timeout ?? Patience);
+        using var limit = new CancellationTokenSource(timeout ?? Timeout);
         while (true)
         {
             ThrowIfFailed();

@@ -43,7 +43,7 @@ internal sealed class RunningNode(WebApplication app)
 
     public Uri Url { get; } = app.Services.GetRequiredService<HttpAddress>().Url;
 
-    public Ending Ending => _host.Ending;
+    public ExitReason Ending => _host.Ending;
 
     public static async Task<RunningNode> Start(
         IEnumerable<string> settings,
@@ -55,7 +55,7 @@ internal sealed class RunningNode(WebApplication app)
             new WebApplicationOptions { Args = ["--hostBuilder:reloadConfigOnChange=false"] }
         );
         builder.Logging.ClearProviders();
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.AddSingleton<IHostLifetime, NestedHostLifetime>();
         builder.AddFailover(null, [.. Patient, .. settings]);
         Configure(builder, configure);
         var app = builder.Build();
@@ -73,7 +73,7 @@ internal sealed class RunningNode(WebApplication app)
         }
     }
 
-    public void SetIsolated(bool isIsolated) => Passport.Of(System).IsIsolated = isIsolated;
+    public void SetIsolated(bool isIsolated) => MessageAuthenticator.Of(System).IsIsolated = isIsolated;
 
     public async Task Stop()
     {

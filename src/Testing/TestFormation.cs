@@ -1,6 +1,6 @@
 using Failover.Client;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Api;
 using Failover.Node.Configuration;
 using Microsoft.AspNetCore.Builder;

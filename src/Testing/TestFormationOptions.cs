@@ -43,5 +43,5 @@ public sealed record TestFormationOptions
 
     /// <summary>How long a wait may take before it throws a <see cref="TimeoutException"/>.</summary>
     /// <value>Default 40 s.</value>
-    public TimeSpan Timeout { get; init; } = Journal.Patience;
+    public TimeSpan Timeout { get; init; } = Journal.Timeout;
 }

@@ -121,7 +121,7 @@ public sealed class TestNode
         ObjectDisposedException.ThrowIf(_formation.IsDisposed, _formation);
         var run = await Launch().ConfigureAwait(false);
         var (node, journal) = (new NodeId(Name), _journal);
-        run.System.ActorOf(Props.Create(() => new Witness(node, journal)), "witness");
+        run.System.ActorOf(Props.Create(() => new JournalSubscriber(node, journal)), "witness");
         journal.Note($"— {Name} started");
         _run = run;
         if (_formation.Supervises)
@@ -140,7 +140,7 @@ public sealed class TestNode
                         return;
                     var ending = run.Ending;
                     await Take($"exiting ({ending})")!.Kill().ConfigureAwait(false);
-                    if (ending == Ending.Removed)
+                    if (ending == ExitReason.Removed)
                         await Start().ConfigureAwait(false);
                 })
                 .ConfigureAwait(false);

@@ -20,7 +20,7 @@ internal sealed class PopWorkload : IWorkload
     private static readonly TimeSpan JobTime = TimeSpan.FromMilliseconds(20);
 
     /// <summary>As <c>docs/develop/redis.md#job-queues</c> advises. A worker whose replies always take longer loses a job with every attempt.</summary>
-    private static readonly TimeSpan UsualSocketTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultSocketTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ShortSocketTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly string _queue = $"pops-{Guid.NewGuid():N}";
@@ -59,7 +59,7 @@ internal sealed class PopWorkload : IWorkload
 
     public int Acknowledged => _pushed.Count + _delivered.Count;
 
-    private TimeSpan SocketTimeout => _workersGiveUp ? ShortSocketTimeout : UsualSocketTimeout;
+    private TimeSpan SocketTimeout => _workersGiveUp ? ShortSocketTimeout : DefaultSocketTimeout;
 
     public Task Progress()
     {
@@ -157,7 +157,7 @@ internal sealed class PopWorkload : IWorkload
             if (worker.Command is ["BRPOP", ..])
                 Interlocked.Increment(ref _failedBlockingPops);
             // The short timeout applies only while no pop can succeed, so it excuses no loss.
-            worker.OnFailure(timedOut: failed is TimeoutException && timeout == UsualSocketTimeout);
+            worker.OnFailure(timedOut: failed is TimeoutException && timeout == DefaultSocketTimeout);
             if (failed is TimeoutException)
                 throw new IOException("the worker gave up", failed);
             throw;

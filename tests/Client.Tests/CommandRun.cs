@@ -13,12 +13,12 @@ internal sealed record CommandRun(int ExitCode, string Out, string Error)
     {
         using var console = new TestConsole();
         using var error = new StringWriter();
-        var surroundings = Surroundings(console, error, workingDirectory);
-        var exitCode = await Application.RunAsync(arguments, surroundings);
+        var environment = Environment(console, error, workingDirectory);
+        var exitCode = await Application.RunAsync(arguments, environment);
         return new CommandRun(exitCode, console.Output, error.ToString());
     }
 
-    public static Surroundings Surroundings(
+    public static CommandEnvironment Environment(
         TestConsole console,
         TextWriter? error = null,
         string? workingDirectory = null,

@@ -20,7 +20,7 @@ public sealed class LauncherTests : IDisposable
         Script("dotnet", $"cat; echo Core built; until [ -e continue ]; do sleep 0.02; done; exit {exitCode}");
         Script("src/Client/bin/Release/net11.0/failover", "echo \"$1: $(cat)\"");
         File.Copy(Path.Combine(AppContext.BaseDirectory, "launcher"), Path.Combine(_directory.Path, "failover"));
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var launcher = Process.Start(
             new ProcessStartInfo("/bin/sh", ["-c", "echo input | PATH=$PWD:$PATH sh failover status"])
             {
@@ -31,8 +31,8 @@ public sealed class LauncherTests : IDisposable
         )!;
         try
         {
-            Assert.StartsWith("Building", await launcher.StandardError.ReadLineAsync(patience.Token));
-            Assert.Equal("Core built", await launcher.StandardError.ReadLineAsync(patience.Token));
+            Assert.StartsWith("Building", await launcher.StandardError.ReadLineAsync(timeout.Token));
+            Assert.Equal("Core built", await launcher.StandardError.ReadLineAsync(timeout.Token));
         }
         finally
         {

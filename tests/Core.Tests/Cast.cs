@@ -19,7 +19,7 @@ internal static class Cast
 
     public static readonly FormationId Formation = new(new Guid("f0000000-0000-0000-0000-000000000000"));
 
-    public static readonly Signature SignedByM = new(new WallTime(1_000), M);
+    public static readonly ChangeAuthor SignedByM = new(new WallTime(1_000), M);
 
     public static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 

@@ -12,14 +12,14 @@ public sealed partial class AkkaLeaseTests
     [Trait("Suite", "Full")]
     public async Task A_shard_runs_in_one_of_two_clusters_and_moves_when_that_one_shuts_down()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var events = new ConcurrentQueue<string>();
         var (first, firstRegion) = await StartClusterAsync("first");
         var (_, secondRegion) = await StartClusterAsync("second");
-        Assert.Equal("first", await firstRegion.Ask<string>("contested", Patience));
+        Assert.Equal("first", await firstRegion.Ask<string>("contested", MaxWait));
 
-        var waiting = secondRegion.Ask<string>("contested", Patience);
-        Assert.Equal("second", await secondRegion.Ask<string>("other", Patience));
+        var waiting = secondRegion.Ask<string>("contested", MaxWait);
+        Assert.Equal("second", await secondRegion.Ask<string>("other", MaxWait));
         await CoordinatedShutdown.Get(first).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
 
         // The lease would expire only after the test's timeout, so the shard must have released it.

@@ -11,8 +11,8 @@ using Failover.Client;
 namespace Failover.EndToEnd;
 
 /// <summary>The cluster of another program, which asks a formation for its leases.</summary>
-[Collection(UsualFormation.Name)]
-public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
+[Collection(StandardFormation.Name)]
+public sealed partial class AkkaLeaseTests(StandardFormation standard) : IDisposable
 {
     private readonly string _name = Guid.NewGuid().ToString("N");
     private readonly List<ActorSystem> _systems = [];
@@ -22,7 +22,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Fact]
     public async Task One_owner_has_it_while_the_formation_fails_over()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var (one, other) = (LeaseOf(Start(formation), "one"), LeaseOf(Start(formation), "other"));
         var lost = 0;
         Assert.True(await one.Acquire(_ => Interlocked.Increment(ref lost)));
@@ -41,7 +41,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Fact]
     public async Task A_singleton_starts_once_it_has_the_lease()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var system = Start(formation);
         var cluster = Cluster.Get(system);
         using var map = new FailoverClient(formation.Nodes.Select(node => node.Http).ToArray());
@@ -61,7 +61,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
         Assert.False(started.Task.IsCompleted);
 
         Assert.True(await map.DeleteAsync(key));
-        await started.Task.WaitAsync(Patience);
+        await started.Task.WaitAsync(MaxWait);
         Assert.NotNull(await map.GetAsync<string>(key));
     }
 
@@ -69,7 +69,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Trait("Tier", "Slow")]
     public async Task Calls_time_out_in_an_outage_and_block_nobody_afterwards()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         // No lease expires during this test.
         var system = Start(formation, "own.heartbeat-timeout = 300 s");
         var (acquired, released) = (LeaseOf(system, "one"), LeaseOf(system, "one", "-released"));
@@ -88,7 +88,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
         {
             majority.ForEach(formation.Thaw);
         }
-        await usual.Whole();
+        await standard.Whole();
 
         Assert.True(await acquired.Acquire());
         var other = Start(formation);
@@ -100,7 +100,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Trait("Tier", "Slow")]
     public async Task Every_callback_learns_of_the_loss_even_if_another_throws()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var lease = LeaseOf(Start(formation, "akka.loglevel = OFF"), "one");
         using var map = new FailoverClient(formation.Node(Entry).Http);
         TaskCompletionSource[] calls = [new(), new()];
@@ -111,7 +111,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
 
         await map.DeleteAsync($"lock:{_name}");
 
-        await Task.WhenAll(calls.Select(call => call.Task)).WaitAsync(Patience);
+        await Task.WhenAll(calls.Select(call => call.Task)).WaitAsync(MaxWait);
         Assert.False(lease.CheckLease());
         Assert.True(await lease.Acquire());
     }
@@ -119,7 +119,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Fact]
     public async Task Termination_waits_for_a_release_in_flight()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var system = Start(formation, "own { heartbeat-timeout = 300 s, lease-operation-timeout = 30 s }");
         var lease = LeaseOf(system, "one");
         Assert.True(await lease.Acquire());
@@ -138,7 +138,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
     [Trait("Suite", "Full")]
     public async Task After_a_split_only_a_side_with_the_lease_survives(bool isTaken, int survivors)
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var map = new FailoverClient(formation.Node(Entry).Http);
         if (isTaken)
             await map.PutAsync($"lock:{_name}", "a third side has it");
@@ -154,7 +154,7 @@ public sealed partial class AkkaLeaseTests(UsualFormation usual) : IDisposable
             """;
         Cluster[] sides = [Cluster.Get(Start(formation, settings)), Cluster.Get(Start(formation, settings))];
         foreach (var side in sides)
-            await side.JoinAsync(sides[0].SelfAddress).WaitAsync(Patience);
+            await side.JoinAsync(sides[0].SelfAddress).WaitAsync(MaxWait);
 
         foreach (var (side, other) in sides.Zip(sides.Reverse()))
             await ((IRemoteActorRefProvider)side.System.Provider).Transport.ManagementCommand(

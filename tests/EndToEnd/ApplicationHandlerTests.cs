@@ -15,20 +15,20 @@ public sealed class ApplicationHandlerTests : IDisposable
     public async Task The_worker_follows_the_primary_through_a_switchover_a_kill_and_a_stop()
     {
         await using var formation = await Start("become-primary=[HANDLER, SHARED]");
-        var founded = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", Patience);
-        var (first, second) = founded.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
-        await Works(first, founded.Epoch());
+        var bootstrapped = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", MaxWait);
+        var (first, second) = bootstrapped.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
+        await Works(first, bootstrapped.Epoch());
         await Until(async () => await ApplicationOf(formation, first) == "primary", "the node knows it");
 
         (await formation.Run("switchover")).Succeeded();
-        await Works(second, founded.Epoch() + 1);
+        await Works(second, bootstrapped.Epoch() + 1);
         // One stepped down before the next one led: nobody was fenced off.
         Assert.False(File.Exists(Path.Combine(_shared, $"{first}.worker")));
         Assert.Equal("", await File.ReadAllTextAsync(Path.Combine(_shared, $"{first}.log")));
 
         // Its node is killed, the worker is not: it must find that it is not the newest any more.
         formation.Kill(second);
-        await Works(first, founded.Epoch() + 2);
+        await Works(first, bootstrapped.Epoch() + 2);
         await Until(
             async () =>
                 (await File.ReadAllTextAsync(Path.Combine(_shared, $"{second}.log"))).Contains(
@@ -39,12 +39,12 @@ public sealed class ApplicationHandlerTests : IDisposable
         );
 
         await formation.StartNode(second);
-        await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync again", Patience);
+        await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync again", MaxWait);
         await Until(async () => await Follows(second) == first, $"{second}'s application follows {first}");
         (await formation.Run("stop", first)).Succeeded();
         // A node that stops leaves no primary behind.
         Assert.False(File.Exists(Path.Combine(_shared, $"{first}.worker")));
-        await Works(second, founded.Epoch() + 3);
+        await Works(second, bootstrapped.Epoch() + 3);
 
         var epochs = (await File.ReadAllLinesAsync(Path.Combine(_shared, "work")))
             .Select(line => long.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture))
@@ -59,12 +59,12 @@ public sealed class ApplicationHandlerTests : IDisposable
         await using var formation = await Start(
             "become-primary=[sh, -c, \"test -e SHARED/able-$FAILOVER_NODE || { echo no licence; exit 1; }; exec HANDLER SHARED\"]"
         );
-        var founded = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", Patience);
-        var (first, second) = founded.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
+        var bootstrapped = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", MaxWait);
+        var (first, second) = bootstrapped.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
         await File.WriteAllTextAsync(Path.Combine(_shared, $"able-{second}"), "");
 
-        await formation.Until(Entry, c => c.Primary() == second, $"{second} leads", Patience);
-        await Works(second, founded.Epoch() + 1);
+        await formation.Until(Entry, c => c.Primary() == second, $"{second} leads", MaxWait);
+        await Works(second, bootstrapped.Epoch() + 1);
 
         var history = (await formation.Run("history")).Succeeded().Output;
         Assert.Contains($"{first} is unhealthy", history, StringComparison.Ordinal);

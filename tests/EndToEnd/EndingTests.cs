@@ -26,7 +26,7 @@ public sealed class EndingTests
             "--set",
             $"failover.application.become-standby=[sh, -c, \"while test -e {busy}; do touch {seen}; sleep 0.05; done\"]"
         );
-        var before = await formation.Until(Entry, c => c.AllAreMembers() && c.Serves(), "all are members", Patience);
+        var before = await formation.Until(Entry, c => c.AllAreMembers() && c.Serves(), "all are members", MaxWait);
         var primary = before.Primary()!;
         var process = formation.ProcessOf(primary);
 

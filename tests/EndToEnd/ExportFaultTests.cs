@@ -1,9 +1,9 @@
 namespace Failover.EndToEnd;
 
 /// <summary>The disk that receives a backup fails. The command syncs the file with fdatasync, and then its directory with fsync.</summary>
-[Collection(UsualFormation.Name)]
+[Collection(StandardFormation.Name)]
 [Trait("Tier", "Slow")]
-public sealed class ExportFaultTests(UsualFormation usual)
+public sealed class ExportFaultTests(StandardFormation standard)
 {
     private const string Previous = "the previous backup";
 
@@ -19,7 +19,7 @@ public sealed class ExportFaultTests(UsualFormation usual)
         bool isReplaced
     )
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var backups = new TemporaryDirectory();
         var file = backups.Write("map.jsonl", Previous);
         string[] strace = ["-f", "-o", "/dev/null", "-e", $"trace={calls}", "-e", $"inject={calls}:error={error}"];
@@ -27,7 +27,7 @@ public sealed class ExportFaultTests(UsualFormation usual)
         var export = await CommandLine.Run(
             "strace",
             [.. strace, "dotnet", formation.Command, "export", file, "--force", "--dir", formation.Directory],
-            UsualFormation.Patience
+            StandardFormation.MaxWait
         );
 
         Assert.Equal(exitCode, export.ExitCode);

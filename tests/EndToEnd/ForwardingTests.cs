@@ -27,7 +27,7 @@ public sealed class ForwardingTests
                 Entry,
                 c => Enumerable.Range(0, Partitions).All(p => c.Serves(p) && c.InSync(p).Length == 2),
                 "all partitions in sync",
-                Patience
+                MaxWait
             );
             foreach (var node in formation.Nodes)
             {

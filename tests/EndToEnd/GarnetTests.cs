@@ -12,7 +12,7 @@ public sealed class GarnetTests
     public async Task A_list_goes_on_at_the_next_primary_when_node_and_server_are_killed()
     {
         await using var formation = await LocalFormation.Start("--garnet");
-        var before = await formation.Until("monitor1", c => c.Serves(), "a primary serves", Patience);
+        var before = await formation.Until("monitor1", c => c.Serves(), "a primary serves", MaxWait);
         var (first, second) = before.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
         var options = ConfigurationOptions.Parse($"{formation.Node(first).Garnet},{formation.Node(second).Garnet}");
         options.AbortOnConnectFail = false;

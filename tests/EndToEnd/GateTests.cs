@@ -3,9 +3,9 @@ using System.Diagnostics;
 namespace Failover.EndToEnd;
 
 /// <summary>What runs behind <c>failover gate</c>, when nobody can end it in good order.</summary>
-[Collection(UsualFormation.Name)]
+[Collection(StandardFormation.Name)]
 [Trait("Tier", "Slow")]
-public sealed class GateTests(UsualFormation formations) : IDisposable
+public sealed class GateTests(StandardFormation formations) : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("failover-").FullName;
 

@@ -22,13 +22,13 @@ public sealed class HealthTests
             "failover.monitor.back-off.min=1ms"
         );
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
-        var before = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", Patience);
+        var before = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", MaxWait);
         var (first, second) = before.Primary() == "app1" ? ("app1", "app2") : ("app2", "app1");
-        await writer.More(20, Patience);
+        await writer.More(20, MaxWait);
 
         await File.WriteAllTextAsync(Path.Combine(illness, first), "disk on fire\n");
-        await writer.FirstAfter(before.Epoch(), Patience);
-        var moved = await formation.Until(Entry, c => c.Primary() == second && Serves(c), $"{second} serves", Patience);
+        await writer.FirstAfter(before.Epoch(), MaxWait);
+        var moved = await formation.Until(Entry, c => c.Primary() == second && Serves(c), $"{second} serves", MaxWait);
         var (status, body) = await Health(formation, first);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
         Assert.Contains("failed 3 times: exit 1: 'disk on fire'", body, StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class HealthTests
                     .EnumerateArray()
                     .Any(alarm => alarm.GetString()!.StartsWith(problem, StringComparison.Ordinal)),
             "the others know of it",
-            Patience
+            MaxWait
         );
         Assert.Contains(problem, (await formation.Run("status")).Output, StringComparison.Ordinal);
         Assert.Contains(
@@ -54,14 +54,14 @@ public sealed class HealthTests
             first,
             c => c.GetProperty("problems").GetArrayLength() == 0 && c.InSync().Length == 2,
             $"{first} is well again",
-            Patience
+            MaxWait
         );
         Assert.Equal(HttpStatusCode.OK, (await Health(formation, first)).Status);
 
         await File.WriteAllTextAsync(Path.Combine(illness, second), "out of memory\n");
-        await writer.FirstAfter(moved.Epoch(), Patience);
-        var back = await formation.Until(Entry, c => c.Primary() == first && Serves(c), $"{first} serves", Patience);
-        await writer.More(20, Patience);
+        await writer.FirstAfter(moved.Epoch(), MaxWait);
+        var back = await formation.Until(Entry, c => c.Primary() == first && Serves(c), $"{first} serves", MaxWait);
+        await writer.More(20, MaxWait);
         await writer.Stop();
 
         Assert.Equal((before.Epoch() + 1, before.Epoch() + 2), (moved.Epoch(), back.Epoch()));

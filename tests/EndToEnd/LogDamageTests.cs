@@ -3,14 +3,14 @@ using System.Text.Json;
 namespace Failover.EndToEnd;
 
 /// <summary>A standby's log is damaged while its process is down.</summary>
-[Collection(UsualFormation.Name)]
+[Collection(StandardFormation.Name)]
 [Trait("Tier", "Slow")]
-public sealed class LogDamageTests(UsualFormation usual)
+public sealed class LogDamageTests(StandardFormation standard)
 {
     [Fact]
     public async Task A_torn_tail_is_cut_and_the_replica_takes_what_it_lacks_from_the_primary()
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
         var (standby, log) = await KillTheStandby(formation, before, writer);
 
@@ -24,7 +24,7 @@ public sealed class LogDamageTests(UsualFormation usual)
     [Fact]
     public async Task A_corrupt_middle_is_reported_with_file_and_offset_kept_aside_and_the_replica_joins_anew_without_data()
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
         var (standby, log) = await KillTheStandby(formation, before, writer);
 
@@ -46,10 +46,10 @@ public sealed class LogDamageTests(UsualFormation usual)
     )
     {
         var standby = before.InSync().Single(n => n != before.Primary());
-        await writer.More(100, Patience);
+        await writer.More(100, MaxWait);
         formation.Kill(standby);
-        await formation.Until(Entry, c => c.InSync().Length == 1, "the standby is missed", Patience);
-        await writer.More(20, Patience);
+        await formation.Until(Entry, c => c.InSync().Length == 1, "the standby is missed", MaxWait);
+        await writer.More(20, MaxWait);
         return (
             standby,
             Directory
@@ -62,7 +62,7 @@ public sealed class LogDamageTests(UsualFormation usual)
     private static async Task RejoinsWithEverything(LocalFormation formation, SteadyWriter writer, string standby)
     {
         await formation.StartNode(standby);
-        await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", Patience);
+        await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", MaxWait);
         await writer.Stop();
         Assert.Empty(writer.MissingFrom(await formation.StateOf("app1")));
         Assert.Equal(await formation.StateOf("app1"), await formation.StateOf("app2"));

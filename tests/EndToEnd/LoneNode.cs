@@ -47,7 +47,7 @@ internal sealed class LoneNode : IAsyncDisposable
 
     /// <summary>Waits until the node answers a request as it should.</summary>
     public static Task Until(HttpClient client, string url) =>
-        UsualFormation.Until(
+        StandardFormation.Until(
             async () =>
             {
                 try

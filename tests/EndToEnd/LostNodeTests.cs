@@ -21,7 +21,7 @@ public sealed class LostNodeTests
         await Until(formation, "start app2, with an empty data directory", force);
         Directory.Delete(Path.Combine(formation.Directory, "app2"), recursive: true);
         await formation.StartNode("app2");
-        await UsualFormation.Until(async () => (await formation.Run(force)).ExitCode == 0, "the failover is forced");
+        await StandardFormation.Until(async () => (await formation.Run(force)).ExitCode == 0, "the failover is forced");
 
         (await formation.Run("export", "--timeout", "30")).Succeeded();
     }
@@ -65,7 +65,7 @@ public sealed class LostNodeTests
         );
         formation.Kill("b-app2");
         var site = $"{formation.Node("b-app1").Http}/site";
-        await UsualFormation.Until(
+        await StandardFormation.Until(
             async () =>
                 (await formation.Http.GetStringAsync(site)).Contains("\"belowMinInSync\":1", StringComparison.Ordinal),
             "site b misses its node"
@@ -120,7 +120,7 @@ public sealed class LostNodeTests
     private static async Task<string> Until(LocalFormation formation, string text, params string[] command)
     {
         var printed = "";
-        await UsualFormation.Until(
+        await StandardFormation.Until(
             async () =>
             {
                 var run = await formation.Run(command);

@@ -19,7 +19,7 @@ public sealed class ManyPartitionsTests
     public async Task All_partitions_survive_a_kill_and_messages_count_them()
     {
         await using var formation = await LocalFormation.Start("--partitions", $"{Count}");
-        await formation.Until(Entry, c => c.AllServe(copies: 2), "all in sync", Patience);
+        await formation.Until(Entry, c => c.AllServe(copies: 2), "all in sync", MaxWait);
         (await formation.Run("rebalance", "--timeout", "50")).Succeeded();
         Assert.Equal(Count, Keys.Length);
         await WriteAll(formation, HttpStatusCode.Created);
@@ -28,7 +28,7 @@ public sealed class ManyPartitionsTests
 
         await WriteAll(formation, HttpStatusCode.OK);
         await formation.StartNode("app1");
-        await formation.Until(Entry, c => c.AllServe(copies: 2), "app1 in sync again", Patience);
+        await formation.Until(Entry, c => c.AllServe(copies: 2), "app1 in sync again", MaxWait);
         var status = (await formation.Run("status")).Succeeded().Output;
         Assert.Contains("(1024)", status, StringComparison.Ordinal);
         Assert.InRange(status.Split('\n').Length, 1, 20);
@@ -51,7 +51,7 @@ public sealed class ManyPartitionsTests
             "--set",
             "failover.monitor.recovery-wait=1h"
         );
-        await formation.Until(Entry, c => c.AllServe(copies: 2), "all in sync", Patience);
+        await formation.Until(Entry, c => c.AllServe(copies: 2), "all in sync", MaxWait);
         await formation.CutPower("app1", "app2");
         await formation.StartNode("app2");
         await formation.Until(
@@ -61,13 +61,13 @@ public sealed class ManyPartitionsTests
                 && only.GetProperty("cause").ValueEquals("recovery-wait")
                 && only.List("partitions").Length == 64,
             "all wait for app1",
-            Patience
+            MaxWait
         );
 
         var done = (await formation.Run("failover")).Succeeded().Output;
 
         Assert.Equal("app2 took over 64 partitions", done.Trim());
-        await formation.Until(Entry, c => c.AllServe(copies: 1), "all serve", Patience);
+        await formation.Until(Entry, c => c.AllServe(copies: 1), "all serve", MaxWait);
     }
 
     private static Task WriteAll(LocalFormation formation, HttpStatusCode expected) =>

@@ -14,8 +14,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Failover.EndToEnd;
 
 /// <summary>A program that is no node, while the primary is killed.</summary>
-[Collection(UsualFormation.Name)]
-public sealed class MapClientTests(UsualFormation usual)
+[Collection(StandardFormation.Name)]
+public sealed class MapClientTests(StandardFormation standard)
 {
     private readonly string _key = Guid.NewGuid().ToString("N");
 
@@ -23,15 +23,15 @@ public sealed class MapClientTests(UsualFormation usual)
     public async Task Every_write_happens_once()
     {
         const int Writers = 8;
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
         using var enough = new CancellationTokenSource();
         var writers = Enumerable.Range(0, Writers).Select(_ => CountAsync()).ToArray();
-        await UsualFormation.Until(async () => await client.AddAsync(_key, 0) > 100, "they count");
+        await StandardFormation.Until(async () => await client.AddAsync(_key, 0) > 100, "they count");
 
         (await formation.Run("kill-primary")).Succeeded();
         var killedAt = await client.AddAsync(_key, 0);
-        await UsualFormation.Until(async () => await client.AddAsync(_key, 0) > killedAt + 100, "they go on");
+        await StandardFormation.Until(async () => await client.AddAsync(_key, 0) > killedAt + 100, "they go on");
         await enough.CancelAsync();
         var sums = (await Task.WhenAll(writers)).SelectMany(each => each).Order().ToArray();
 
@@ -50,7 +50,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task The_lock_of_a_holder_that_died_goes_to_the_next_one_with_a_larger_token()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
         // In a time that stands still it renews nothing, as if it were dead.
         var dead = await new MapLocks(client, new FakeTimeProvider()).AcquireAsync(_key, TimeSpan.FromSeconds(2));
@@ -71,7 +71,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task A_site_keeps_its_sessions()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
@@ -97,10 +97,10 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task Watching_goes_on()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
-        using var patience = new CancellationTokenSource(Patience);
-        await using var seen = client.WatchAsync<string>(_key, patience.Token).GetAsyncEnumerator();
+        using var timeout = new CancellationTokenSource(MaxWait);
+        await using var seen = client.WatchAsync<string>(_key, timeout.Token).GetAsyncEnumerator();
         Assert.Null(await NextAsync());
         await client.PutAsync(_key, "before");
         Assert.Equal("before", await NextAsync());
@@ -117,11 +117,11 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task Watching_all_keys_that_begin_alike_goes_on()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         await client.PutAsync($"{_key}/a", 1);
-        await using var seen = client.WatchPrefixAsync<int>($"{_key}/", patience.Token).GetAsyncEnumerator();
+        await using var seen = client.WatchPrefixAsync<int>($"{_key}/", timeout.Token).GetAsyncEnumerator();
         Assert.Equal(("a", 1), await NextAsync());
 
         (await formation.Run("kill-primary")).Succeeded();
@@ -141,12 +141,12 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task A_frozen_node_is_left_for_another()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var frozen = cluster.Primary()!;
         var first = formation.Node(frozen).Http;
         using var client = new FailoverClient([first, .. Addresses(formation).Except([first])]);
-        using var patience = new CancellationTokenSource(Patience);
-        await using var seen = client.WatchAsync<int>(_key, patience.Token).GetAsyncEnumerator();
+        using var timeout = new CancellationTokenSource(MaxWait);
+        await using var seen = client.WatchAsync<int>(_key, timeout.Token).GetAsyncEnumerator();
         await client.PutAsync(_key, 1);
         do Assert.True(await seen.MoveNextAsync());
         while (seen.Current is null);
@@ -171,7 +171,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Trait("Tier", "Slow")]
     public async Task Behind_one_address_a_frozen_node_costs_neither_a_lock_nor_a_watch()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var (address, primary) = (formation.Node(Entry).Http, formation.Node(cluster.Primary()!).Http);
         var backend = new Uri(address).Port;
         // Chooses a node for each connection, as a Kubernetes Service does.
@@ -193,10 +193,10 @@ public sealed class MapClientTests(UsualFormation usual)
                 RouteByKey = false,
             }
         );
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => client.GetAsync<int>(_key)));
         await using var held = await new MapLocks(client).AcquireAsync(_key, TimeSpan.FromSeconds(15));
-        await using var seen = client.WatchAsync<string>($"lock:{_key}", patience.Token).GetAsyncEnumerator();
+        await using var seen = client.WatchAsync<string>($"lock:{_key}", timeout.Token).GetAsyncEnumerator();
         Assert.True(await seen.MoveNextAsync());
         var acquired = seen.Current!;
 
@@ -219,7 +219,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task The_cache_takes_any_key_and_values_above_the_limit()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
         var cache = new MapCache(client, _key);
         (string Key, int Bytes)[] entries =
@@ -257,9 +257,9 @@ public sealed class MapClientTests(UsualFormation usual)
     [Trait("Tier", "Slow")]
     public async Task Contenders_never_keep_waiting_for_a_free_lock()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         var locks = new MapLocks(client);
 
         for (var round = 0; round < 150; round++)
@@ -267,7 +267,7 @@ public sealed class MapClientTests(UsualFormation usual)
 
         async Task<long> HoldAsync(string name)
         {
-            await using var held = await locks.AcquireAsync(name, cancellation: patience.Token);
+            await using var held = await locks.AcquireAsync(name, cancellation: timeout.Token);
             return held.Token;
         }
     }
@@ -276,11 +276,11 @@ public sealed class MapClientTests(UsualFormation usual)
     [Trait("Tier", "Slow")]
     public async Task A_watch_through_a_node_without_data_delivers_every_change_once_across_a_failover()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         using var client = new FailoverClient(formation.Node(Entry).Http);
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(MaxWait);
         await using var seen = client
-            .WatchChangesAsync<int>(_key, null, patience.Token)
+            .WatchChangesAsync<int>(_key, null, timeout.Token)
             .Where(c => c.Kind is not (MapChangeKind.Progress or MapChangeKind.Unavailable))
             .GetAsyncEnumerator();
         Assert.Equal((MapChangeKind.Complete, null), await NextAsync());
@@ -311,7 +311,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Trait("Tier", "Slow")]
     public async Task A_rolling_restart_extends_neither_a_cache_entry_nor_a_Redis_deadline()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         using var client = new FailoverClient(Addresses(formation));
         var (cache, lifetime) = (new MapCache(client), TimeSpan.FromSeconds(8));
         await cache.SetAsync(_key, [1], new() { AbsoluteExpirationRelativeToNow = lifetime });
@@ -324,7 +324,7 @@ public sealed class MapClientTests(UsualFormation usual)
         foreach (var node in cluster.InSync())
         {
             await formation.StopNode(node);
-            await usual.Whole();
+            await standard.Whole();
         }
         await deadline;
 
@@ -341,7 +341,7 @@ public sealed class MapClientTests(UsualFormation usual)
     [Fact]
     public async Task A_client_that_knows_only_a_node_without_data_finds_the_primary_and_its_successor()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var writes = new LastWrite();
         using var client = new FailoverClient(
             new FailoverClientOptions { Nodes = [formation.Node(Entry).Http], Handler = writes }
@@ -353,7 +353,7 @@ public sealed class MapClientTests(UsualFormation usual)
         await CountUntilAt(cluster.InSync().Single(node => node != cluster.Primary()));
 
         Task CountUntilAt(string node) =>
-            UsualFormation.Until(
+            StandardFormation.Until(
                 async () =>
                 {
                     Assert.Equal(++count, await client.AddAsync(_key));

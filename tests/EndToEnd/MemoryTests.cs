@@ -11,7 +11,7 @@ public sealed class MemoryTests
     public async Task When_all_memory_is_lost_nothing_is_served_until_an_operator_accepts_it()
     {
         await using var formation = await LocalFormation.Start("--set", "failover.replication.durability=memory");
-        var before = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", Patience);
+        var before = await formation.Until(Entry, c => c.InSync().Length == 2, "both in sync", MaxWait);
         (await formation.Run("put", "before", "1")).Succeeded();
         foreach (var node in formation.Nodes)
             formation.Kill(node.Name);
@@ -22,7 +22,7 @@ public sealed class MemoryTests
             Entry,
             c => c.Problems().Any(p => p.Contains("no copy of its data is left", StringComparison.Ordinal)),
             "the loss is told",
-            Patience
+            MaxWait
         );
         Assert.Equal(before.GetProperty("formation").GetString(), after.GetProperty("formation").GetString());
         Assert.False(after.Serves());

@@ -5,13 +5,13 @@ using System.Text;
 namespace Failover.EndToEnd;
 
 /// <summary>The answer to a user's mistake: one clear line, never a stack trace.</summary>
-[Collection(UsualFormation.Name)]
-public sealed class MistakeTests(UsualFormation usual)
+[Collection(StandardFormation.Name)]
+public sealed class MistakeTests(StandardFormation standard)
 {
     [Fact]
     public async Task Mistakes_against_a_running_formation_are_answered_in_one_line()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         var file = Path.Combine(formation.Directory, "update");
         await File.WriteAllTextAsync(file, "good=1\nno equals sign here\n");
 

@@ -89,7 +89,7 @@ public sealed class PartialNodeTests
         var total = (await counting).Sum();
         await Task.WhenAll(keys.Select(key => client.DeleteAsync(key)));
 
-        Assert.Equal([total, total], await following.WaitAsync(Patience));
+        Assert.Equal([total, total], await following.WaitAsync(MaxWait));
         using var producer = await Collections.Connect(formation, Entry);
         foreach (var (i, consumer) in blocked.Index())
         {
@@ -144,7 +144,7 @@ public sealed class PartialNodeTests
                     is { Length: 3 } shares
                 && shares.Max(s => s.Value) - shares.Min(s => s.Value) <= 1,
             $"each partition has {copies} copies, and each node its share",
-            Patience
+            MaxWait
         );
         return formation;
     }

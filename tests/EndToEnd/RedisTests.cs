@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace Failover.EndToEnd;
 
 /// <summary>The client library that most .NET programs use for Redis, against a formation.</summary>
-[Collection(UsualFormation.Name)]
-public sealed class RedisTests(UsualFormation usual)
+[Collection(StandardFormation.Name)]
+public sealed class RedisTests(StandardFormation standard)
 {
     /// <param name="service">The name that the client asks Sentinels for; null: it is told the servers.</param>
     [Theory]
@@ -13,7 +13,7 @@ public sealed class RedisTests(UsualFormation usual)
     [InlineData("data")]
     public async Task A_client_of_Redis_goes_on_after_the_primary_was_killed_and_misses_nothing(string? service)
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         await using var redis = await Connect(
             service,
             [.. formation.Nodes.OrderBy(node => node.Name != before.Primary()).Select(node => node.Redis)]
@@ -39,7 +39,7 @@ public sealed class RedisTests(UsualFormation usual)
             if (i == 50)
                 formation.Kill(before.Primary()!);
             while (!await Writes(map, i))
-                await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "successor", Patience);
+                await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "successor", MaxWait);
             // Its node lives: that sends again what the primary had carried out and not answered.
             Assert.Equal(i + 1, await counters.StringIncrementAsync($"counter-{service}"));
         }
@@ -59,7 +59,7 @@ public sealed class RedisTests(UsualFormation usual)
     [Fact]
     public async Task Subscribers_are_counted_at_all_nodes()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         await using var listener = await Connect(null, formation.Node("app1").Redis);
         await using var other = await Connect(null, formation.Node("app2").Redis);
         await listener.GetSubscriber().SubscribeAsync(RedisChannel.Literal("news"), (_, _) => { });

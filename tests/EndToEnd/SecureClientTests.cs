@@ -140,7 +140,7 @@ public sealed class SecureClientTests : IDisposable
         try
         {
             string? line;
-            do line = await gate.StandardError.ReadLineAsync().WaitAsync(Patience);
+            do line = await gate.StandardError.ReadLineAsync().WaitAsync(MaxWait);
             while (line?.Contains(reason, StringComparison.Ordinal) is false);
             Assert.StartsWith("failover: waiting for 127.0.0.1:", line);
         }

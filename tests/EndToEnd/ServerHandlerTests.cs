@@ -55,7 +55,7 @@ public sealed class ServerHandlerTests
             FAILOVER_NODE=app1 sh -ec '. handlers/postgresql/postgresql.sh; stop' handlers/postgresql/rejoin
             """;
 
-        var stopped = await CommandLine.Run("sh", ["-ec", script, AppContext.BaseDirectory], Patience);
+        var stopped = await CommandLine.Run("sh", ["-ec", script, AppContext.BaseDirectory], MaxWait);
 
         Assert.True(stopped.ExitCode == 0, stopped.Error);
     }
@@ -75,7 +75,7 @@ public sealed class ServerHandlerTests
             PATH=$bin:$PATH FAILOVER_NODE=app1 deploy/handlers/redis/health
             """;
 
-        var health = await CommandLine.Run("sh", ["-c", script], Patience);
+        var health = await CommandLine.Run("sh", ["-c", script], MaxWait);
 
         Assert.Equal((said, said is "" ? 0 : 1), (health.Output, health.ExitCode));
     }
@@ -94,7 +94,7 @@ public sealed class ServerHandlerTests
             PATH=$bin:$PATH deploy/handlers/redis/become-primary
             """;
 
-        var run = await CommandLine.Run("sh", ["-c", script], Patience);
+        var run = await CommandLine.Run("sh", ["-c", script], MaxWait);
 
         Assert.StartsWith("the server of app2 has data of its own", run.Output, StringComparison.Ordinal);
     }

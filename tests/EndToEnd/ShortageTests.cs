@@ -1,9 +1,9 @@
 namespace Failover.EndToEnd;
 
 /// <summary>A running primary lacks something for a while. <c>bench/Failover shortage</c> takes away much more.</summary>
-[Collection(UsualFormation.Name)]
+[Collection(StandardFormation.Name)]
 [Trait("Tier", "Slow")]
-public sealed class ShortageTests(UsualFormation usual)
+public sealed class ShortageTests(StandardFormation standard)
 {
     internal const string KeepCompilerThread = "DOTNET_TC_BackgroundWorkerTimeoutMs=0xFFFFFFFF";
 
@@ -11,7 +11,7 @@ public sealed class ShortageTests(UsualFormation usual)
     [Fact]
     public async Task Nodes_are_started_with_a_compiler_thread_that_never_exits()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
 
         var environment = await File.ReadAllTextAsync($"/proc/{formation.Node(Entry).Pid}/environ");
 
@@ -26,29 +26,29 @@ public sealed class ShortageTests(UsualFormation usual)
     [InlineData(Shortage.Processor)]
     public async Task Writes_go_on_while_a_primary_lacks_something_and_it_is_in_sync_when_that_is_back(string script)
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         var primary = formation.Node(before.Primary()!);
         var logged = formation.LogOf(primary.Name).Length;
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
-        await writer.More(20, Patience);
+        await writer.More(20, MaxWait);
 
         await using (await Shortage.Begin(script, primary.Pid!.Value))
         {
             // Heartbeats, votes and the log go on for some time, and are asked for everything that they need.
-            await writer.More(20, Patience);
+            await writer.More(20, MaxWait);
             var switchover = await formation.Run("switchover", "--to", before.InSync().Single(n => n != primary.Name));
             // A throttled primary may already have handed over by itself.
             if (script != Shortage.Processor || !switchover.Error.Contains("is already", StringComparison.Ordinal))
                 switchover.Succeeded();
-            await writer.FirstAfter(before.Epoch(), Patience);
-            await writer.More(20, Patience);
+            await writer.FirstAfter(before.Epoch(), MaxWait);
+            await writer.More(20, MaxWait);
         }
 
         await formation.Until(
             Entry,
             c => c.InSync().Length == 2 && c.Reported(primary.Name) == "standby",
             "in sync again",
-            Patience
+            MaxWait
         );
         await writer.Stop();
         Assert.DoesNotMatch("essential actor|stopped voting", formation.LogOf(primary.Name)[logged..]);
@@ -60,27 +60,27 @@ public sealed class ShortageTests(UsualFormation usual)
     [Fact]
     public async Task A_primary_whose_data_directory_is_gone_hands_over_and_ends()
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         var primary = formation.Node(before.Primary()!);
         var process = formation.ProcessOf(primary.Name);
         await using var writer = new SteadyWriter(formation.Node(Entry).Http);
-        await writer.More(20, Patience);
+        await writer.More(20, MaxWait);
 
         Directory.Delete(Path.Combine(formation.Directory, primary.Name), recursive: true);
-        await writer.FirstAfter(before.Epoch(), Patience);
+        await writer.FirstAfter(before.Epoch(), MaxWait);
         await process.WaitForExit();
-        await writer.More(20, Patience);
+        await writer.More(20, MaxWait);
         var logged = formation.LogOf(primary.Name).Length;
         await formation.StartNode(primary.Name);
         // Until then, the formation has no majority if the next test kills a node.
-        await UsualFormation.Until(
+        await StandardFormation.Until(
             () =>
                 Task.FromResult(
                     formation.LogOf(primary.Name)[logged..].Contains("is voting again", StringComparison.Ordinal)
                 ),
             "it votes again"
         );
-        await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", Patience);
+        await formation.Until(Entry, c => c.InSync().Length == 2, "in sync again", MaxWait);
         await writer.Stop();
 
         Assert.Equal(0, writer.Failures);

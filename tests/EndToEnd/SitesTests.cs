@@ -20,7 +20,7 @@ public sealed class SitesTests
         using (var writer = await Collections.Connect(formation, "a-app1"))
             Collections.Fill(writer);
         var collections = await Collections.Describe(formation, "a-app1");
-        await formation.Until("b-app1", c => SiteOf(c) is ("a", 0), "site b holds everything", Patience);
+        await formation.Until("b-app1", c => SiteOf(c) is ("a", 0), "site b holds everything", MaxWait);
 
         foreach (var node in formation.Nodes.Where(n => n.Name.StartsWith("a-", StringComparison.Ordinal)))
             formation.Kill(node.Name);
@@ -30,11 +30,11 @@ public sealed class SitesTests
 
         await formation.StartNode("a-monitor1");
         await formation.StartNode("a-app1");
-        await formation.Until("a-app1", c => SiteOf(c) is ("b", 0), "site a follows", Patience);
+        await formation.Until("a-app1", c => SiteOf(c) is ("b", 0), "site a follows", MaxWait);
         (await formation.Run("site", "handover", "--to", "a", "--timeout", "30")).Succeeded();
 
         Assert.Equal("red", (await formation.Run("get", "color")).Succeeded().Output.Trim());
-        await formation.Until("b-app1", c => SiteOf(c) is ("a", 0), "site b follows again", Patience);
+        await formation.Until("b-app1", c => SiteOf(c) is ("a", 0), "site b follows again", MaxWait);
     }
 
     /// <summary>The site that the asked node's site follows, and by how many entries it is behind.</summary>

@@ -38,9 +38,9 @@ public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassF
         );
         (await _formation.Run("logs", "post", "hello")).Succeeded();
         (await _formation.Run("switchover")).Succeeded();
-        await _formation.Until(Entry, c => c.Epoch() > 1 && c.InSync().Length == 2 && c.Serves(), "in sync", Patience);
+        await _formation.Until(Entry, c => c.Epoch() > 1 && c.InSync().Length == 2 && c.Serves(), "in sync", MaxWait);
         // The pipeline looks now and then how much waits.
-        await UsualFormation.Until(
+        await StandardFormation.Until(
             async () =>
                 (await _formation.Http.GetStringAsync($"{_formation.Nodes[0].Http}/metrics")).Contains(
                     "\nfailover_logs_waiting ",
@@ -63,7 +63,7 @@ public sealed partial class SurfaceTests(SurfaceTests.Running running) : IClassF
     {
         var program = Path.Combine(Path.GetDirectoryName(CommandLine.Assembly)!, "Failover.Node.dll");
 
-        var help = await CommandLine.Run("dotnet", [program, "--help"], Patience);
+        var help = await CommandLine.Run("dotnet", [program, "--help"], MaxWait);
 
         SurfaceList.Check("node-program.txt", NodeOption.Matches(help.Succeeded().Output).Select(m => m.Value));
     }

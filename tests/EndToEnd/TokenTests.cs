@@ -41,7 +41,7 @@ public sealed class TokenTests
                 await CommandLine.Run(
                     "env",
                     [$"FAILOVER_TOKEN={token}", $"FAILOVER_ENDPOINTS={node.Http}", .. command],
-                    Patience
+                    MaxWait
                 )
             )
                 .Succeeded()
@@ -88,7 +88,7 @@ public sealed class TokenTests
         await File.WriteAllTextAsync(file, $"alice admin {alice}\n");
         Assert.EndsWith(
             "the token was revoked\r\n",
-            await replies.ReadToEndAsync().WaitAsync(Patience),
+            await replies.ReadToEndAsync().WaitAsync(MaxWait),
             StringComparison.Ordinal
         );
 
@@ -105,7 +105,7 @@ public sealed class TokenTests
                     CommandLine.Assembly,
                     .. command,
                 ],
-                Patience
+                MaxWait
             );
 
         async Task<bool> Shows(string command, string text, int times) =>

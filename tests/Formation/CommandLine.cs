@@ -24,9 +24,9 @@ public static class CommandLine
         Run("dotnet", [Assembly, .. arguments], TimeSpan.FromMinutes(1));
 
     /// <summary>Runs any program to its end. It is killed when its time is up.</summary>
-    public static async Task<CommandResult> Run(string program, IReadOnlyList<string> arguments, TimeSpan patience)
+    public static async Task<CommandResult> Run(string program, IReadOnlyList<string> arguments, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(patience);
+        using var limit = new CancellationTokenSource(timeout);
         using var process = Process.Start(
             new ProcessStartInfo(program, arguments)
             {

@@ -7,7 +7,7 @@ namespace Failover.Formation;
 /// <summary>Two real servers of a kind, each beside a data node and kept by a handler of deploy/handlers. They hold a set of numbers.</summary>
 public abstract class HandledServers : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly Dictionary<string, int> _ports = new() { ["app1"] = FreePort.Take(), ["app2"] = FreePort.Take() };
     private readonly TemporaryDirectory _folder = new();
@@ -28,7 +28,7 @@ public abstract class HandledServers : IAsyncDisposable
         string.Join(
             '\n',
             from file in Directory.GetFiles(Folder, "*.log").Concat(Directory.GetFiles(Formation.Directory, "*.log"))
-            from line in File.ReadLines(file).Where(IsNews).TakeLast(60).Prepend($"--- {file}")
+            from line in File.ReadLines(file).Where(IsNew).TakeLast(60).Prepend($"--- {file}")
             select line
         );
 
@@ -52,7 +52,7 @@ public abstract class HandledServers : IAsyncDisposable
     public async Task Stall(string node)
     {
         Formation.Freeze(node);
-        await Formation.Until("monitor1", c => c.Serves() && c.Primary() != node, "there is a successor", Patience);
+        await Formation.Until("monitor1", c => c.Serves() && c.Primary() != node, "there is a successor", Timeout);
         Formation.Thaw(node);
         await InSync(nodes => nodes[0] != node);
     }
@@ -63,7 +63,7 @@ public abstract class HandledServers : IAsyncDisposable
     public async Task<(string Primary, string Standby)> BothInSync()
     {
         // A server can catch up before its restarted node does, and only a node in the in-sync set can take over.
-        await Formation.Until("monitor1", c => c.InSync().Length == 2, "both nodes are in sync", Patience);
+        await Formation.Until("monitor1", c => c.InSync().Length == 2, "both nodes are in sync", Timeout);
         var nodes = await InSync(nodes => nodes.Length == 2);
         return (nodes[0], nodes[1]);
     }
@@ -93,7 +93,7 @@ public abstract class HandledServers : IAsyncDisposable
     protected abstract int ServerOf(string node);
 
     /// <summary>Whether a line of a log is worth showing.</summary>
-    protected virtual bool IsNews(string line) => true;
+    protected virtual bool IsNew(string line) => true;
 
     /// <summary>Ends those that must not simply be killed.</summary>
     protected virtual Task StopServers() => Task.CompletedTask;
@@ -158,7 +158,7 @@ public abstract class HandledServers : IAsyncDisposable
                 && expected(nodes)
             )
                 return nodes;
-            if (Stopwatch.GetElapsedTime(start) > Patience)
+            if (Stopwatch.GetElapsedTime(start) > Timeout)
                 throw new TimeoutException(
                     $"the servers in sync are not as expected. The map says {entry.RootElement}\n{Logs}"
                 );

@@ -154,7 +154,7 @@ public sealed class LocalFormation : IAsyncDisposable
     }
 
     /// <summary>Its picture once all nodes run and are in sync, also if some were stopped before.</summary>
-    public async Task<JsonElement> Whole(TimeSpan patience)
+    public async Task<JsonElement> Whole(TimeSpan timeout)
     {
         List<string> stopped = [];
         foreach (var node in Nodes)
@@ -168,13 +168,13 @@ public sealed class LocalFormation : IAsyncDisposable
             "monitor1",
             c => c.AllAreMembers() && c.InSync().Length == 2 && c.Serves() && !c.InSync().Any(n => c.NamesAsSlow(n)),
             "all nodes are there and in sync, and none is slow",
-            patience
+            timeout
         );
     }
 
     /// <summary>Asks a node until its picture of the formation satisfies the condition.</summary>
     /// <exception cref="TimeoutException">It never did.</exception>
-    public async Task<JsonElement> Until(string node, Func<JsonElement, bool> condition, string what, TimeSpan patience)
+    public async Task<JsonElement> Until(string node, Func<JsonElement, bool> condition, string what, TimeSpan timeout)
     {
         var start = Stopwatch.GetTimestamp();
         while (true)
@@ -182,9 +182,9 @@ public sealed class LocalFormation : IAsyncDisposable
             var last = await ClusterFrom(node);
             if (last is { } cluster && condition(cluster))
                 return cluster;
-            if (Stopwatch.GetElapsedTime(start) > patience)
+            if (Stopwatch.GetElapsedTime(start) > timeout)
                 throw new TimeoutException(
-                    $"{what}: not so after {patience.TotalSeconds:0} s. Last seen by {node}: {last}"
+                    $"{what}: not so after {timeout.TotalSeconds:0} s. Last seen by {node}: {last}"
                 );
             await Task.Delay(AskAgainAfter);
         }

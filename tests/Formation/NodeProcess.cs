@@ -57,10 +57,10 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>Repeats the command, once the killed or terminated process has exited.</summary>
     public void Restart()
     {
-        using var former = Child;
-        if (!former.WaitForExit(ExitTimeout))
+        using var previous = Child;
+        if (!previous.WaitForExit(ExitTimeout))
             throw new TimeoutException($"process {Id} has not exited");
-        _child = Process.Start(former.StartInfo)!;
+        _child = Process.Start(previous.StartInfo)!;
         Id = _child.Id;
     }
 

@@ -75,15 +75,15 @@ public sealed class RedisLoad : IAsyncDisposable
     public IReadOnlyCollection<string> Failures => _failures;
 
     /// <summary>Waits until so many more rounds through all kinds of commands have ended well.</summary>
-    public Task More(int rounds, TimeSpan patience)
+    public Task More(int rounds, TimeSpan timeout)
     {
         var until = Volatile.Read(ref _rounds) + rounds;
-        return _changed.Until(() => Volatile.Read(ref _rounds) >= until, patience);
+        return _changed.Until(() => Volatile.Read(ref _rounds) >= until, timeout);
     }
 
     /// <summary>The longest time without any acknowledged write that ends after this instant.</summary>
     /// <param name="from">See <see cref="Stopwatch.GetTimestamp"/>.</param>
-    public TimeSpan LongestPause(long from)
+    public TimeSpan MaxPause(long from)
     {
         var times = _acknowledgedAt.Order().ToArray();
         return times

@@ -29,8 +29,8 @@ public abstract record SessionAnswer
 /// </summary>
 public sealed class SessionClient(string name, IReadOnlyList<string> endpoints) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AttemptPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly HttpClient _http = new() { Timeout = Timeout.InfiniteTimeSpan };
@@ -79,14 +79,14 @@ public sealed class SessionClient(string name, IReadOnlyList<string> endpoints) 
     private async Task<SessionAnswer> Until(Func<string, HttpRequestMessage> make, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(MaxWait);
         var why = "it was not sent";
         while (!limit.IsCancellationRequested)
         {
             try
             {
                 using var attempt = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
-                attempt.CancelAfter(AttemptPatience);
+                attempt.CancelAfter(AttemptTimeout);
                 using var request = make(endpoints[_endpoint % endpoints.Count]);
                 using var response = await _http.SendAsync(request, attempt.Token);
                 var body = await response.Content.ReadAsStringAsync(attempt.Token);

@@ -64,10 +64,10 @@ public sealed class SessionLoad : IAsyncDisposable
     public IReadOnlyCollection<Operation> History => _history;
 
     /// <summary>Waits for this many more acknowledged writes.</summary>
-    public Task More(int count, TimeSpan patience)
+    public Task More(int count, TimeSpan timeout)
     {
         var until = Volatile.Read(ref _acknowledged) + count;
-        return _changed.Until(() => Volatile.Read(ref _acknowledged) >= until, patience);
+        return _changed.Until(() => Volatile.Read(ref _acknowledged) >= until, timeout);
     }
 
     /// <summary>Lets every client finish what it has begun.</summary>

@@ -8,9 +8,9 @@ public sealed class Signal
     public void Set() => Interlocked.Exchange(ref _changed, New()).SetResult();
 
     /// <exception cref="TaskCanceledException">It did not come true in time.</exception>
-    public async Task Until(Func<bool> condition, TimeSpan patience)
+    public async Task Until(Func<bool> condition, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(patience);
+        using var limit = new CancellationTokenSource(timeout);
         while (true)
         {
             var changed = Volatile.Read(ref _changed);

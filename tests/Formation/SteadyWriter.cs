@@ -42,9 +42,9 @@ public sealed class SteadyWriter : IAsyncDisposable
     public int Failures => _failures;
 
     /// <summary>The first write acknowledged in a later epoch than <paramref name="epoch"/>.</summary>
-    public async Task<Acknowledged> FirstAfter(long epoch, TimeSpan patience)
+    public async Task<Acknowledged> FirstAfter(long epoch, TimeSpan timeout)
     {
-        await _changed.Until(() => TryFirstAfter(epoch) is not null, patience);
+        await _changed.Until(() => TryFirstAfter(epoch) is not null, timeout);
         return TryFirstAfter(epoch)!.Value;
     }
 
@@ -56,10 +56,10 @@ public sealed class SteadyWriter : IAsyncDisposable
     }
 
     /// <summary>Waits for this many more acknowledged writes.</summary>
-    public Task More(int count, TimeSpan patience)
+    public Task More(int count, TimeSpan timeout)
     {
         var until = _acknowledged.Count + count;
-        return _changed.Until(() => _acknowledged.Count >= until, patience);
+        return _changed.Until(() => _acknowledged.Count >= until, timeout);
     }
 
     /// <summary>Which acknowledged writes a replica's map lacks.</summary>

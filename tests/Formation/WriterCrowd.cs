@@ -18,28 +18,28 @@ public sealed class WriterCrowd : IAsyncDisposable
     public int Failures => _writers.Sum(w => w.Failures);
 
     /// <summary>Waits until every writer had this many more acknowledged.</summary>
-    public Task More(int each, TimeSpan patience) => Task.WhenAll(_writers.Select(w => w.More(each, patience)));
+    public Task More(int each, TimeSpan timeout) => Task.WhenAll(_writers.Select(w => w.More(each, timeout)));
 
     /// <summary>Waits until every writer had one acknowledged in a later epoch; the earliest of these.</summary>
-    public async Task<Acknowledged> FirstAfter(long epoch, TimeSpan patience) =>
-        (await Task.WhenAll(_writers.Select(w => w.FirstAfter(epoch, patience)))).MinBy(w => w.At);
+    public async Task<Acknowledged> FirstAfter(long epoch, TimeSpan timeout) =>
+        (await Task.WhenAll(_writers.Select(w => w.FirstAfter(epoch, timeout)))).MinBy(w => w.At);
 
     /// <summary>
     /// The longest time without any acknowledged write that begins before <paramref name="until"/> and ends after
     /// <paramref name="from"/>.
     /// </summary>
-    public TimeSpan LongestPause(long from, long until)
+    public TimeSpan MaxPause(long from, long until)
     {
-        var longest = TimeSpan.Zero;
+        var max = TimeSpan.Zero;
         long? before = null;
         foreach (var at in _writers.SelectMany(w => w.All).Select(w => w.At).Order())
         {
             if (before is { } last && last < until && at > from)
-                longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, Stopwatch.GetElapsedTime(last, at).Ticks));
+                max = TimeSpan.FromTicks(Math.Max(max.Ticks, Stopwatch.GetElapsedTime(last, at).Ticks));
             before = at;
         }
 
-        return longest;
+        return max;
     }
 
     /// <summary>How many acknowledged writes a replica's map lacks.</summary>

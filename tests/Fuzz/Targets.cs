@@ -90,7 +90,7 @@ internal static class Targets
         [
             .. requests
                 .Where(words => words.Length > 0)
-                .SelectMany(words => new Unit(UnitKind.Command).Encode(words).Span.ToArray()),
+                .SelectMany(words => new CommandUnit(UnitKind.Command).Encode(words).Span.ToArray()),
         ];
 
     /// <summary>Each unit gets one reply, and its effects give a replica the state that the primary computed.</summary>
@@ -124,7 +124,7 @@ internal static class Targets
     private static void CheckReply(ReadOnlyMemory<byte> replies, bool isWellFormed)
     {
         const string internalError = "-ERR internal error: ";
-        var reply = Encoding.Latin1.GetString(UnitReply.Take(ref replies).Body.Span);
+        var reply = Encoding.Latin1.GetString(CommandUnitReply.Take(ref replies).Body.Span);
         Invariant.Holds(replies.IsEmpty);
         if (
             reply.StartsWith(internalError, StringComparison.Ordinal)

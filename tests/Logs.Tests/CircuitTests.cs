@@ -7,7 +7,7 @@ public sealed class CircuitTests
 {
     private readonly FakeTimeProvider _time = new(Events.Noon);
     private readonly Told _log = [];
-    private readonly Circuit _circuit;
+    private readonly CircuitBreaker _circuit;
 
     public CircuitTests() => _circuit = new("events cannot be stored", _time, _log);
 
@@ -17,13 +17,13 @@ public sealed class CircuitTests
         for (var second = 0; second < 20; second++)
             await Fail("no rights");
 
-        var trouble = Assert.IsType<Trouble>(_circuit.Trouble);
-        Assert.Equal("events cannot be stored since 2026-12-17 12:00:00Z: no rights", $"{trouble}");
+        var fault = Assert.IsType<PersistentError>(_circuit.Fault);
+        Assert.Equal("events cannot be stored since 2026-12-17 12:00:00Z: no rights", $"{fault}");
         Assert.Contains("no rights", Assert.Single(_log), StringComparison.Ordinal);
 
         await _circuit.Try(_ => Task.FromResult(true), default);
 
-        Assert.Null(_circuit.Trouble);
+        Assert.Null(_circuit.Fault);
         Assert.Equal("Resolved: events cannot be stored", _log[^1]);
     }
 
@@ -34,7 +34,7 @@ public sealed class CircuitTests
         await Fail("it starts");
         await _circuit.Try(_ => Task.FromResult(true), default);
 
-        Assert.Null(_circuit.Trouble);
+        Assert.Null(_circuit.Fault);
         Assert.Empty(_log);
     }
 
@@ -50,7 +50,7 @@ public sealed class CircuitTests
             _circuit.Insist(_ => Task.FromResult(true), term.Token)
         );
 
-        Assert.Equal((null, "closed"), (_circuit.Trouble, _circuit.State));
+        Assert.Equal((null, "closed"), (_circuit.Fault, _circuit.State));
     }
 
     /// <summary>Tries in vain, and lets a second pass.</summary>

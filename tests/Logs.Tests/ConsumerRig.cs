@@ -25,11 +25,11 @@ internal sealed class ConsumerRig : IAsyncDisposable
     private readonly FakeTimeProvider _time = new(Events.Noon);
     private readonly FakeLogger<Consumer> _log = new();
     private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
-    private readonly Circuits _circuits = Circuits.Create(TimeProvider.System, NullLogger<Circuits>.Instance);
+    private readonly CircuitBreakers _circuits = CircuitBreakers.Create(TimeProvider.System, NullLogger<CircuitBreakers>.Instance);
     private readonly LogSettings _settings = new("app1", "", "", "", "", 0, 0, 0, 0, Config.Empty);
     private readonly ObservedSource _source;
     private readonly SqliteStore _store;
-    private readonly SetAsideFile _aside;
+    private readonly DeadLetterFile _aside;
     private (CancellationTokenSource Lost, Task Running)? _term;
     private long _epoch;
 
@@ -37,7 +37,7 @@ internal sealed class ConsumerRig : IAsyncDisposable
     {
         _source = new ObservedSource(source);
         _store = new SqliteStore(_directory["logs.db"]);
-        _aside = new SetAsideFile(_directory["set-aside"], _time);
+        _aside = new DeadLetterFile(_directory["set-aside"], _time);
         Losses = new LossFile(_directory["lost"], _time);
     }
 

@@ -26,10 +26,10 @@ internal static class Events
         IReadOnlyDictionary<string, long>? from = null
     )
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         var ids = new List<string>();
         var positions = new Dictionary<string, long>(from ?? new Dictionary<string, long>());
-        await foreach (var batch in source.Read(positions.ToDictionary(), patience.Token))
+        await foreach (var batch in source.Read(positions.ToDictionary(), timeout.Token))
         {
             ids.AddRange(batch.Events.Select(one => one.Id!));
             positions[batch.Partition] = batch.Position;

@@ -49,10 +49,10 @@ public sealed class HostsTests(PostgresServer first) : IAsyncLifetime
     /// <summary>As the consumer does.</summary>
     private static async Task Insist(Func<Task> work)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (await Record.ExceptionAsync(work) is { } failure)
         {
-            Assert.False(patience.IsCancellationRequested, $"{failure}");
+            Assert.False(timeout.IsCancellationRequested, $"{failure}");
             await Task.Delay(20, CancellationToken.None);
         }
     }

@@ -7,8 +7,8 @@ namespace Failover.Logs.Tests;
 /// <summary>A formation whose nodes run the log pipeline, for all scenarios of a class.</summary>
 public abstract class Pipeline : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private LocalFormation? _formation;
 
@@ -53,14 +53,14 @@ public abstract class Pipeline : IAsyncLifetime
 
     public async Task<JsonElement> Until(string node, Func<JsonElement, bool> condition, string what)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             var status = await Status(node);
             if (condition(status))
                 return status;
-            Assert.False(patience.IsCancellationRequested, $"never: {what}. {status}");
-            await Task.Delay(LookEvery, CancellationToken.None);
+            Assert.False(timeout.IsCancellationRequested, $"never: {what}. {status}");
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
     }
 
@@ -68,7 +68,7 @@ public abstract class Pipeline : IAsyncLifetime
     public async Task Heal(params string[] nodes)
     {
         await Task.WhenAll(nodes.Select(node => Formation.Run("start", node)));
-        await Formation.Until("monitor1", cluster => cluster.InSync().Length == 2, "both in sync", Patience);
+        await Formation.Until("monitor1", cluster => cluster.InSync().Length == 2, "both in sync", Timeout);
     }
 
     protected async Task Start(string[] settings, params string[] options) =>

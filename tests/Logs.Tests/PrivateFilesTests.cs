@@ -23,7 +23,7 @@ public sealed class PrivateFilesTests : IDisposable
 
         await inbox.Append(Events.Of("1"), default);
         await store.Begin(1, "app1", default);
-        new SetAsideFile(_directory["set-aside"], TimeProvider.System).Add([new("why", Events.One("2"))]);
+        new DeadLetterFile(_directory["set-aside"], TimeProvider.System).Add([new("why", Events.One("2"))]);
         new LossFile(_directory["lost"], TimeProvider.System).Add(new("app1", 1, "why"));
 
         var files = Directory.GetFiles(_directory.Path, "*", SearchOption.AllDirectories);

@@ -14,16 +14,16 @@ public sealed class SharedInboxTests : IDisposable
         string[] dataNodes = [];
         await using var own = Start("app1");
         var shared = new SharedInbox(_directory.Path, "app1", () => dataNodes, _time);
-        Assert.Equal("the formation's data nodes are not known yet", shared.Trouble?.Reason);
+        Assert.Equal("the formation's data nodes are not known yet", shared.Fault?.Reason);
 
         dataNodes = ["app1", "app2"];
-        Assert.Contains("is not shared with app2,", shared.Trouble?.Reason, StringComparison.Ordinal);
+        Assert.Contains("is not shared with app2,", shared.Fault?.Reason, StringComparison.Ordinal);
         await using var other = Start("app2");
-        Assert.Null(shared.Trouble);
+        Assert.Null(shared.Fault);
 
         dataNodes = ["app1", "app2", "app3"];
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Contains("is not shared with app3,", shared.Trouble?.Reason, StringComparison.Ordinal);
+        Assert.Contains("is not shared with app3,", shared.Fault?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class SharedInboxTests : IDisposable
         await using var own = Start("app1");
         await using var other = Start("app2");
 
-        Assert.Null(new SharedInbox(_directory.Path, "app1", () => [], _time).Trouble);
+        Assert.Null(new SharedInbox(_directory.Path, "app1", () => [], _time).Fault);
     }
 
     public void Dispose() => _directory.Dispose();

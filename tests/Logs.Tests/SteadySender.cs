@@ -7,7 +7,7 @@ namespace Failover.Logs.Tests;
 /// <summary>Posts numbered events to one node, one after the other, until it is stopped.</summary>
 internal sealed class SteadySender : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly string _source = $"sender-{Guid.NewGuid():N}";
     private readonly HttpClient _http;
@@ -26,7 +26,7 @@ internal sealed class SteadySender : IAsyncDisposable
     public Task More(int count)
     {
         var until = Volatile.Read(ref _accepted) + count;
-        return _changed.Until(() => _work.IsCompleted || Volatile.Read(ref _accepted) >= until, Patience);
+        return _changed.Until(() => _work.IsCompleted || Volatile.Read(ref _accepted) >= until, Timeout);
     }
 
     /// <summary>Every accepted event is stored once, in the order in which they were sent.</summary>
@@ -35,8 +35,8 @@ internal sealed class SteadySender : IAsyncDisposable
         await _stop.CancelAsync();
         await _work;
         var stored = new List<string>();
-        using var patience = new CancellationTokenSource(Patience);
-        for (var after = 0L; stored.Count < _accepted && !patience.IsCancellationRequested; )
+        using var timeout = new CancellationTokenSource(Timeout);
+        for (var after = 0L; stored.Count < _accepted && !timeout.IsCancellationRequested; )
         {
             using var answer = await _http.GetAsync($"{askedNode}/api/logs?source={_source}&after={after}&limit=10000");
             if (!answer.IsSuccessStatusCode)

@@ -8,7 +8,7 @@ namespace Failover.Manual.Tests;
 public sealed partial class ExampleTests
 {
     /// <summary>The variables and types that a reader would have. An example's own declarations hide them.</summary>
-    private const string Surroundings = """
+    private const string Environment = """
         global using System;
         global using System.Collections.Generic;
         global using System.Net.Http;
@@ -86,7 +86,7 @@ public sealed partial class ExampleTests
 
     private static IEnumerable<Diagnostic> ErrorsOf(SyntaxTree example) =>
         CSharpCompilation
-            .Create("Example", [example, CSharpSyntaxTree.ParseText(Surroundings)], References)
+            .Create("Example", [example, CSharpSyntaxTree.ParseText(Environment)], References)
             .GetDiagnostics()
             .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
 

@@ -10,7 +10,7 @@ public sealed class WatchTests : IDisposable
     private const string Gap = "event: gap\ndata:{}\nid:\n\n";
 
     private readonly Nodes _nodes = new();
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(30));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(30));
     private readonly FailoverClient _client;
 
     public WatchTests() => _client = new(new FailoverClientOptions { Nodes = ["a", "b", "c"], Handler = _nodes });
@@ -19,7 +19,7 @@ public sealed class WatchTests : IDisposable
     {
         _client.Dispose();
         _nodes.Dispose();
-        _patience.Dispose();
+        _timeout.Dispose();
     }
 
     [Fact]
@@ -36,14 +36,14 @@ public sealed class WatchTests : IDisposable
     {
         NotFound();
         var wrong = await Assert.ThrowsAsync<MapException>(async () =>
-            await _client.WatchPrefixAsync<int>("", _patience.Token).FirstAsync()
+            await _client.WatchPrefixAsync<int>("", _timeout.Token).FirstAsync()
         );
         Assert.Equal("no-node", wrong.Reason);
 
         _nodes.Streams(Key("k", 1, "p1"));
         NotFound();
         _nodes.Streams(Key("k", 2, "p2"));
-        Assert.Equal(2, await _client.WatchPrefixAsync<int>("", _patience.Token).Take(2).CountAsync());
+        Assert.Equal(2, await _client.WatchPrefixAsync<int>("", _timeout.Token).Take(2).CountAsync());
 
         void NotFound()
         {
@@ -77,7 +77,7 @@ public sealed class WatchTests : IDisposable
         var again = Gap + Key("same", 1) + Key("reused", 3, value: 30) + Complete("p9");
         _nodes.Streams(Key("same", 1) + Key("gone", 2) + Key("reused", 3) + Complete("p3"), again, again, again, again);
 
-        var seen = _client.WatchPrefixAsync<int>("", _patience.Token).Select(c => $"{c.Key}={c.Value?.Value}");
+        var seen = _client.WatchPrefixAsync<int>("", _timeout.Token).Select(c => $"{c.Key}={c.Value?.Value}");
 
         Assert.Equal(["same=1", "gone=2", "reused=3", "reused=30", "gone="], await seen.Take(5).ToArrayAsync());
     }
@@ -87,7 +87,7 @@ public sealed class WatchTests : IDisposable
     {
         _nodes.Streams(Key("k", 1), Complete("p2"));
 
-        var seen = _client.WatchChangesAsync<int>("", null, _patience.Token).Select(c => $"{c.Kind} {c.Position}");
+        var seen = _client.WatchChangesAsync<int>("", null, _timeout.Token).Select(c => $"{c.Kind} {c.Position}");
 
         Assert.Equal(["Written ", "Gap ", "Complete p2"], await seen.Take(3).ToArrayAsync());
     }
@@ -98,7 +98,7 @@ public sealed class WatchTests : IDisposable
         _nodes.Responds(HttpStatusCode.Unauthorized, """{"reason":"unauthorized"}""");
 
         var refused = await Assert.ThrowsAsync<MapException>(async () =>
-            await _client.WatchPrefixAsync<int>("", _patience.Token).FirstAsync()
+            await _client.WatchPrefixAsync<int>("", _timeout.Token).FirstAsync()
         );
 
         Assert.Equal("unauthorized", refused.Reason);
@@ -125,7 +125,7 @@ public sealed class WatchTests : IDisposable
     }
 
     private ValueTask<List<int?>> Values(int count) =>
-        _client.WatchAsync<int>("k", _patience.Token).Select(entry => entry?.Value).Take(count).ToListAsync();
+        _client.WatchAsync<int>("k", _timeout.Token).Select(entry => entry?.Value).Take(count).ToListAsync();
 
     private static string Key(string key, int version, string? id = null, int? value = null) =>
         $"event: key\ndata: {{\"key\":\"{key}\",\"value\":{value ?? version},\"version\":{version}}}\n"

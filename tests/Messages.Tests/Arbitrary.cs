@@ -4,7 +4,7 @@ using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using FsCheck;
 using FsCheck.Fluent;
@@ -89,38 +89,38 @@ internal static class Arbitrary
         select (RequestOutcome)new RequestOutcome.Refused(kind, reason)
     );
 
-    private static readonly Gen<LevelRange> Speaks =
+    private static readonly Gen<ProtocolLevelRange> SupportedLevels =
         from oldest in Gen.Choose(0, 9)
         from newest in Gen.Choose(0, 9)
-        select new LevelRange(new(oldest), new(newest));
+        select new ProtocolLevelRange(new(oldest), new(newest));
 
-    private static readonly Gen<Objection> AnyObjection =
-        from kind in Gen.Elements(Enum.GetValues<ObjectionKind>())
+    private static readonly Gen<Rejection> AnyRejection =
+        from kind in Gen.Elements(Enum.GetValues<RejectionKind>())
         from detail in Text
         from known in Number
         from isKnown in Bool
-        select new Objection(kind, detail, isKnown ? new Incarnation(known) : null);
+        select new Rejection(kind, detail, isKnown ? new Incarnation(known) : null);
 
-    private static Gen<Greeting> GreetingOf(NodeInfo info) =>
+    private static Gen<Handshake> HandshakeOf(NodeInfo info) =>
         from formation in Maybe(Guids)
         from voters in Many(Node)
-        from speaks in Speaks
+        from supportedLevels in SupportedLevels
         from flags in Gen.Three(Bool)
-        from objection in AnyObjection
+        from rejection in AnyRejection
         from isRefused in Bool
-        select new Greeting(
-            new Caller(info.Node, info.Incarnation, info.Address)
+        select new Handshake(
+            new PeerIdentity(info.Node, info.Incarnation, info.Address)
             {
                 Formation = formation is { } id ? new FormationId(id) : null,
                 Voters = voters,
-                Speaks = speaks,
-                TakesPart = flags.Item1,
+                SupportedLevels = supportedLevels,
+                IsAdmitted = flags.Item1,
                 Waits = flags.Item2,
             },
             flags.Item3
         )
         {
-            Objection = isRefused ? objection : null,
+            Rejection = isRefused ? rejection : null,
         };
 
     public static readonly Gen<IWireMessage> Message = Gen.OneOf<IWireMessage>(
@@ -132,12 +132,12 @@ internal static class Arbitrary
         from message in ToRegister
         select (IWireMessage)new RegisterEnvelope(node, message),
         from info in Info
-        from greeting in GreetingOf(info)
-        select (IWireMessage)new Introduction(info, greeting),
+        from handshake in HandshakeOf(info)
+        select (IWireMessage)new HandshakeMessage(info, handshake),
         AnyRequest.Select(r => (IWireMessage)r),
         from id in Number
         from outcome in Outcome
-        select (IWireMessage)new Answer(id, outcome),
+        select (IWireMessage)new Response(id, outcome),
         from id in Number
         from entries in Many(Stored)
         from final in Bool
@@ -149,10 +149,10 @@ internal static class Arbitrary
         Number.Select(id => (IWireMessage)new NextPart(id)),
         from node in Node
         from epoch in Number
-        select (IWireMessage)new StepAside(node, new Epoch(epoch)),
+        select (IWireMessage)new Demote(node, new Epoch(epoch)),
         from node in Node
         from epoch in Number
-        select (IWireMessage)new SteppedAside(node, new Epoch(epoch)),
+        select (IWireMessage)new Demoted(node, new Epoch(epoch)),
         from epoch in Number
         from serializer in Gen.Choose(-1, 10_000)
         from manifest in Text
@@ -169,11 +169,11 @@ internal static class Arbitrary
         from commit in Number
         from released in Bool
         from idle in Duration
-        from trouble in MaybeNull(Text)
-        select new ReplicaReport(partition, replica, role, epoch, last, commit, released, idle, trouble)
+        from fault in MaybeNull(Text)
+        select new ReplicaReport(partition, replica, role, epoch, last, commit, released, idle, fault)
         {
             IsUnconfirmed = !released,
-            Obstacle = (Obstacle)(commit & 3),
+            Unavailability = (UnavailabilityCause)(commit & 3),
         };
 
     private static readonly Gen<NodeReport> OfNode =
@@ -183,14 +183,14 @@ internal static class Arbitrary
         from version in Number
         from monitoring in Bool
         from replicas in Many(Report)
-        from speaks in Speaks
+        from supportedLevels in SupportedLevels
         from signs in Bool
         from stops in Bool
         from stopped in Bool
         from writes in Number
         from time in Duration
         from data in Number
-        from figures in MaybeNull(Gen.Constant(new NodeFigures(writes, time, data, data)))
+        from figures in MaybeNull(Gen.Constant(new NodeCounters(writes, time, data, data)))
         from texts in Many(Text)
         select new NodeReport(
             node,
@@ -201,7 +201,7 @@ internal static class Arbitrary
             replicas
         )
         {
-            Speaks = speaks,
+            SupportedLevels = supportedLevels,
             Signs = signs,
             IsStopping = stops,
             WasStopped = stopped,
@@ -237,7 +237,7 @@ internal static class Arbitrary
         )
         select new Heartbeat(report, new Instant(sent)) { Terms = terms, Latency = latency };
 
-    public static readonly Gen<Votes> Votes =
+    public static readonly Gen<LeaseResponses> Votes =
         from voter in Node
         from sent in Duration
         from answers in Many(
@@ -247,13 +247,13 @@ internal static class Arbitrary
             from predecessor in Maybe(Duration)
             select new LeaseAnswer(partition, epoch, granted) { PredecessorEndsIn = predecessor }
         )
-        from reliance in Maybe(Duration)
+        from validFor in Maybe(Duration)
         from answered in Maybe(Duration.Select(d => new Instant(d)))
-        select new Votes(voter, new Instant(sent), answers)
+        select new LeaseResponses(voter, new Instant(sent), answers)
         {
-            Reliance = reliance,
+            ValidFor = validFor,
             AnsweredAt = answered,
-            Wall = reliance is null ? null : new WallTime(sent.Ticks / 3),
+            Wall = validFor is null ? null : new WallTime(sent.Ticks / 3),
             Run = new(sent.Ticks / 2),
         };
 

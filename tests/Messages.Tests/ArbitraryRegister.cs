@@ -2,7 +2,7 @@ using Failover.Core;
 using Failover.Core.Membership;
 using Failover.Core.Sites;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using FsCheck;
 using FsCheck.Fluent;
 using static Failover.Messages.Tests.ArbitraryValues;
@@ -40,7 +40,7 @@ internal static class ArbitraryRegister
     private static readonly Gen<HistoryEvent> Happened =
         from version in Number
         from at in Number
-        from decider in Node
+        from policy in Node
         from kind in Gen.Elements(Enum.GetValues<DecisionKind>())
         from partition in Maybe(Partition)
         from epoch in AnyEpoch
@@ -51,7 +51,7 @@ internal static class ArbitraryRegister
         select new HistoryEvent(
             version,
             new WallTime(at),
-            decider,
+            policy,
             kind,
             partition,
             epoch,
@@ -81,7 +81,7 @@ internal static class ArbitraryRegister
         from paused in Bool
         from maintenance in Many(Node)
         from history in Many(Happened)
-        from former in Many(Node)
+        from previous in Many(Node)
         from since in Number
         from need in Number
         from site in AnySite
@@ -97,14 +97,14 @@ internal static class ArbitraryRegister
             history
         )
         {
-            Former = former,
+            Previous = previous,
             VotersSince = since,
             LeasesNeed = need,
             Site = site,
             Level = new(level),
             IsSigned = signed,
             Copies = level / 2,
-            Members = former
+            Members = previous
                 .Distinct()
                 .ToImmutableSortedDictionary(
                     n => n,

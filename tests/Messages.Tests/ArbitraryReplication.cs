@@ -105,23 +105,23 @@ internal static class ArbitraryReplication
         from last in AnyPosition
         select (ReplicaMessage)new ReplicaMessage.Attach(epoch, sender, epochs, last) { Run = new(last.Sequence / 2) },
         from epoch in AnyEpoch
-        from parcel in Number
+        from transferId in Number
         from length in Gen.Choose(0, 100)
         from offset in Gen.Choose(0, 100)
         from content in Data
-        select (ReplicaMessage)new ReplicaMessage.Part(epoch, parcel, length, offset, content),
+        select (ReplicaMessage)new ReplicaMessage.Part(epoch, transferId, length, offset, content),
         from epoch in AnyEpoch
         from sender in AnyReplica
-        from parcel in Number
+        from transferId in Number
         from held in Gen.Choose(0, 100)
-        select (ReplicaMessage)new ReplicaMessage.PartTaken(epoch, sender, parcel, held),
+        select (ReplicaMessage)new ReplicaMessage.PartTaken(epoch, sender, transferId, held),
         from epoch in AnyEpoch
         from previous in AnyPosition
         from at in AnyPosition
-        from parcel in Number
+        from transferId in Number
         from rest in Data
         from commit in Number
-        select (ReplicaMessage)new ReplicaMessage.Placed(epoch, previous, at, parcel, rest, commit),
+        select (ReplicaMessage)new ReplicaMessage.Placed(epoch, previous, at, transferId, rest, commit),
         from epoch in AnyEpoch
         from sender in AnyReplica
         select (ReplicaMessage)new ReplicaMessage.Fenced(epoch, sender),

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -81,7 +81,7 @@ public sealed class WireSerializerTests : Akka.TestKit.Xunit.TestKit
     [Fact]
     public void A_whole_map_is_no_single_answer()
     {
-        var whole = new Answer(1, new RequestOutcome.ReadMany(StoredMap.Empty));
+        var whole = new Response(1, new RequestOutcome.ReadMany(StoredMap.Empty));
 
         Assert.ThrowsAny<ArgumentException>(() => _serializer.ToBinary(whole));
     }

@@ -141,7 +141,7 @@ public sealed class CollectorTests : Akka.TestKit.Xunit.TestKit
 
     private static void Meets(IActorRef collector, Address address, NodeId node, int uid = 0) =>
         collector.Tell(
-            new NodeMet(
+            new PeerAdmitted(
                 new NodeInfo(node, new Incarnation(1), [NodeInfo.DataRole], address.ToString(), "", "127.0.0.1", 1, "1")
                 {
                     Uid = uid,

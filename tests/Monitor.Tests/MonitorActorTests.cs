@@ -9,8 +9,8 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void Tells_its_node_when_it_starts_and_when_it_stops()
     {
-        var monitor = Started(Mandate.Monitor);
-        Assert.Equal("the Monitor is running on monitor1", Happenings.ExpectMsg<Happening>().Message);
+        var monitor = Started(PolicyRole.Monitor);
+        Assert.Equal("the Monitor is running on monitor1", OperatorEvents.ExpectMsg<OperatorEvent>().Message);
 
         Sys.Stop(monitor);
 
@@ -20,19 +20,19 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void A_stand_in_does_not_say_that_it_monitors()
     {
-        var standIn = Watch(Started(Mandate.StandIn, App2));
+        var standIn = Watch(Started(PolicyRole.StandIn, App2));
 
         Sys.Stop(standIn);
         ExpectTerminated(standIn);
 
         Voter.ExpectNoMsg(TimeSpan.Zero);
-        Happenings.ExpectNoMsg(TimeSpan.Zero);
+        OperatorEvents.ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
     public void Founds_a_formation_of_the_empty_replicas_once_everybody_is_there()
     {
-        var monitor = Started(Mandate.Monitor);
+        var monitor = Started(PolicyRole.Monitor);
         Voter.Send(monitor, new PolicyInput.StateLearned(null));
         Hears(monitor, App1, Empty(Replica1));
         Hears(monitor, Monitor1);
@@ -47,7 +47,7 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void Founds_nothing_before_a_majority_said_that_there_is_no_formation()
     {
-        var monitor = Started(Mandate.Monitor);
+        var monitor = Started(PolicyRole.Monitor);
         Hears(monitor, App1, Empty(Replica1));
         Hears(monitor, App2, Empty(Replica2));
         Hears(monitor, Monitor1);
@@ -61,8 +61,8 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void A_primary_whose_process_is_gone_is_replaced_by_the_standby_and_the_reason_is_announced()
     {
-        var monitor = Watching(Mandate.Monitor);
-        Happenings.ExpectMsg<Happening>();
+        var monitor = Watching(PolicyRole.Monitor);
+        OperatorEvents.ExpectMsg<OperatorEvent>();
 
         Buries(monitor, App1);
 
@@ -71,18 +71,18 @@ public sealed class MonitorActorTests : MonitorStories
         Assert.Equal("the process of app1 is gone", promote.Reason);
         Assert.Equal<ReplicaId>([Replica1], promote.Lost);
         Assert.Equal(
-            new Happening(
+            new OperatorEvent(
                 "decision",
                 "the process of app1 is gone (its port refuses): promoting app2 to lead partition 0 in epoch 2"
             ),
-            Happenings.ExpectMsg<Happening>()
+            OperatorEvents.ExpectMsg<OperatorEvent>()
         );
     }
 
     [Fact]
     public void A_suspicion_that_proves_wrong_is_withdrawn()
     {
-        var monitor = Watching(Mandate.Monitor);
+        var monitor = Watching(PolicyRole.Monitor);
         Suspects(monitor, App1);
         var promote = Proposed<Change.Promote>();
 
@@ -94,7 +94,7 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void A_failover_that_got_no_majority_is_proposed_again()
     {
-        var monitor = Watching(Mandate.Monitor);
+        var monitor = Watching(PolicyRole.Monitor);
         Buries(monitor, App1);
         var promote = Proposed<Change.Promote>();
 
@@ -106,7 +106,7 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void News_that_the_node_learns_by_itself_count_too()
     {
-        var monitor = Started(Mandate.Monitor);
+        var monitor = Started(PolicyRole.Monitor);
         Hears(monitor, App1, Report(Replica1, ReplicaRole.Standby));
         Hears(monitor, App2, Report(Replica2, ReplicaRole.Primary));
         Buries(monitor, App2);
@@ -119,8 +119,8 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void Without_anybody_who_could_take_over_it_raises_the_alarm_once()
     {
-        var monitor = Watching(Mandate.Monitor);
-        Happenings.ExpectMsg<Happening>();
+        var monitor = Watching(PolicyRole.Monitor);
+        OperatorEvents.ExpectMsg<OperatorEvent>();
 
         Buries(monitor, App2);
         Buries(monitor, App1);
@@ -128,17 +128,17 @@ public sealed class MonitorActorTests : MonitorStories
 
         Assert.Equal(
             "partition 0: the process of app1 is gone, and no other in-sync replica can take over",
-            Happenings.ExpectMsg<Happening>().Message
+            OperatorEvents.ExpectMsg<OperatorEvent>().Message
         );
         Settled(monitor);
-        Happenings.ExpectNoMsg(TimeSpan.Zero);
+        OperatorEvents.ExpectNoMsg(TimeSpan.Zero);
         Voter.ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
     public void A_stand_in_acts_only_after_no_monitor_was_heard_of_for_long_enough()
     {
-        var standIn = Watching(Mandate.StandIn, App2);
+        var standIn = Watching(PolicyRole.StandIn, App2);
         Voter.Send(
             standIn,
             new PolicyInput.NodeObserved(
@@ -168,7 +168,7 @@ public sealed class MonitorActorTests : MonitorStories
     [Fact]
     public void A_stand_in_makes_nobody_else_primary()
     {
-        var standIn = Watching(Mandate.StandIn, Monitor1);
+        var standIn = Watching(PolicyRole.StandIn, Monitor1);
         Buries(standIn, App1);
         Settled(standIn);
         Time.Advance(TimeSpan.FromMinutes(1));

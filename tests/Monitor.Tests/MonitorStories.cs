@@ -22,8 +22,8 @@ public abstract class MonitorStories : Akka.TestKit.Xunit.TestKit
     {
         Voter = CreateTestProbe();
         Primary = CreateTestProbe();
-        Happenings = CreateTestProbe();
-        Sys.EventStream.Subscribe(Happenings, typeof(Happening));
+        OperatorEvents = CreateTestProbe();
+        Sys.EventStream.Subscribe(OperatorEvents, typeof(OperatorEvent));
     }
 
     private protected FakeTimeProvider Time { get; } = new();
@@ -33,11 +33,11 @@ public abstract class MonitorStories : Akka.TestKit.Xunit.TestKit
     /// <summary>app1's replica.</summary>
     private protected TestProbe Primary { get; }
 
-    private protected TestProbe Happenings { get; }
+    private protected TestProbe OperatorEvents { get; }
 
     // ---- given
 
-    private protected IActorRef Started(Mandate mandate, NodeId? self = null)
+    private protected IActorRef Started(PolicyRole policyRole, NodeId? self = null)
     {
         var policy = new PolicyOptions
         {
@@ -54,17 +54,17 @@ public abstract class MonitorStories : Akka.TestKit.Xunit.TestKit
             (node, _) => node == App1 ? primary : null,
             TimeSpan.FromSeconds(5)
         );
-        var monitor = Sys.ActorOf(MonitorActor.Props(setup, mandate));
-        if (mandate == Mandate.Monitor)
+        var monitor = Sys.ActorOf(MonitorActor.Props(setup, policyRole));
+        if (policyRole == PolicyRole.Monitor)
             Voter.ExpectMsg(new VoterInput.MonitorRuns(true));
-        Voter.ExpectMsg<AddDecider>();
+        Voter.ExpectMsg<AddPolicy>();
         return monitor;
     }
 
     /// <summary>Knows a formation that app1 leads, with app2 in sync, and has heard everybody.</summary>
-    private protected IActorRef Watching(Mandate mandate, NodeId? self = null)
+    private protected IActorRef Watching(PolicyRole policyRole, NodeId? self = null)
     {
-        var monitor = Started(mandate, self);
+        var monitor = Started(policyRole, self);
         Voter.Send(monitor, new PolicyInput.StateLearned(State(1)));
         Hears(monitor, App1, Report(Replica1, ReplicaRole.Primary));
         Hears(monitor, App2, Report(Replica2, ReplicaRole.Standby));

@@ -8,7 +8,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void Before_any_formation_is_known_there_is_nothing_to_force()
     {
-        var monitor = Started(Mandate.Operator);
+        var monitor = Started(PolicyRole.Operator);
 
         monitor.Tell(new ForceFailover(P0, false), TestActor);
 
@@ -18,7 +18,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void A_healthy_primary_should_hand_over_itself()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
 
         monitor.Tell(new ForceFailover(P0, false), TestActor);
 
@@ -28,7 +28,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void The_answer_is_the_state_that_the_change_led_to()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
         Buries(monitor, App1);
 
         monitor.Tell(new ForceFailover(P0, false), TestActor);
@@ -42,7 +42,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void A_change_that_was_refused_is_answered_with_the_reason()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
         Buries(monitor, App1);
 
         monitor.Tell(new ForceFailover(P0, false), TestActor);
@@ -58,7 +58,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void A_change_that_nobody_knows_the_end_of_is_answered_with_the_reason()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
         Buries(monitor, App1);
 
         monitor.Tell(new ForceFailover(P0, false), TestActor);
@@ -71,7 +71,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void Every_operator_gets_an_answer_of_their_own()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
         Buries(monitor, App1);
         var (first, second) = (CreateTestProbe(), CreateTestProbe());
 
@@ -88,7 +88,7 @@ public sealed class OperatorTests : MonitorStories
     [Fact]
     public void No_node_in_sync_is_left_but_data_loss_would_allow_another_one()
     {
-        var monitor = Watching(Mandate.Operator);
+        var monitor = Watching(PolicyRole.Operator);
         Buries(monitor, App1);
         Buries(monitor, App2);
 

@@ -62,7 +62,7 @@ public sealed class ActorSpecs
     private static Task<Billed> Pay(Formation formation, string via) =>
         formation[via]
             .App.Services.GetRequiredService<IRequiredActor<Billing>>()
-            .ActorRef.Ask<Billed>(new Bill("Ada", new Amount(42)), Journal.Patience);
+            .ActorRef.Ask<Billed>(new Bill("Ada", new Amount(42)), Journal.Timeout);
 
     private sealed record Amount(decimal Euros);
 

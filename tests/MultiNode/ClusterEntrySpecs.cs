@@ -54,7 +54,7 @@ public sealed class ClusterEntrySpecs
         await formation.Kill("app1");
         await formation.Start("app1");
 
-        Assert.Equal(Ending.Removed, stray.Ending);
+        Assert.Equal(ExitReason.Removed, stray.Ending);
         await formation.UntilAllAreMembers();
         await writer.Writes(20);
         await writer.Stop();

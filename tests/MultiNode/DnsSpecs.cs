@@ -18,13 +18,13 @@ public sealed class DnsSpecs : IDisposable
             new LookupClientOptions(new IPEndPoint(IPAddress.Loopback, dns)) { UseCache = false }
         );
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         IDnsQueryResponse found;
-        do found = await client.QueryAsync("primary.data.failover", QueryType.A, cancellationToken: patience.Token);
+        do found = await client.QueryAsync("primary.data.failover", QueryType.A, cancellationToken: timeout.Token);
         while (found.Answers.Count == 0);
 
         Assert.Equal(IPAddress.Loopback, found.Answers.ARecords().Single().Address);
-        await app.StopAsync(patience.Token);
+        await app.StopAsync(timeout.Token);
     }
 
     public void Dispose() => Directory.Delete(_data, recursive: true);

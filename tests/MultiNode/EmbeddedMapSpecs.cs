@@ -26,7 +26,7 @@ public sealed class EmbeddedMapSpecs
                         .Services.AddSingleton(events.Writer),
             }
         );
-        using var patience = new CancellationTokenSource(Journal.Patience);
+        using var timeout = new CancellationTokenSource(Journal.Timeout);
         Assert.Equal(["starts", "holds"], await Next(2));
         await formation.WaitUntilInSyncAsync();
 
@@ -37,7 +37,7 @@ public sealed class EmbeddedMapSpecs
         second.Isolate();
         Assert.Equal(["stops", "starts"], await Next(2));
 
-        ValueTask<string[]> Next(int count) => events.Reader.ReadAllAsync(patience.Token).Take(count).ToArrayAsync();
+        ValueTask<string[]> Next(int count) => events.Reader.ReadAllAsync(timeout.Token).Take(count).ToArrayAsync();
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class EmbeddedMapSpecs
         var (node, json) = (formation["app1"], new string('[', 64) + new string(']', 64));
         using var client = formation.CreateClient();
         using var http = new HttpClient { BaseAddress = node.Url };
-        using var patience = new CancellationTokenSource(Journal.Patience);
+        using var timeout = new CancellationTokenSource(Journal.Timeout);
         await node.Map.PutAsync("deep", JsonElement.Parse(json));
 
         using var backup = new StringContent(
@@ -60,7 +60,7 @@ public sealed class EmbeddedMapSpecs
 
         Assert.True(imported.IsSuccessStatusCode, await imported.Content.ReadAsStringAsync());
         Assert.Equal(json, (await client.GetAsync<JsonElement>("deep"))?.Value.GetRawText());
-        Assert.Equal("deep", (await client.WatchPrefixAsync<JsonElement>("", patience.Token).FirstAsync()).Key);
+        Assert.Equal("deep", (await client.WatchPrefixAsync<JsonElement>("", timeout.Token).FirstAsync()).Key);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class EmbeddedMapSpecs
 
             await end();
 
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next.WaitAsync(Journal.Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next.WaitAsync(Journal.Timeout));
             await held.DisposeAsync();
         }
     }

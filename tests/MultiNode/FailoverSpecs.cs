@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.MultiNode;
 
@@ -46,16 +46,16 @@ public sealed class FailoverSpecs
     public async Task A_restarted_former_primary_joins_as_standby_and_is_in_sync()
     {
         await using var formation = await Formation.Found();
-        var former = formation.Primary;
+        var previous = formation.Primary;
         await formation.Put("monitor1", "before", "1");
 
-        await formation.Kill(former);
+        await formation.Kill(previous);
         await formation.Put("monitor1", "meanwhile", "2");
-        await formation.Start(former);
+        await formation.Start(previous);
         await formation.UntilAllInSync();
 
-        Assert.Equal(former, formation.Standby);
-        await formation.Put(former, "after", "3");
+        Assert.Equal(previous, formation.Standby);
+        await formation.Put(previous, "after", "3");
         await formation.UntilHeldBy([new("before", "1"), new("meanwhile", "2"), new("after", "3")], "app1", "app2");
     }
 
@@ -63,11 +63,11 @@ public sealed class FailoverSpecs
     public async Task A_primary_that_is_restarted_faster_than_it_is_missed_is_told_from_its_former_self()
     {
         await using var formation = await Formation.Found();
-        var former = formation.Primary;
+        var previous = formation.Primary;
         await formation.Put("monitor1", "before", "1");
 
-        await formation.Kill(former);
-        await formation.Start(former);
+        await formation.Kill(previous);
+        await formation.Start(previous);
         await formation.UntilLedAfter(new Epoch(1));
         await formation.UntilAllInSync();
 

@@ -1,6 +1,6 @@
 using Akka.Cluster;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Api;
 using Failover.Node.Routing;
 
@@ -101,7 +101,7 @@ internal sealed class Formation : IAsyncDisposable
     {
         try
         {
-            await host.System.WhenTerminated.WaitAsync(Journal.Patience).ConfigureAwait(false);
+            await host.System.WhenTerminated.WaitAsync(Journal.Timeout).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -164,7 +164,7 @@ internal sealed class Formation : IAsyncDisposable
         ) ?? throw Refused($"reading the map of {replica}", answer.Refusal);
     }
 
-    public Task<ServiceAnswer<OperationDone>> Operate(string via, Operation operation) =>
+    public Task<ServiceResult<OperationDone>> Operate(string via, Operation operation) =>
         this[via].Service.Operate(operation, RequestTimeout, CancellationToken.None);
 
     /// <summary>Waits until the map, as each of the replicas holds it, has exactly these entries.</summary>
@@ -180,6 +180,6 @@ internal sealed class Formation : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 
-    private InvalidOperationException Refused(string what, Refusal? refusal) =>
+    private InvalidOperationException Refused(string what, RequestError? refusal) =>
         new($"{what} was refused: {refusal}\n{Journal}");
 }

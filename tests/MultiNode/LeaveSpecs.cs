@@ -1,6 +1,6 @@
 using Akka.Cluster;
 using Akka.Remote;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Hosting;
 
 namespace Failover.MultiNode;
@@ -21,7 +21,7 @@ public sealed class LeaveSpecs
         Cluster.Get(formation["monitor1"].System).Leave(Cluster.Get(leaving.System).SelfAddress);
         await formation.UntilEnded(leaving);
 
-        Assert.Equal(Ending.Left, leaving.Ending);
+        Assert.Equal(ExitReason.Left, leaving.Ending);
         await formation.Stop(primary);
         await writer.Writes(20);
         await writer.Stop();
@@ -52,7 +52,7 @@ public sealed class LeaveSpecs
         // As the end of its process would: nobody listens at its ports any more.
         await formation.Kill(primary);
 
-        Assert.Equal(Ending.Removed, removed.Ending);
+        Assert.Equal(ExitReason.Removed, removed.Ending);
         await formation.UntilLedAfter(new Epoch(1));
         await writer.Writes(20);
         await writer.Stop();
@@ -72,7 +72,7 @@ public sealed class LeaveSpecs
         );
         await formation.UntilEnded(quarantined);
 
-        Assert.Equal(Ending.Removed, quarantined.Ending);
+        Assert.Equal(ExitReason.Removed, quarantined.Ending);
     }
 
     [Fact]
@@ -83,6 +83,6 @@ public sealed class LeaveSpecs
 
         await formation.Stop("app1");
 
-        Assert.Equal(Ending.Stopped, stopped.Ending);
+        Assert.Equal(ExitReason.Stopped, stopped.Ending);
     }
 }

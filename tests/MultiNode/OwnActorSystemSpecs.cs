@@ -103,8 +103,8 @@ public sealed class OwnActorSystemSpecs
     private static async Task<string> Pay(IServiceProvider services)
     {
         var checkout = services.GetRequiredService<IRequiredActor<Checkout>>().ActorRef;
-        var billedBy = await checkout.Ask<string>(1, Journal.Patience);
-        Assert.Equal(billedBy, await checkout.Ask<string>(2, Journal.Patience));
+        var billedBy = await checkout.Ask<string>(1, Journal.Timeout);
+        Assert.Equal(billedBy, await checkout.Ask<string>(2, Journal.Timeout));
         return billedBy;
     }
 

@@ -27,7 +27,7 @@ public sealed class PartitionSpecs
         Assert.Equal(together, (await formation.Map("primary")).Keys);
     }
 
-    private static Task<ServiceAnswer<WriteDone>> Update(Formation formation, string[] keys) =>
+    private static Task<ServiceResult<WriteDone>> Update(Formation formation, string[] keys) =>
         formation["monitor1"]
             .Service.Write(
                 new Command.Update([.. keys.Select(k => KeyValuePair.Create<Bytes, Bytes>(k, "1"))]),

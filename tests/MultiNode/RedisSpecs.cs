@@ -15,12 +15,12 @@ public sealed class RedisSpecs : IDisposable
     [Fact]
     public async Task A_node_that_has_had_no_client_answers_that_nobody_listens()
     {
-        var patience = TimeSpan.FromSeconds(20);
+        var timeout = TimeSpan.FromSeconds(20);
         var node = await SingleNode.Start("app1", _data, _ => { }, $"failover.redis.port = {FreePort.Take()}");
         await using var app = node.App;
 
-        var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(patience);
-        var answer = await news.Ask<byte[]>("*1\r\n$8\r\nCHANNELS\r\n"u8.ToArray(), patience);
+        var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(timeout);
+        var answer = await news.Ask<byte[]>("*1\r\n$8\r\nCHANNELS\r\n"u8.ToArray(), timeout);
 
         Assert.Equal("*0\r\n", Encoding.ASCII.GetString(answer));
         await app.StopAsync();
@@ -49,7 +49,7 @@ public sealed class RedisSpecs : IDisposable
 
         Assert.EndsWith(
             "\r\nlast\r\n+OK\r\n",
-            await popped.ReadToEndAsync().WaitAsync(Journal.Patience),
+            await popped.ReadToEndAsync().WaitAsync(Journal.Timeout),
             StringComparison.Ordinal
         );
 

@@ -57,15 +57,15 @@ public sealed class RestartSpecs
         await using var formation = await Formation.Found(
             new FormationPlan().With("failover.replication.durability = memory")
         );
-        var former = formation.View.Primary;
+        var previous = formation.View.Primary;
         await formation.Put("monitor1", "before", "1");
 
-        await formation.Kill(former.Node.Value);
+        await formation.Kill(previous.Node.Value);
         await formation.Put("monitor1", "meanwhile", "2");
-        await formation.Start(former.Node.Value);
+        await formation.Start(previous.Node.Value);
         await formation.UntilAllInSync();
 
-        Assert.DoesNotContain(former, formation.View.InSync);
+        Assert.DoesNotContain(previous, formation.View.InSync);
         await formation.UntilHeldBy([new("before", "1"), new("meanwhile", "2")], "app1", "app2");
     }
 

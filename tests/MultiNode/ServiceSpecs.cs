@@ -59,7 +59,7 @@ public sealed class ServiceSpecs
             await journal.Until("b follows", () => Task.FromResult(b.Service.Sites!.Describe().Lag == 0));
             Assert.False(b.Service.Current.Partitions.Single().Serving);
 
-            Assert.Null((await a.Service.Sites!.HandOver("b", null, Journal.Patience, CancellationToken.None)).Refusal);
+            Assert.Null((await a.Service.Sites!.HandOver("b", null, Journal.Timeout, CancellationToken.None)).Refusal);
             await journal.Until("it runs there", () => Task.FromResult(diary.Contains("b begins in 2000001")));
 
             Assert.Equal(["a begins in 1000001", "a ends in 1000001", "b begins in 2000001"], diary);
@@ -94,8 +94,8 @@ public sealed class ServiceSpecs
         await using var formation = await Formation.Found();
         var here = formation[formation.Standby].App.Services.GetRequiredService<IReplicatedMap>();
         var there = formation[formation.Primary].App.Services.GetRequiredService<IReplicatedMap>();
-        using var patience = new CancellationTokenSource(Journal.Patience);
-        await using var watched = here.WatchAsync<string>("color", patience.Token).GetAsyncEnumerator();
+        using var timeout = new CancellationTokenSource(Journal.Timeout);
+        await using var watched = here.WatchAsync<string>("color", timeout.Token).GetAsyncEnumerator();
         Assert.True(await watched.MoveNextAsync());
         Assert.Null(watched.Current);
 

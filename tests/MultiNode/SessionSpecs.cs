@@ -41,6 +41,6 @@ public sealed class SessionSpecs
         Assert.Equal(((CommandResult.Stored)first.Result).Version, read.Value!.Value.Version);
     }
 
-    private static Task<ServiceAnswer<WriteDone>> Put(Formation formation, ClientStamp stamp) =>
+    private static Task<ServiceResult<WriteDone>> Put(Formation formation, ClientStamp stamp) =>
         formation["monitor1"].Service.Write(new Command.Put("mine", "2"), stamp, TimeSpan.FromSeconds(20), default);
 }

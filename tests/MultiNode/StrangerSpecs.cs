@@ -55,7 +55,7 @@ public sealed class StrangerSpecs
     {
         await using var formation = await Formation.Found();
 
-        Assert.Equal(Level.Newest, formation.State.Level);
+        Assert.Equal(ProtocolLevel.Newest, formation.State.Level);
     }
 
     private static ImmutableArray<string> Alarms(Formation formation, string node) =>

@@ -52,7 +52,7 @@ public sealed class TestDoubleSpecs
         await fake.RevokeAsync("report");
 
         Assert.True(first.Lost.IsCancellationRequested);
-        await using (var second = await waiting.WaitAsync(Journal.Patience))
+        await using (var second = await waiting.WaitAsync(Journal.Timeout))
         {
             await first.DisposeAsync();
             Assert.True(second.Token > first.Token);
@@ -85,8 +85,8 @@ public sealed class TestDoubleSpecs
 
     private static async Task<List<string>> Exercise(IReplicatedMap map)
     {
-        using var patience = new CancellationTokenSource(Journal.Patience);
-        await using var watch = map.WatchAsync<JsonElement>("key", patience.Token).GetAsyncEnumerator();
+        using var timeout = new CancellationTokenSource(Journal.Timeout);
+        await using var watch = map.WatchAsync<JsonElement>("key", timeout.Token).GetAsyncEnumerator();
         await watch.MoveNextAsync();
         var version = await map.PutAsync("key", (Day: DayOfWeek.Monday, Text: "ä"));
         List<string> results = [];

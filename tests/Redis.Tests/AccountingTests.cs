@@ -74,7 +74,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
         private readonly Random _random;
         private readonly int _type;
         private readonly int _keys;
-        private readonly int _longest;
+        private readonly int _max;
         private readonly ReplicatedMap _map = new();
         private readonly Batch _batch = new();
         private readonly RedisExecutor _executor = new(Limits) { IsDetached = true };
@@ -88,12 +88,12 @@ public sealed class AccountingTests(ITestOutputHelper output)
             _random = new Random(seed);
             (var shape, _type) = Math.DivRem(seed, Types + 1);
             _keys = ((int[])[2, 100, 5_000])[shape];
-            _longest = ((int[])[4, 200, 3_000])[(shape + _type) % 3];
+            _max = ((int[])[4, 200, 3_000])[(shape + _type) % 3];
         }
 
         public void Advance(double adds)
         {
-            for (var i = Math.Min(2_500, 500_000 / _longest); i > 0; i--)
+            for (var i = Math.Min(2_500, 500_000 / _max); i > 0; i--)
                 Run(_random.NextDouble() < adds || _added is [] ? Add() : Change());
         }
 
@@ -113,7 +113,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
             return new ReplicatedMap(loaded);
         }
 
-        private string Text() => new('v', _random.Next(_longest));
+        private string Text() => new('v', _random.Next(_max));
 
         private string[] Add()
         {
@@ -173,7 +173,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
         private void Run(string[] words)
         {
             _batch.Open(_map.Entries, _time += TimeSpan.TicksPerMillisecond, new Position(new(1), _log.Count + 1), 0);
-            var unit = new Unit(UnitKind.Command).Encode([.. words.Select(word => new Bytes(word))]);
+            var unit = new CommandUnit(UnitKind.Command).Encode([.. words.Select(word => new Bytes(word))]);
             foreach (var key in _map.Entries.FindExpired(_time, budget: 100))
                 _batch.Keys.Reclaim(key);
             _batch.Run(new Command.Execute(unit, IsReadOnly: false), session: null, _executor);

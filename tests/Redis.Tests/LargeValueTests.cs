@@ -9,9 +9,9 @@ namespace Failover.Redis.Tests;
 /// <summary>Large collections and large changes stay within their memory.</summary>
 public sealed class LargeValueTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly RedisLimits _limits = new(1024, 1 << 20, 8 << 20, new(new(1L << 32))) { ScriptTime = Patience };
+    private readonly RedisLimits _limits = new(1024, 1 << 20, 8 << 20, new(new(1L << 32))) { ScriptTime = Timeout };
 
     [Theory]
     [InlineData("'hset', KEYS[1], text, text", "")]
@@ -47,7 +47,7 @@ public sealed class LargeValueTests
         Assert.Equal(1 << 20, _limits.Memory.UsedBy(MemoryUse.Snapshots));
         other.Release();
 
-        Assert.True(await Task.Run(() => large.Join(Patience)));
+        Assert.True(await Task.Run(() => large.Join(Timeout)));
         Assert.Equal(0, _limits.Memory.UsedBy(MemoryUse.Snapshots));
     }
 
@@ -55,7 +55,7 @@ public sealed class LargeValueTests
     {
         var keys = new Keyspace();
         keys.Open(new StoredMap { Time = 1 }, 1);
-        var payload = new PackedReader(new Unit(UnitKind.Command).Encode("EVAL", script, "1", "k").Memory);
+        var payload = new PackedReader(new CommandUnit(UnitKind.Command).Encode("EVAL", script, "1", "k").Memory);
         new RedisExecutor(_limits) { IsDetached = true }.Execute(
             ref payload,
             isReadOnly: false,

@@ -54,14 +54,14 @@ public sealed class ReadCombinerTests
     public void Pipelines_and_reads_that_may_be_slow_are_not_combined()
     {
         Assert.False(_reads.TryAdd(0, new(Gets("a", "b"), true), (_, _) => { }));
-        Assert.False(_reads.TryAdd(0, new(new Unit(UnitKind.Command).Encode("HGETALL", "a"), true), (_, _) => { }));
+        Assert.False(_reads.TryAdd(0, new(new CommandUnit(UnitKind.Command).Encode("HGETALL", "a"), true), (_, _) => { }));
     }
 
     private static Bytes Gets(params string[] keys)
     {
         var units = new PackedBuffer();
         foreach (var key in keys)
-            new Unit(UnitKind.Command).WriteTo(units, ["get", key]);
+            new CommandUnit(UnitKind.Command).WriteTo(units, ["get", key]);
         return units.Take();
     }
 
@@ -69,7 +69,7 @@ public sealed class ReadCombinerTests
     {
         var replies = new PackedBuffer();
         foreach (var value in values)
-            UnitReply.Write(replies, UnitStatus.Done, Reply.Integer(value), false, []);
+            CommandUnitReply.Write(replies, UnitStatus.Done, Reply.Integer(value), false, []);
         return replies.Take();
     }
 

@@ -7,7 +7,7 @@ namespace Failover.RedisClients.Tests;
 public sealed class ClusterTests
 {
     private const int Keys = 200;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_cluster_client_finds_the_primaries_and_follows_a_failover()
@@ -18,7 +18,7 @@ public sealed class ClusterTests
             "--set",
             "failover.redis.cluster = on"
         );
-        var before = await formation.Whole(Patience);
+        var before = await formation.Whole(Timeout);
         var options = ConfigurationOptions.Parse($"{formation.Node("monitor1").Redis},allowAdmin=true");
         options.BacklogPolicy = BacklogPolicy.FailFast;
         await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
@@ -37,7 +37,7 @@ public sealed class ClusterTests
             "monitor1",
             c => c.Epoch() > before.Epoch() && c.Serves(),
             "there is a successor",
-            Patience
+            Timeout
         );
         foreach (var key in keys)
             await database.StringIncrementAsync(key);
@@ -60,7 +60,7 @@ public sealed class ClusterTests
 
     private static async Task UntilRedirects(IServer server, RedisKey key)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             try
@@ -72,7 +72,7 @@ public sealed class ClusterTests
                 return;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(20), patience.Token);
+            await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
         }
     }
 }

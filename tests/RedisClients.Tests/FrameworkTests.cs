@@ -24,7 +24,7 @@ public sealed class FrameworkTests(FrameworkTests.Servers servers)
 {
     private const int Steps = 60;
     private const int KilledAt = 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LocalFormation _formation = servers.Formation;
     private ConnectionMultiplexer _redis = null!;
@@ -164,7 +164,7 @@ public sealed class FrameworkTests(FrameworkTests.Servers servers)
     /// <summary>Takes all steps, each until it succeeds, and kills the primary on the way.</summary>
     private async Task AcrossAKill(Func<int, Task> step)
     {
-        var before = await _formation.Whole(Patience);
+        var before = await _formation.Whole(Timeout);
         for (var i = 0; i < Steps; i++)
         {
             if (i == KilledAt)
@@ -174,7 +174,7 @@ public sealed class FrameworkTests(FrameworkTests.Servers servers)
                     "monitor1",
                     c => c.Epoch() > before.Epoch() && c.Serves(),
                     "there is a successor",
-                    Patience
+                    Timeout
                 );
         }
     }

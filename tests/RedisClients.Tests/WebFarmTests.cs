@@ -18,7 +18,7 @@ namespace Failover.RedisClients.Tests;
 [Trait("Suite", "Full")]
 public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture<FrameworkTests.Servers>, IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LocalFormation _formation = servers.Formation;
     private readonly Stack<IAsyncDisposable> _started = [];
@@ -27,7 +27,7 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
 
     public async ValueTask InitializeAsync()
     {
-        _primary = (await _formation.Whole(Patience)).Primary()!;
+        _primary = (await _formation.Whole(Timeout)).Primary()!;
         _nodes = [.. _formation.Nodes.Where(node => node.Name != _primary).Select(node => node.Redis)];
     }
 
@@ -106,7 +106,7 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
         async Task<string> Render(WebApplication server, string page)
         {
             var body = await Get(server, page);
-            Assert.True(await stored.WaitAsync(Patience), $"{page} came from the cache");
+            Assert.True(await stored.WaitAsync(Timeout), $"{page} came from the cache");
             return body;
         }
 
@@ -155,7 +155,7 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
     public async Task SignalR_returns_a_result_from_a_client_of_another_server()
     {
         var (first, second) = (await Chat(_nodes[0]), await Chat(_nodes[1]));
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(Timeout);
 
         await BeforeAndAfterAKill(async text =>
             Assert.Equal(
@@ -180,7 +180,7 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
     private async Task KillPrimary()
     {
         _formation.Kill(_primary);
-        await _formation.Until("monitor1", c => c.Primary() != _primary && c.Serves(), "a successor serves", Patience);
+        await _formation.Until("monitor1", c => c.Primary() != _primary && c.Serves(), "a successor serves", Timeout);
     }
 
     /// <summary>Starts a SignalR server with one client.</summary>
@@ -221,6 +221,6 @@ public sealed class WebFarmTests(FrameworkTests.Servers servers) : IClassFixture
 
     private sealed record ChatServer(IHubContext<ChatHub> Hub, string ClientId, ChannelReader<string> Messages)
     {
-        public Task<string> Next() => Messages.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<string> Next() => Messages.ReadAsync().AsTask().WaitAsync(Timeout);
     }
 }

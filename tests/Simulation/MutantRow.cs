@@ -4,7 +4,7 @@ namespace Failover.Simulation;
 /// <param name="Name">The value of <see cref="Mutant.Active"/> that enables it.</param>
 /// <param name="Promise">The numbers of the promises in docs/internals/protocol.md that depend on the rule, or "progress".</param>
 /// <param name="Test">
-/// The unit test of the rule, which tests/Mutants.Tests requires to fail with the mutant. <c>Core.Views.X.Y</c> is method Y of
+/// The unit test of the rule, which tests/Mutants.Tests requires to fail with the mutant. <c>Core.Consensus.X.Y</c> is method Y of
 /// class X in tests/Core.Tests/Views. It must depend neither on random numbers nor on the order of unrelated messages.
 /// </param>
 internal sealed record MutantRow(string Name, string Promise, string Mistake, string Rule, string Test)

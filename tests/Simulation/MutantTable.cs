@@ -71,7 +71,7 @@ internal static class MutantTable
         new("drop-eligible", Promise: "1",
             "a failover drops the old primary although fewer than min-in-sync replicas remain",
             "A replica that holds every acknowledged write stays eligible",
-            "Core.Views.LossOfCopiesTests.A_failover_retains_the_old_primary_if_the_minimum_needs_it")
+            "Core.Consensus.LossOfCopiesTests.A_failover_retains_the_old_primary_if_the_minimum_needs_it")
             { Scenario = (nameof(DataLinkScenarios.A_successor_is_lost_before_it_has_a_standby), DataLinkScenarios.NeedsNoOperator) },
         new("blame-standbys", Promise: "progress",
             "a primary whose own data links are broken keeps its role",
@@ -81,14 +81,14 @@ internal static class MutantTable
         new("reissue-versions", Promise: "13",
             "a promotion that loses writes continues with their versions",
             "Fencing tokens never go back",
-            "Core.Views.LossOfCopiesTests.A_promotion_that_may_lose_writes_raises_the_epoch_to_the_clock")
+            "Core.Consensus.LossOfCopiesTests.A_promotion_that_may_lose_writes_raises_the_epoch_to_the_clock")
             { Scenario = (nameof(RecoveryScenarios.An_operator_accepts_the_loss_of_many_writes), PartitionLedger.VersionRule) },
 
         // The register
         new("forget-promise", Promise: "2",
             "a restarted voter forgets what it promised and accepted",
             "A voter honors its promises across a restart",
-            "Core.Views.AcceptorTests.Promise_and_state_survive_a_restart"),
+            "Core.Consensus.AcceptorTests.Promise_and_state_survive_a_restart"),
         new("tell-before-saved", Promise: "2",
             "a voter replies before its promise is on disk",
             "A voter persists a promise before it sends it",
@@ -96,39 +96,39 @@ internal static class MutantTable
         new("vote-without-memory", Promise: "1, 2",
             "a voter that lost its disk votes as if it had never voted",
             "A voter that lost its disk takes no part in decisions",
-            "Core.Views.AcceptanceTests.A_voter_that_lost_its_disk_accepts_no_state_even_after_every_lease_has_expired"),
+            "Core.Consensus.AcceptanceTests.A_voter_that_lost_its_disk_accepts_no_state_even_after_every_lease_has_expired"),
         new("empty-majority", Promise: "1, 2",
             "empty voters confirm the first state of an existing formation",
             "Empty voters never decide for an existing formation",
-            "Core.Views.QuorumTests.Empty_voters_do_not_confirm_the_first_state_of_an_existing_formation"),
+            "Core.Consensus.QuorumTests.Empty_voters_do_not_confirm_the_first_state_of_an_existing_formation"),
         new("naive-voters", Promise: "2",
             "a change of voters counts only the new list, and builds on an uncommitted state",
             "A change of voters builds only on a committed state",
-            "Core.Views.QuorumTests.A_change_of_voters_first_commits_the_state_that_it_builds_on"),
+            "Core.Consensus.QuorumTests.A_change_of_voters_first_commits_the_state_that_it_builds_on"),
         new("outdated-electorate", Promise: "2",
             "a proposer counts the voters that it knew, not those of the state that it reads",
             "Only a majority of a state's own voters decides",
-            "Core.Views.QuorumTests.A_majority_of_outdated_voters_commits_nothing"),
+            "Core.Consensus.QuorumTests.A_majority_of_outdated_voters_commits_nothing"),
         new("settle-early", Promise: "1 (reads), 2",
             "the former voters are dropped while a primary may still count their grants",
             "A change of voters ends only after leases depend on the new voters",
-            "Core.Views.AcceptanceTests.A_change_of_voters_does_not_advance_while_a_lease_counts_only_the_former_voters"),
+            "Core.Consensus.AcceptanceTests.A_change_of_voters_does_not_advance_while_a_lease_counts_only_the_former_voters"),
 
         // Leases
         new("ignore-grant", Promise: "1 (reads), 2",
             "a voter deposes a primary whose lease it has granted",
             "Outside an overlap, no successor is accepted while the old primary may serve",
-            "Core.Views.AcceptorLeaseTests.A_granted_lease_refuses_the_deposing_state_until_it_runs_out")
+            "Core.Consensus.AcceptorLeaseTests.A_granted_lease_refuses_the_deposing_state_until_it_runs_out")
             { Scenario = ("Restarted_voters_honor_a_long_lease", "no answer after deposition") },
         new("forget-predecessor", Promise: "1 (reads), 2",
             "a successor's claim erases the grant to its predecessor",
             "A successor commits only after the old primary has stopped serving",
-            "Core.Views.OverlapTests.The_successor_learns_how_long_the_grant_lasts")
+            "Core.Consensus.OverlapTests.The_successor_learns_how_long_the_grant_lasts")
             { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
         new("skip-succession", Promise: "1 (reads), 2",
             "a new primary does not wait for its predecessor's grants",
             "A successor commits only after the old primary has stopped serving",
-            "Core.Voting.SuccessionTests.A_successor_waits_until_the_grants_of_a_majority_have_ended")
+            "Core.Voting.LeaseWaitTests.A_successor_waits_until_the_grants_of_a_majority_have_ended")
             { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
         new("commit-in-overlap", Promise: "1 (reads), 2",
             "a new primary commits while its predecessor may serve",
@@ -239,15 +239,15 @@ internal static class MutantTable
         new("keep-versions", Promise: "2",
             "a restore raises the epochs but not the versions",
             "Versions after a restore exceed all earlier ones",
-            "Core.Views.RebuildTests.The_first_version_after_a_restore_exceeds_those_of_a_longer_log"),
+            "Core.Consensus.RebuildTests.The_first_version_after_a_restore_exceeds_those_of_a_longer_log"),
         new("recover-old-epochs", Promise: "2",
             "a recovery continues from the epochs that the survivor knows",
             "A recovery raises the epochs",
-            "Core.Views.RebuildTests.A_recovery_exceeds_epochs_that_the_survivor_never_saw"),
+            "Core.Consensus.RebuildTests.A_recovery_exceeds_epochs_that_the_survivor_never_saw"),
         new("recover-same-formation", Promise: "2, 9",
             "a recovered formation keeps its identity",
             "A recovery excludes the former members",
-            "Core.Views.RebuildTests.A_recovered_formation_has_a_new_identity_and_none_of_the_former_voters"),
+            "Core.Consensus.RebuildTests.A_recovered_formation_has_a_new_identity_and_none_of_the_former_voters"),
 
         // Sessions and execution
         new("forget-session", Promise: "3",
@@ -335,15 +335,15 @@ internal static class MutantTable
         new("meet-anyone", Promise: "2, 9",
             "a node admits every process that greets it",
             "Foreign and duplicate nodes are rejected",
-            "Core.Membership.DoorkeeperTests.A_node_of_another_formation_is_refused_and_that_is_said_once"),
+            "Core.Membership.PeerAdmissionTests.A_node_of_another_formation_is_refused_and_that_is_said_once"),
         new("hear-anyone", Promise: "2, 9",
             "a node accepts messages from processes that it has not admitted",
             "Only admitted processes are heard",
-            "Core.Membership.DoorkeeperTests.A_process_that_was_started_again_takes_the_place_of_its_former_run"),
+            "Core.Membership.PeerAdmissionTests.A_process_that_was_started_again_takes_the_place_of_its_former_run"),
         new("raise-early", Promise: "10",
             "the protocol level rises before all members support it",
             "No node is sent anything that its release cannot read",
-            "Core.Membership.AbilitiesTests.One_member_of_an_older_release_keeps_the_level_down_and_is_named"),
+            "Core.Membership.CapabilitiesTests.One_member_of_an_older_release_keeps_the_level_down_and_is_named"),
 
         // Members and placement
         new("drop-early", Promise: "1",
@@ -359,7 +359,7 @@ internal static class MutantTable
         new("add-unplaced", Promise: "1",
             "a replica comes in sync on a node that was told to delete it",
             "Only a placed replica joins the in-sync set",
-            "Core.Views.ChangeTests.A_node_that_joins_again_is_not_brought_in_sync_by_a_replica_that_it_may_have_deleted"),
+            "Core.Consensus.ChangeTests.A_node_that_joins_again_is_not_brought_in_sync_by_a_replica_that_it_may_have_deleted"),
         new("retire-without-tail", Promise: "4",
             "a moved replica is deleted although it may have the only copy of a write",
             "Entries that may have been acknowledged are never destroyed",

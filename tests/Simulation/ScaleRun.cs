@@ -65,7 +65,7 @@ internal static class ScaleRun
             Seed = 1,
             DataNodes = nodes,
             MonitorNodes = 0,
-            MostVoters = 5,
+            MaxVoters = 5,
             Spares = 1,
             Partitions = partitions,
             Copies = 3,

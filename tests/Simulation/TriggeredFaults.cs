@@ -8,7 +8,7 @@ namespace Failover.Simulation;
 internal sealed class TriggeredFaults(World world)
 {
     private static readonly TimeSpan _pollEvery = Ms(1);
-    private static readonly TimeSpan _patience = Ms(2_000);
+    private static readonly TimeSpan _timeout = Ms(2_000);
 
     /// <summary>The decisions of the Monitor and its stand-ins, kept while a fault waits for one.</summary>
     private readonly List<(Machine By, Change Change)> _decisions = [];
@@ -112,10 +112,10 @@ internal sealed class TriggeredFaults(World world)
             world.After(Ms(50), () => world.CrashThenStart(primary, Ms(30), wipe: false));
             WhenDecided<Change.Promote>(
                 promote => promote.Partition == ledger.Partition && promote.Target.Node == BadDisk.Name,
-                (decider, _) =>
+                (policy, _) =>
                 {
                     _waiting.Remove(fault);
-                    world.Pause(decider, Ms(Random.Between(50, 250)));
+                    world.Pause(policy, Ms(Random.Between(50, 250)));
                     LoseTail(ledger);
                 }
             );
@@ -159,10 +159,10 @@ internal sealed class TriggeredFaults(World world)
 
         WhenDecided<Change.Place>(
             place => KeptStandby(place) is not null,
-            (decider, place) =>
+            (policy, place) =>
             {
                 _waiting.Remove(fault);
-                world.Pause(decider, fault.For * Random.Unit());
+                world.Pause(policy, fault.For * Random.Unit());
                 world.CrashThenStart(KeptStandby(place) ?? PrimaryOf(ledger), fault.For, wipe: false);
             }
         );
@@ -206,7 +206,7 @@ internal sealed class TriggeredFaults(World world)
     /// <param name="finish">Runs at the end, whether or not the condition was met.</param>
     private void When(Func<bool> condition, Action then, Action? finish = null)
     {
-        var deadline = (world.Now + _patience).AtMost(world.Scenario.FaultsFor - _pollEvery);
+        var deadline = (world.Now + _timeout).AtMost(world.Scenario.FaultsFor - _pollEvery);
         Poll();
 
         void Poll()

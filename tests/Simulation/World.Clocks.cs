@@ -12,9 +12,9 @@ internal sealed partial class World
         AWallClockWasWrong && Register.SoleVoters.Contains(Machines[Scenario.BadClock].Name);
 
     /// <summary>The longest that a message has taken so far, including its wait at a frozen receiver.</summary>
-    public TimeSpan LongestDelay => _longestTransit + _hangs;
+    public TimeSpan MaxDelay => _maxTransit + _hangs;
 
-    private TimeSpan _longestTransit;
+    private TimeSpan _maxTransit;
     private TimeSpan _hangs;
 
     /// <summary>What a wall clock shows that is wrong by <paramref name="error"/>. A run begins in October 2027.</summary>

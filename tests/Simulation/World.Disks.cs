@@ -65,7 +65,7 @@ internal sealed partial class World
         var current = BadDisk.Acceptor;
         if (
             !votes.Forgetful
-            && FormerFormation is null
+            && PreviousFormation is null
             && current.State is { VotersSince: 0 }
             && Scenario.Faults.All(f => f.Kind != FaultKind.WipeVoter)
             && Others(BadDisk)

@@ -103,8 +103,8 @@ internal sealed partial class World
                 break;
             case FaultKind.Ailment:
                 var board = machine.Process!.Board;
-                board.HealthAilment = "its check fails";
-                For(machine, Now + until, () => board.HealthAilment = null);
+                board.HealthFault = "its check fails";
+                For(machine, Now + until, () => board.HealthFault = null);
                 break;
             case FaultKind.WallClockJumps:
                 SetWallClock();

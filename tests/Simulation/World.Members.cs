@@ -18,7 +18,7 @@ internal sealed partial class World
 
     public string ZoneOf(Machine machine) => $"zone{machine.Index % Scenario.Zones}";
 
-    public void Delete(Machine machine, ReplicaDriver replica)
+    public void Delete(Machine machine, ReplicaHost replica)
     {
         if (!IsFormer(machine) && !machine.IsOutsider)
             Ledgers[replica.Id.Value].Deleted(replica.Self);
@@ -140,15 +140,15 @@ internal sealed partial class World
 
         var change = new Change.ChangeMembers(profile is null ? null : (add!.Name, profile), remove?.Name);
         if (
-            change.ApplyTo(state, new Signature(default, default)) is not ChangeResult.Next { State: var next }
+            change.ApplyTo(state, new ChangeAuthor(default, default)) is not ChangeResult.Next { State: var next }
             || (
                 remove is not null
-                && new Roster(next, at.ReportOf).WhyNotRemove(remove.Name, allowFewVoters: true) is not null
+                && new MemberDirectory(next, at.ReportOf).WhyNotRemove(remove.Name, allowFewVoters: true) is not null
             )
         )
             return "the command refuses it";
         _changingMembers.Add(at);
-        at.Propose(change, _commandPatience, _ => _changingMembers.Remove(at));
+        at.Propose(change, _commandTimeout, _ => _changingMembers.Remove(at));
         return null;
     }
 
@@ -196,7 +196,7 @@ internal sealed partial class World
         return !(Copies == 1 && lost.Any(m => m.HasData))
             && PossibleStates(state)
                 .All(possible =>
-                    possible.Electorate.IsMajority(v =>
+                    possible.VoterConfiguration.IsMajority(v =>
                         IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
                     )
                 )
@@ -209,7 +209,7 @@ internal sealed partial class World
     private IEnumerable<FormationState> PossibleStates(FormationState newest) =>
         Machines
             .SelectMany(m => m.Process?.VoterChanges ?? [])
-            .Select(change => (change.ApplyTo(newest, new Signature(default, default)) as ChangeResult.Next)?.State)
+            .Select(change => (change.ApplyTo(newest, new ChangeAuthor(default, default)) as ChangeResult.Next)?.State)
             .Concat(Machines.Select(m => m.Acceptor.State))
             .OfType<FormationState>()
             .Where(state => state.Version > newest.Version)

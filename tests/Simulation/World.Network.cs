@@ -128,7 +128,7 @@ internal sealed partial class World
 
         void Arrive()
         {
-            _longestTransit = _longestTransit.AtLeast(Now - sentAt);
+            _maxTransit = _maxTransit.AtLeast(Now - sentAt);
             deliver(to.Process!);
         }
     }

@@ -79,9 +79,9 @@ internal sealed partial class World
     private void InstallRelease(Machine machine)
     {
         var goesBack = MayGoBack(machine) && Random.Below(4) == 0;
-        if (goesBack && machine.Speaks == LevelRange.Own)
+        if (goesBack && machine.SupportedLevels == ProtocolLevelRange.Own)
             machine.WentBackAt = Now;
-        machine.Speaks = goesBack ? Machine.LastRelease : LevelRange.Own;
+        machine.SupportedLevels = goesBack ? Machine.LastRelease : ProtocolLevelRange.Own;
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal sealed partial class World
     private bool MayGoBack(Machine machine) =>
         !_healed
         && Machines.Any(m =>
-            m != machine && m.Process is not null && m.Speaks.Newest < Level.Newest && !_removals.Contains(m)
+            m != machine && m.Process is not null && m.SupportedLevels.Newest < ProtocolLevel.Newest && !_removals.Contains(m)
         );
 
     /// <summary>
@@ -102,14 +102,14 @@ internal sealed partial class World
         Machines.FirstOrDefault(m =>
             m.Process is not null
             && state.Voters.Contains(m.Name)
-            && !m.Speaks.Contains(state.Level)
-            && !(LevelProposedAt - m.WentBackAt < LongestDelay + TimeSpan.FromMilliseconds(100))
+            && !m.SupportedLevels.Contains(state.Level)
+            && !(LevelProposedAt - m.WentBackAt < MaxDelay + TimeSpan.FromMilliseconds(100))
             && !Outsiders.Any(o => o.Name == m.Name && o.Process is not null)
         );
 
     public bool IsCopy(Machine machine) => IsA(OutsiderKind.Copy, machine);
 
-    public bool IsStranger(Machine machine) => IsA(OutsiderKind.Stranger, machine);
+    public bool IsForeignNode(Machine machine) => IsA(OutsiderKind.Stranger, machine);
 
     public bool IsTwin(Machine machine) => IsA(OutsiderKind.Twin, machine);
 
@@ -117,7 +117,7 @@ internal sealed partial class World
         machine.IsOutsider && Scenario.Outsiders[machine.Index - Machines.Count].Kind == kind;
 
     /// <summary>A node ends its run, and begins another one above an incarnation that the others know.</summary>
-    public void StartAbove(Machine machine, Incarnation known) => For(machine, Now, () =>
+    public void RestartWithIncarnation(Machine machine, Incarnation known) => For(machine, Now, () =>
         {
             Crash(machine);
             machine.Run = Math.Max(machine.Run, known.Value);

@@ -6,9 +6,9 @@ namespace Failover.Simulation;
 internal sealed partial class World
 {
     /// <summary>It goes on among the former members. No client reaches it, and the ledgers ignore it.</summary>
-    public FormationId? FormerFormation { get; private set; }
+    public FormationId? PreviousFormation { get; private set; }
 
-    public bool IsFormer(Machine machine) => machine.Formation is { } formation && formation == FormerFormation;
+    public bool IsFormer(Machine machine) => machine.Formation is { } formation && formation == PreviousFormation;
 
     /// <returns>Null if the formation was rebuilt; otherwise the reason.</returns>
     private string? Recover(Machine survivor, TimeSpan othersDownFor)
@@ -32,21 +32,21 @@ internal sealed partial class World
             known,
             new FormationId(Random.Guid()),
             process.Profile,
-            new Signature(wall, survivor.Name),
+            new ChangeAuthor(wall, survivor.Name),
             partition => survivor.Logs[partition.Value] is var log ? (log.Data, log.Last.Epoch) : default
         );
         var state = survivor.Acceptor.State!;
         survivor.Formation = state.Formation;
-        FormerFormation = state.Formation == known.Formation ? null : known.Formation;
+        PreviousFormation = state.Formation == known.Formation ? null : known.Formation;
         Register.Recovered(state);
         return null;
     }
 
     /// <summary>The former members get empty directories, and wait to be added.</summary>
-    private void ResetFormerMembers()
+    private void ResetPreviousMembers()
     {
         foreach (
-            var machine in Machines.Where(m => IsFormer(m) || (FormerFormation is not null && m.Formation is null))
+            var machine in Machines.Where(m => IsFormer(m) || (PreviousFormation is not null && m.Formation is null))
         )
         {
             Crash(machine);

@@ -59,7 +59,7 @@ internal sealed partial class World
         foreach (var machine in Machines)
         {
             if (Scenario.IsUpgrade && !machine.Joins && Random.Below(3) != 0)
-                machine.Speaks = Machine.LastRelease;
+                machine.SupportedLevels = Machine.LastRelease;
             if (machine.HasData)
                 machine.Logs = [.. Enumerable.Range(0, Scenario.Partitions).Select(_ => NewLog())];
             After(TimeSpan.FromMilliseconds(Random.Between(0, 200)), () => StartProcess(machine));
@@ -89,7 +89,7 @@ internal sealed partial class World
         Array.Clear(_cut);
         foreach (var outsider in Outsiders)
             TakeAway(outsider);
-        ResetFormerMembers();
+        ResetPreviousMembers();
         _dead = Scenario.OneStaysDead ? Expendable() : null;
         Coverage.Faults.Plan(Scenario.OneStaysDead ? 1 : 0);
         if (Scenario.OneStaysDead && _dead is null)
@@ -165,7 +165,7 @@ internal sealed partial class World
             .OfType<FormationState>()
             .Where(state => state.Version > newest.Version)
             .Append(newest)
-            .SelectMany(state => state.Electorate.Lists)
+            .SelectMany(state => state.VoterConfiguration.Lists)
             .All(list =>
             {
                 var majority = FormationState.MajorityOf(list.Length);
@@ -188,12 +188,12 @@ internal sealed partial class World
             Resume(machine);
         foreach (var partition in machine.Process?.Replicas.ToArray() ?? [])
             partition.Hang(false);
-        machine.Process?.Board.HealthAilment = null;
+        machine.Process?.Board.HealthFault = null;
         if (machine.Process is { } process && process.Replicas.Any(p => p.Replica.Role == ReplicaRole.Failed))
             Crash(machine);
         if (machine.Process is { HasLostVotes: true } || machine.Logs.Any(log => log.Failing))
             Crash(machine);
-        if (machine.Speaks != LevelRange.Own || machine.Process is { StaysOut: true })
+        if (machine.SupportedLevels != ProtocolLevelRange.Own || machine.Process is { IsExcluded: true })
             Crash(machine);
         StartProcess(machine);
     }
@@ -213,7 +213,7 @@ internal sealed partial class World
         }
 
         // A node whose name was in use stays out until somebody says that its data are the newest.
-        foreach (var machine in Machines.Where(m => m != _dead && m.Process is { StaysOut: true }))
+        foreach (var machine in Machines.Where(m => m != _dead && m.Process is { IsExcluded: true }))
         {
             Crash(machine);
             StartProcess(machine);
@@ -251,7 +251,7 @@ internal sealed partial class World
     {
         if (Register.Newest is null)
             return "no formation";
-        if (!Register.Newest.Former.IsEmpty)
+        if (!Register.Newest.Previous.IsEmpty)
             return "a change of the voters stands half done";
         foreach (var ledger in Ledgers)
         {
@@ -284,8 +284,8 @@ internal sealed partial class World
         return WhatIsMisplaced(Register.Newest);
     }
 
-    private IEnumerable<ReplicaDriver> ReplicasOf(PartitionLedger ledger) =>
-        Machines.Select(m => m.Process?.ReplicaOf(ledger.Partition)).OfType<ReplicaDriver>();
+    private IEnumerable<ReplicaHost> ReplicasOf(PartitionLedger ledger) =>
+        Machines.Select(m => m.Process?.ReplicaOf(ledger.Partition)).OfType<ReplicaHost>();
 
     /// <summary>Everything committed is known everywhere, and what had a time to live is gone.</summary>
     private bool IsQuiet() =>
@@ -295,7 +295,7 @@ internal sealed partial class World
                     driver.Replica is var replica
                     && replica.Commit == l.Count
                     && replica.Last.Sequence == l.Count
-                    && replica.Entries.Mortals == 0
+                    && replica.Entries.ExpiringKeys == 0
                 )
         );
 

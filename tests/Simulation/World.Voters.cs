@@ -6,7 +6,7 @@ namespace Failover.Simulation;
 /// <summary>What operators do to the list of voters, and where they are interrupted.</summary>
 internal sealed partial class World
 {
-    private static readonly TimeSpan _commandPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _commandTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Whose votes operators have asked to be taken away; nobody knows which of the commands get through.</summary>
     private readonly HashSet<Machine> _removals = [];
@@ -147,12 +147,12 @@ internal sealed partial class World
         void Step(Change next)
         {
             _commanding.Add(process);
-            process.Propose(next, _commandPatience, outcome =>
+            process.Propose(next, _commandTimeout, outcome =>
             {
                 _commanding.Remove(process);
-                var isHalf = outcome is ProposalOutcome.Done { State.Former.IsEmpty: false };
+                var isHalf = outcome is ProposalOutcome.Done { State.Previous.IsEmpty: false };
                 if (isHalf && dies)
-                    After(TimeSpan.Zero, () => CrashThenStart(at, _commandPatience * Random.Unit(), wipe: false));
+                    After(TimeSpan.Zero, () => CrashThenStart(at, _commandTimeout * Random.Unit(), wipe: false));
                 else if (isHalf)
                     Step(new Change.SettleVoters());
                 else

@@ -56,7 +56,7 @@ internal sealed partial class World
                 }),
         ];
         Copies = scenario.Copies;
-        Voters = [.. Machines.Where(m => !m.Joins).Take(scenario.MostVoters).Select(m => m.Name).OrderBy(n => n)];
+        Voters = [.. Machines.Where(m => !m.Joins).Take(scenario.MaxVoters).Select(m => m.Name).OrderBy(n => n)];
         Outsiders =
         [
             .. scenario.Outsiders.Select(
@@ -143,7 +143,7 @@ internal sealed partial class World
     /// <summary>Evaluates <paramref name="done"/> first, and after every event.</summary>
     public bool StepUntil(TimeSpan end, Func<bool> done) => done() || RunUntil(end, done, TimeSpan.Zero);
 
-    private bool RunUntil(TimeSpan end, Func<bool>? done, TimeSpan lookEvery)
+    private bool RunUntil(TimeSpan end, Func<bool>? done, TimeSpan pollInterval)
     {
         var lookAgain = Now;
         while (_queue.TryPeek(out var next, out var when) && when.Ticks <= end.Ticks)
@@ -160,7 +160,7 @@ internal sealed partial class World
                 continue;
             if (done())
                 return true;
-            lookAgain = Now + lookEvery;
+            lookAgain = Now + pollInterval;
         }
 
         Now = end;

@@ -9,7 +9,7 @@ internal static class Actors
     /// <summary>With its defaults a ClusterSingleton takes most of a minute, and hardly longer or shorter.</summary>
     private const int FewRounds = 1;
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private sealed record Answer(DateTime At, int Pid);
 
@@ -17,7 +17,7 @@ internal static class Actors
     {
         var ours = await Run(ActorNode.Ours, order.Rounds);
         var quick = await Run(ActorNode.QuickSingleton, order.Rounds);
-        var usual = await Run(ActorNode.Singleton, Math.Min(order.Rounds, FewRounds));
+        var standard = await Run(ActorNode.Singleton, Math.Min(order.Rounds, FewRounds));
         return new Row(
             "actors",
             [
@@ -26,9 +26,9 @@ internal static class Actors
                 ("max", Row.Ms(ours, 1)),
                 ("quick ClusterSingleton p50", Row.Ms(quick, 0.5)),
                 ("max", Row.Ms(quick, 1)),
-                ("kills", Row.Number(usual.Count)),
-                ("usual ClusterSingleton p50", Row.Ms(usual, 0.5)),
-                ("max", Row.Ms(usual, 1)),
+                ("kills", Row.Number(standard.Count)),
+                ("usual ClusterSingleton p50", Row.Ms(standard, 0.5)),
+                ("max", Row.Ms(standard, 1)),
             ],
             []
         );
@@ -45,7 +45,7 @@ internal static class Actors
             await Stage.Until(
                 () => EmbeddedNodes.All.All(n => Last(nodes, n)?.At > begun),
                 $"{kind}: all nodes are answered",
-                Patience
+                Timeout
             );
             await Task.Delay(Settled);
             var pid = Last(nodes, 0)!.Pid;
@@ -57,7 +57,7 @@ internal static class Actors
             await Stage.Until(
                 () => others.All(n => Last(nodes, n)!.Pid != pid),
                 $"{kind}: the others are answered",
-                Patience
+                Timeout
             );
 
             took.Add(others.Max(n => Read(nodes, n).First(a => a.At > at && a.Pid != pid).At) - at);

@@ -15,8 +15,8 @@ internal static class Balancers
         await using var load = new SessionLoad([balancer.Http], order.Writers);
         for (var round = 0; round < order.Rounds; round++)
         {
-            var primary = (await formation.Whole(Stage.Patience)).Primary()!;
-            await load.More(200, Stage.Patience);
+            var primary = (await formation.Whole(Stage.Timeout)).Primary()!;
+            await load.More(200, Stage.Timeout);
             formation.Kill(primary);
             await BringBack(primary);
             foreach (var node in formation.Nodes)
@@ -40,9 +40,9 @@ internal static class Balancers
 
         async Task BringBack(string node)
         {
-            await load.More(200, Stage.Patience);
+            await load.More(200, Stage.Timeout);
             await formation.StartNode(node);
-            await formation.Whole(Stage.Patience);
+            await formation.Whole(Stage.Timeout);
         }
     }
 }

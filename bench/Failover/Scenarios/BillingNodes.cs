@@ -22,8 +22,8 @@ internal sealed class BillingNodes : IAsyncDisposable
     /// <summary>As in ASP.NET Core's project templates.</summary>
     private const string NoRequestLog = "--Logging:LogLevel:Microsoft.AspNetCore=Warning";
     public static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private static readonly HostNetwork Network = new("failover-n", "10.79.53", EmbeddedNodes.Count);
 
@@ -72,25 +72,25 @@ internal sealed class BillingNodes : IAsyncDisposable
     /// <returns>The first thing that was billed in a later epoch.</returns>
     public async Task<Bill> FirstAfter(long epoch)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             if (Ledger.FirstOrDefault(b => b.Epoch > epoch) is { } first)
                 return first;
-            await Task.Delay(LookEvery, patience.Token);
+            await Task.Delay(PollInterval, timeout.Token);
         }
     }
 
     /// <summary>Waits until every node is in sync, as all of them see it.</summary>
     public async Task Settled()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         for (var i = 0; i < EmbeddedNodes.Count; )
         {
             if (await ClusterFrom(i) is { } cluster && cluster.InSync().Length == EmbeddedNodes.Count)
                 i++;
             else
-                await Task.Delay(LookEvery, patience.Token);
+                await Task.Delay(PollInterval, timeout.Token);
         }
     }
 

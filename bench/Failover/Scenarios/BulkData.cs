@@ -16,7 +16,7 @@ internal sealed record BulkData(int Keys, int ValueBytes)
         ConnectionMultiplexer.ConnectAsync($"{node.Redis},allowAdmin=true,syncTimeout=60000");
 
     public static async Task<RunningNode> Primary(LocalFormation formation) =>
-        formation.Node((await formation.Whole(Stage.Patience)).Primary()!);
+        formation.Node((await formation.Whole(Stage.Timeout)).Primary()!);
 
     public static string Resident(RunningNode node)
     {
@@ -37,7 +37,7 @@ internal sealed record BulkData(int Keys, int ValueBytes)
         var directory = Path.Combine(formation.Directory, node.Name, "store");
         var existing = Directory.GetFiles(directory, "*.snapshot");
         var filler = new string('x', 16_000);
-        using var timeout = new CancellationTokenSource(Stage.Patience * 5);
+        using var timeout = new CancellationTokenSource(Stage.Timeout * 5);
         while (!Directory.GetFiles(directory, "*.snapshot").Except(existing).Any())
         {
             timeout.Token.ThrowIfCancellationRequested();

@@ -57,7 +57,7 @@ internal static class Cold
         var startedAt = Stopwatch.GetTimestamp();
         var entry = Stage.Entry(formation);
         await using var writer = new SteadyWriter(formation.Node(entry).Http);
-        await writer.More(FirstWrites + 1, Stage.Patience);
+        await writer.More(FirstWrites + 1, Stage.Timeout);
         var times = writer.All.Take(FirstWrites + 1).Select(w => w.At).ToArray();
         samples.Writes.AddRange(times.Zip(times.Skip(1), Stopwatch.GetElapsedTime));
 
@@ -67,14 +67,14 @@ internal static class Cold
             entry,
             c => c.Primary() is not null && c.InSync().Length > 1,
             "a primary with a standby in sync",
-            Stage.Patience
+            Stage.Timeout
         );
         var killedAt = Stopwatch.GetTimestamp();
         formation.Kill(before.Primary()!);
-        var first = await writer.FirstAfter(before.Epoch(), Stage.Patience);
+        var first = await writer.FirstAfter(before.Epoch(), Stage.Timeout);
         samples.Gaps.Add(Stopwatch.GetElapsedTime(killedAt, first.At));
         // The phases reach the history a moment later.
-        await writer.More(100, Stage.Patience);
+        await writer.More(100, Stage.Timeout);
         using var decision = JsonDocument.Parse(await Losses.Why(formation, entry, before.Epoch() + 1));
         samples.Phases.AddRange(
             from property in decision.RootElement.EnumerateObject()

@@ -23,7 +23,7 @@ internal static class Cost
             Stage.Entry(formation),
             c => c.InSync().Length == copies && c.AllAreMembers(),
             "all in sync, and members",
-            Stage.Patience
+            Stage.Timeout
         );
         var primary = settled.Primary()!;
         // Whatever compiles as it runs has done so then.

@@ -32,7 +32,7 @@ internal sealed class DelayedSyncs : IDisposable
             "-o",
             library,
         ];
-        (await CommandLine.Run("cc", arguments, Stage.Patience)).Succeeded();
+        (await CommandLine.Run("cc", arguments, Stage.Timeout)).Succeeded();
         syncs.Set("LD_PRELOAD", library);
         syncs.Set("LD_LIBRARY_PATH", syncs._directory.Path);
         return syncs;

@@ -18,7 +18,7 @@ internal static class Following
     private static async Task<Row> Run(Order order, LocalFormation formation)
     {
         var sites = formation.Nodes.ToLookup(n => n.Name[0]);
-        var settled = await formation.Until("a-app1", c => c.InSync().Length == 2, "all in sync", Stage.Patience);
+        var settled = await formation.Until("a-app1", c => c.InSync().Length == 2, "all in sync", Stage.Timeout);
         var primary = formation.Node(settled.Primary()!);
         Pin(0, [Environment.ProcessId, .. sites['a'].Select(n => n.Pid!.Value)]);
         Pin(1, [.. sites['b'].Select(n => n.Pid!.Value)]);
@@ -65,7 +65,7 @@ internal static class Following
         {
             var since = Stopwatch.GetTimestamp();
             var written = Last((await formation.ClusterFrom(primary.Name))!.Value);
-            await formation.Until("b-app1", c => Last(c) >= written, "site b has everything", Stage.Patience);
+            await formation.Until("b-app1", c => Last(c) >= written, "site b has everything", Stage.Timeout);
             return Stopwatch.GetElapsedTime(since);
         }
     }

@@ -46,7 +46,7 @@ internal static class LargeCollections
         var pauses = new WritePauses(crowd, columns, broken);
         RedisKey[] large = [$"list{data.Keys}", $"zset{data.Keys}"];
         RedisKey[] copies = [.. large.Select(key => key.Append("-copy"))];
-        await crowd.More(5_000, Stage.Patience);
+        await crowd.More(5_000, Stage.Timeout);
         await pauses.Beside("nothing", () => Task.Delay(TimeSpan.FromSeconds(2)));
         await pauses.Beside("snapshot", () => BulkData.Snapshot(formation, primary));
         await pauses.Beside("COPY", () => Task.WhenAll(large.Zip(copies, (from, to) => db.KeyCopyAsync(from, to))));

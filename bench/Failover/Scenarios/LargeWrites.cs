@@ -11,7 +11,7 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static partial class LargeWrites
 {
     private const int Keys = 7;
-    private const double MostTraffic = 1.2;
+    private const double MaxTraffic = 1.2;
 
     // Packets are as small as on a network, and as many wait as a switch has room for: with more, TCP takes them for lost.
     private const string Link = """
@@ -37,7 +37,7 @@ internal static partial class LargeWrites
             entry,
             c => c.InSync().Length == 3 && c.Serves(),
             "all in sync",
-            Stage.Patience
+            Stage.Timeout
         );
         var primary = formation.Node(before.Primary()!);
         var standbys = Stage.DataNodes(formation).Where(node => node != primary.Name).ToArray();
@@ -48,21 +48,21 @@ internal static partial class LargeWrites
 
         await using var link = await Shortage.Begin(Link, primary.Pid!.Value, ("ports", ports));
         await using var small = new WriterCrowd([formation.Node(entry).Http], order.Writers);
-        await small.More(20, Stage.Patience);
+        await small.More(20, Stage.Timeout);
         var (began, times) = (Stopwatch.GetTimestamp(), new List<TimeSpan>());
         for (var round = 0; round < order.Rounds; round++)
             times.Add(await Write());
-        var pause = small.LongestPause(began, Stopwatch.GetTimestamp());
+        var pause = small.MaxPause(began, Stopwatch.GetTimestamp());
         await small.Stop();
 
         var necessary = (double)order.Rounds * Keys * value.Length * standbys.Length;
         var traffic = await Sent() / necessary;
-        var after = await formation.Until(entry, _ => true, "it answers", Stage.Patience);
+        var after = await formation.Until(entry, _ => true, "it answers", Stage.Timeout);
         // Each change of who is in sync is a new version of the view.
         var changes = after.GetProperty("version").GetInt64() - before.GetProperty("version").GetInt64();
         string?[] broken =
         [
-            traffic > MostTraffic ? $"{traffic:0.00} times the necessary bytes were sent" : null,
+            traffic > MaxTraffic ? $"{traffic:0.00} times the necessary bytes were sent" : null,
             changes > 0 ? $"who is in sync, or leads, changed {changes} times" : null,
         ];
         return new Row(
@@ -102,7 +102,7 @@ internal static partial class LargeWrites
 
     private static async Task<long> Sent()
     {
-        var said = await CommandLine.Run("tc", ["-s", "class", "show", "dev", "lo", "classid", "1:2"], Stage.Patience);
+        var said = await CommandLine.Run("tc", ["-s", "class", "show", "dev", "lo", "classid", "1:2"], Stage.Timeout);
         return long.Parse(Bytes().Match(said.Succeeded().Output).Groups[1].Value, CultureInfo.InvariantCulture);
     }
 

@@ -10,7 +10,7 @@ internal static class Leases
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
 
     /// <summary>A service that stops for longer has been moved.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
 
     private sealed record Tick(string Lease, long Epoch, DateTime At, int Pid);
 
@@ -40,7 +40,7 @@ internal static class Leases
             await Task.Delay(Settled);
             foreach (var lease in LeaseNode.Leases)
             {
-                var ticks = Read(nodes, lease).Where(t => t.At > at - LongestPause).ToArray();
+                var ticks = Read(nodes, lease).Where(t => t.At > at - MaxPause).ToArray();
                 if (before[lease].Pid == pid)
                     moved.Add(ticks.First(t => t.Pid != pid).At - at);
                 else
@@ -57,7 +57,7 @@ internal static class Leases
                 broken.Add($"{lease} ran on two nodes at once");
         }
 
-        if (stayed.Max() > LongestPause)
+        if (stayed.Max() > MaxPause)
             broken.Add($"a service of another node stopped for {Row.Ms(stayed.Max())}");
         return new Row(
             "leases",

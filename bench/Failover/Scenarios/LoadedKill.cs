@@ -46,7 +46,7 @@ internal static class LoadedKill
             for (var round = 0; round < order.Rounds; round++)
             {
                 await Task.Delay(pause);
-                var before = await formation.Whole(Stage.Patience);
+                var before = await formation.Whole(Stage.Timeout);
                 resident = BulkData.Resident(formation.Node(before.Primary()!));
                 var huge = File.ReadLines($"/proc/{formation.Node(before.Primary()!).Pid}/smaps_rollup")
                     .FirstOrDefault(l => l.StartsWith("AnonHugePages", StringComparison.Ordinal));

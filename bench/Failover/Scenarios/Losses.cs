@@ -48,7 +48,7 @@ internal static class Losses
         var endpoints =
             scenario == "switchover" && order.Writers > 1 ? Stage.Endpoints(formation) : [formation.Node(entry).Http];
         await using var crowd = new WriterCrowd(endpoints, order.Writers);
-        await crowd.More(200 / order.Writers, Stage.Patience);
+        await crowd.More(200 / order.Writers, Stage.Timeout);
 
         var gaps = new List<TimeSpan>();
         var rejoins = new List<TimeSpan>();
@@ -59,10 +59,10 @@ internal static class Losses
                 entry,
                 c => c.Primary() is { } p && c.Reported(p) == "primary" && c.InSync().Length > 1,
                 "a primary with a standby in sync",
-                Stage.Patience
+                Stage.Timeout
             );
             await Task.Delay(Settled);
-            await crowd.More(Random.Shared.Next(20, 120) / Math.Min(order.Writers, 10), Stage.Patience);
+            await crowd.More(Random.Shared.Next(20, 120) / Math.Min(order.Writers, 10), Stage.Timeout);
             var lostAt = DateTime.Now;
             var (gap, rejoin) = await Lose(scenario, formation, crowd, entry, before.Primary()!, before.Epoch());
             gaps.Add(gap);
@@ -94,12 +94,12 @@ internal static class Losses
         else
             await SwitchOver(formation, entry);
 
-        var first = await crowd.FirstAfter(epoch, Stage.Patience);
+        var first = await crowd.FirstAfter(epoch, Stage.Timeout);
         if (scenario == "switchover")
             await Task.Delay(Aftermath);
         var gap =
             scenario == "switchover"
-                ? crowd.LongestPause(lostAt, first.At + (long)(Aftermath.TotalSeconds * Stopwatch.Frequency))
+                ? crowd.MaxPause(lostAt, first.At + (long)(Aftermath.TotalSeconds * Stopwatch.Frequency))
                 : Stopwatch.GetElapsedTime(lostAt, first.At);
 
         var startedAt = Stopwatch.GetTimestamp();
@@ -111,7 +111,7 @@ internal static class Losses
             entry,
             c => c.InSync().Contains(primary) && c.Reported(primary) == "standby",
             $"{primary} in sync again",
-            Stage.Patience
+            Stage.Timeout
         );
         return (gap, Stopwatch.GetElapsedTime(startedAt));
     }

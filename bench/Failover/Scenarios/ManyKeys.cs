@@ -13,7 +13,7 @@ internal static class ManyKeys
 
     private static async Task<Row> Run(Order order, LocalFormation formation)
     {
-        var before = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Patience);
+        var before = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Timeout);
         var primary = formation.Node(before.Primary()!);
         var data = BulkData.Of(order, keys: 1_000_000, valueBytes: 12);
         var loading = Stopwatch.StartNew();
@@ -56,7 +56,7 @@ internal static class ManyKeys
         await pauses.Beside("snapshot", () => BulkData.Snapshot(formation, primary));
         await crowd.Stop();
 
-        var after = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Patience);
+        var after = await formation.Until(Stage.Entry(formation), c => c.Serves(), "it serves", Stage.Timeout);
         if (after.Epoch() != before.Epoch())
             broken.Add("the primary was replaced");
         columns.Insert(1, ("one DBSIZE, p50", Row.Us(counts, 0.5)));
@@ -72,7 +72,7 @@ internal static class ManyKeys
                 primary.Name,
                 c => c.Reported(primary.Name) == "standby",
                 "it is a standby",
-                Stage.Patience
+                Stage.Timeout
             );
             using var process = Process.GetProcessById(formation.Node(primary.Name).Pid!.Value);
             var start = DateTime.Now - process.StartTime;
@@ -81,7 +81,7 @@ internal static class ManyKeys
                     $"a node took {Row.Ms(start)} to start:{Stage.LogsBetween(formation, process.StartTime, DateTime.Now)}"
                 );
 
-            await formation.Whole(Stage.Patience);
+            await formation.Whole(Stage.Timeout);
             (await formation.Run("down")).Succeeded();
             var up = formation.Up(order.Options);
             var all = await Recovery.Serving(formation);

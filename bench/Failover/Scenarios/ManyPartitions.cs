@@ -18,7 +18,7 @@ internal static class ManyPartitions
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(5);
 
     /// <summary>A picture of all partitions is expensive, and would slow down what is measured.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     public static async Task<Row> Run(Order order)
     {
@@ -123,9 +123,9 @@ internal static class ManyPartitions
 
     private static async Task InSync(LocalFormation formation, int copies)
     {
-        using var patience = new CancellationTokenSource(Stage.Patience);
+        using var timeout = new CancellationTokenSource(Stage.Timeout);
         while (await formation.ClusterFrom(Stage.Entry(formation)) is not { } cluster || !cluster.AllServe(copies))
-            await Task.Delay(LookEvery, patience.Token);
+            await Task.Delay(PollInterval, timeout.Token);
     }
 
     /// <returns>Each node's share of one core.</returns>

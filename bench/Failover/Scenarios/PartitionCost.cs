@@ -40,7 +40,7 @@ internal static class PartitionCost
             Stage.Entry(formation),
             cluster => cluster.AllServe(Stage.DataNodes(formation).Length),
             "all partitions in sync",
-            Stage.Patience
+            Stage.Timeout
         );
 
     /// <summary>All nodes together, preallocated space included.</summary>

@@ -38,7 +38,7 @@ internal sealed record RatePair(string First, string Second, string Ratio)
             var started = Stopwatch.GetTimestamp();
             var arguments =
                 $"-p {node.Redis.Split(':')[^1]} -c {order.Writers} -n {requests} -r 10000 -d 100 -t {command} -q";
-            (await CommandLine.Run("redis-benchmark", arguments.Split(' '), Stage.Patience)).Succeeded();
+            (await CommandLine.Run("redis-benchmark", arguments.Split(' '), Stage.Timeout)).Succeeded();
             return requests / Stopwatch.GetElapsedTime(started).TotalSeconds;
         }
     }

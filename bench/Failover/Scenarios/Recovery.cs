@@ -25,7 +25,7 @@ internal static class Recovery
     private const int Keys = 100_000;
     private const int Batch = 1_000;
     private static readonly TimeSpan Goal = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     public static async Task<Row> Run(Order order)
     {
@@ -118,7 +118,7 @@ internal static class Recovery
     public static async Task<TimeSpan> Serving(LocalFormation formation)
     {
         var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < Stage.Patience)
+        while (clock.Elapsed < Stage.Timeout)
         {
             foreach (var node in formation.Nodes.Where(n => n.Pid is not null && n.Roles.Contains("data")))
             {
@@ -128,7 +128,7 @@ internal static class Recovery
                 return DateTime.Now - process.StartTime;
             }
 
-            await Task.Delay(LookEvery);
+            await Task.Delay(PollInterval);
         }
 
         throw new TimeoutException("no data node served");

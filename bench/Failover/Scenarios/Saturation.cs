@@ -30,7 +30,7 @@ internal static class Saturation
     {
         var nodes = Array.ConvertAll(Stage.DataNodes(formation), formation.Node);
         Task<JsonElement> AllInSync() =>
-            formation.Until(nodes[0].Name, c => c.InSync().Length == nodes.Length, "all in sync", Stage.Patience);
+            formation.Until(nodes[0].Name, c => c.InSync().Length == nodes.Length, "all in sync", Stage.Timeout);
         var before = await AllInSync();
         for (var turn = 0; turn * EachWorkload < TimeSpan.FromMinutes(minutes); turn++)
             await Load(nodes[turn % nodes.Length], Workloads[turn % Workloads.Length]);

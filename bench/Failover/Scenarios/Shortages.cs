@@ -11,13 +11,13 @@ namespace Failover.Bench.Failover.Scenarios;
 internal static class Shortages
 {
     private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A longer one is told with what the nodes wrote meanwhile.</summary>
     private static readonly TimeSpan Remarkable = TimeSpan.FromSeconds(0.5);
 
     /// <summary>A second to step aside, and what a failover may take on a busy machine.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1.5);
 
     public static IEnumerable<Scenario> All =>
         Need.All.Select(need => new Scenario(
@@ -49,10 +49,10 @@ internal static class Shortages
     {
         await using var prepared = await need.Begin(formation, order.Options);
         var entry = Stage.Entry(formation);
-        await formation.Until(entry, IsWhole, "all in sync", Stage.Patience);
+        await formation.Until(entry, IsWhole, "all in sync", Stage.Timeout);
         await using var crowd = new WriterCrowd([formation.Node(entry).Http], order.Writers);
-        await crowd.More(200, Stage.Patience);
-        var before = await formation.Until(entry, IsWhole, "all in sync", Stage.Patience);
+        await crowd.More(200, Stage.Timeout);
+        var before = await formation.Until(entry, IsWhole, "all in sync", Stage.Timeout);
         var primary = formation.Node(before.Primary()!);
 
         using var enough = new CancellationTokenSource();
@@ -71,16 +71,16 @@ internal static class Shortages
 
         var (back, during, ended) = (Stopwatch.GetTimestamp(), await formation.ClusterFrom(entry), watch.Ended);
         var (isWhole, wasRestarted) = (false, false);
-        await watch.Until(() => isWhole || Stopwatch.GetElapsedTime(back) > Stage.Patience, Look);
+        await watch.Until(() => isWhole || Stopwatch.GetElapsedTime(back) > Stage.Timeout, Look);
         var rejoined = Stopwatch.GetElapsedTime(back);
         if (!isWhole)
             throw new TimeoutException($"{primary.Name} did not come back after a lack of {need.Name}");
-        await crowd.More(20, Stage.Patience);
-        var pause = crowd.LongestPause(takenAt, Stopwatch.GetTimestamp());
+        await crowd.More(20, Stage.Timeout);
+        var pause = crowd.MaxPause(takenAt, Stopwatch.GetTimestamp());
         await crowd.Stop();
         if (pause > Remarkable)
             Console.Error.WriteLine(
-                $"{need.Name}: {Row.Ms(pause)}: {Stage.LogsBetween(formation, began, began + Lasts + LongestPause)}"
+                $"{need.Name}: {Row.Ms(pause)}: {Stage.LogsBetween(formation, began, began + Lasts + MaxPause)}"
             );
         return await Check();
 
@@ -105,7 +105,7 @@ internal static class Shortages
                 lost > 0 ? $"{lost} acknowledged writes are missing from a replica" : null,
                 copies.Distinct().Count() > 1 ? "the replicas differ" : null,
                 crowd.Failures > 0 ? $"{crowd.Failures} requests failed" : null,
-                pause > LongestPause ? $"no write was acknowledged for {Row.Ms(pause)}" : null,
+                pause > MaxPause ? $"no write was acknowledged for {Row.Ms(pause)}" : null,
             ];
             return new Row(
                 "shortage",
@@ -128,9 +128,9 @@ internal static class Shortages
     /// <summary>The last line that the node wrote before it was started again.</summary>
     private static string LastWords(string log)
     {
-        var former = log[..log.LastIndexOf("==== started", StringComparison.Ordinal)];
+        var previous = log[..log.LastIndexOf("==== started", StringComparison.Ordinal)];
         // The stack of a program that breaks follows its reason.
-        return former
+        return previous
             .Split('\n')
             .LastOrDefault(line => line.Length > 0 && !line.StartsWith("   at ", StringComparison.Ordinal))
             ?? "";
@@ -150,14 +150,14 @@ internal static class Shortages
                 new { value },
                 CancellationToken.None
             );
-            await Task.Delay(LookEvery, CancellationToken.None);
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
     }
 
     /// <summary>Looks after the data nodes, and listens to one of them.</summary>
     private sealed class Watch(LocalFormation formation, RunningNode node)
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+        private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
         /// <summary>How often the node's process has ended.</summary>
         public int Ended { get; private set; }
@@ -178,18 +178,18 @@ internal static class Shortages
                 }
 
                 await (look?.Invoke() ?? Task.CompletedTask);
-                await Task.Delay(LookEvery);
+                await Task.Delay(PollInterval);
             }
         }
 
         public async Task Ask()
         {
-            using var patience = new CancellationTokenSource(Patience);
+            using var timeout = new CancellationTokenSource(Timeout);
             try
             {
-                using var answer = await formation.Http.GetAsync($"{node.Http}/health", patience.Token);
+                using var answer = await formation.Http.GetAsync($"{node.Http}/health", timeout.Token);
                 if (!answer.IsSuccessStatusCode)
-                    Said = (await answer.Content.ReadFromJsonAsync<JsonElement>(patience.Token))
+                    Said = (await answer.Content.ReadFromJsonAsync<JsonElement>(timeout.Token))
                         .GetProperty("detail")
                         .GetString()
                         ?? "";

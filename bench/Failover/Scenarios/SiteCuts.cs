@@ -88,7 +88,7 @@ internal static class SiteCuts
     /// <remarks>A site that was cut off takes itself for the active one for a moment longer.</remarks>
     private static async Task<int> Settled(BillingNodes nodes)
     {
-        using var patience = new CancellationTokenSource(Stage.Patience);
+        using var timeout = new CancellationTokenSource(Stage.Timeout);
         for (var node = 0; ; node ^= 1)
         {
             if (
@@ -100,7 +100,7 @@ internal static class SiteCuts
                 && other.GetProperty("following").GetString() == $"n{node}"
             )
                 return node;
-            await Task.Delay(100, patience.Token);
+            await Task.Delay(100, timeout.Token);
         }
     }
 

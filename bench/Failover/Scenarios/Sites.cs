@@ -11,7 +11,7 @@ internal static class Sites
     private static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>What a takeover may take beyond that.</summary>
-    private static readonly TimeSpan Allowance = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LatencyMargin = TimeSpan.FromSeconds(2);
 
     private sealed record Written(string Key, long Epoch, long At);
 
@@ -42,7 +42,7 @@ internal static class Sites
             await Until(() => written.Any(w => w.Epoch > before.Epoch()), "site b acknowledges");
             var first = written.First(w => w.Epoch > before.Epoch());
             takeovers.Add(Stopwatch.GetElapsedTime(killedAt, first.At));
-            if (takeovers[^1] > TakeoverAfter + Allowance)
+            if (takeovers[^1] > TakeoverAfter + LatencyMargin)
                 broken.Add($"round {round}: the takeover took {Row.Ms(takeovers[^1])}");
 
             var missing = await Missing("b-app1");
@@ -136,16 +136,16 @@ internal static class Sites
                     && lag.GetInt64() < 100
                     && c.InSync().Length == 2,
                 $"site {site} follows",
-                Stage.Patience
+                Stage.Timeout
             );
     }
 
     private static async Task Until(Func<bool> condition, string what)
     {
-        using var patience = new CancellationTokenSource(Stage.Patience);
+        using var timeout = new CancellationTokenSource(Stage.Timeout);
         while (!condition())
         {
-            if (patience.IsCancellationRequested)
+            if (timeout.IsCancellationRequested)
                 throw new TimeoutException($"never: {what}");
             await Task.Delay(10, CancellationToken.None);
         }

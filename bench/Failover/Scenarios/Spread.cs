@@ -46,7 +46,7 @@ internal static class Spread
         for (var round = 0; round < order.Rounds; round++)
         {
             var started = Stopwatch.GetTimestamp();
-            (await CommandLine.Run("redis-benchmark", arguments, Stage.Patience * 3)).Succeeded();
+            (await CommandLine.Run("redis-benchmark", arguments, Stage.Timeout * 3)).Succeeded();
             rate = Writes / Stopwatch.GetElapsedTime(started).TotalSeconds;
         }
 

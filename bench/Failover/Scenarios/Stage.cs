@@ -7,8 +7,8 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <summary>A formation for a scenario, and what its nodes said when the scenario does not end.</summary>
 internal static class Stage
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private const int LogLinesShown = 40;
     private const int LogLineShown = 300;
 
@@ -40,17 +40,17 @@ internal static class Stage
         return nodes;
     }
 
-    public static Task Until(Func<bool> isSo, string what, TimeSpan? patience = null) =>
-        Until(() => Task.FromResult(isSo()), what, patience);
+    public static Task Until(Func<bool> isSo, string what, TimeSpan? timeout = null) =>
+        Until(() => Task.FromResult(isSo()), what, timeout);
 
-    public static async Task Until(Func<Task<bool>> isSo, string what, TimeSpan? patience = null)
+    public static async Task Until(Func<Task<bool>> isSo, string what, TimeSpan? timeout = null)
     {
         var start = Stopwatch.GetTimestamp();
         while (!await isSo())
         {
-            if (Stopwatch.GetElapsedTime(start) > (patience ?? Patience))
+            if (Stopwatch.GetElapsedTime(start) > (timeout ?? Timeout))
                 throw new TimeoutException(what);
-            await Task.Delay(LookEvery);
+            await Task.Delay(PollInterval);
         }
     }
 
@@ -66,7 +66,7 @@ internal static class Stage
     public static async Task<IReadOnlyList<string>> Copies(LocalFormation formation)
     {
         var nodes = DataNodes(formation);
-        await formation.Until(Entry(formation), c => nodes.All(c.InSync().Contains), "all replicas in sync", Patience);
+        await formation.Until(Entry(formation), c => nodes.All(c.InSync().Contains), "all replicas in sync", Timeout);
         var copies = new List<string>();
         foreach (var node in nodes)
             copies.Add(await formation.StateOf(node));

@@ -46,7 +46,7 @@ internal sealed class Upgrade
 
     private static async Task<Row> Run(Order order, LocalFormation formation, string from, string to)
     {
-        await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Patience);
+        await formation.Until(Stage.Entry(formation), c => c.Serves(), "a primary", Stage.Timeout);
         await using var redis = new RedisLoad([.. formation.Nodes.Select(node => node.Redis)], order.Writers);
         await using var http = new SessionLoad(Stage.Endpoints(formation), 1);
         await using var locks = new LockLoad(Stage.Endpoints(formation));
@@ -74,7 +74,7 @@ internal sealed class Upgrade
             await _formation.StartNode(node.Name);
             await Whole(node.Name);
             await Write();
-            _replacements.Add(_redis.LongestPause(start));
+            _replacements.Add(_redis.MaxPause(start));
             if (node.Roles.Contains("data"))
                 foreach (var _ in Stage.DataNodes(_formation))
                     await SwitchOver(node.Name);
@@ -88,12 +88,12 @@ internal sealed class Upgrade
         if (_formation.Command == CommandLine.Assembly)
             await _formation.Until(
                 entry,
-                c => c.Level() == Level.Newest.Value,
+                c => c.Level() == ProtocolLevel.Newest.Value,
                 "the newest protocol level",
-                Stage.Patience
+                Stage.Timeout
             );
         else if (levelBefore is null && (await Whole(entry)).Level() is not null)
-            await _formation.Until(entry, c => c.Level() > 0, "a higher protocol level", Stage.Patience);
+            await _formation.Until(entry, c => c.Level() > 0, "a higher protocol level", Stage.Timeout);
         await SwitchOver(entry);
     }
 
@@ -102,9 +102,9 @@ internal sealed class Upgrade
         var before = await Whole(entry);
         var start = Stopwatch.GetTimestamp();
         (await _formation.Run("switchover")).Succeeded();
-        await _formation.Until(entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", Stage.Patience);
+        await _formation.Until(entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", Stage.Timeout);
         await Write();
-        _switchovers.Add(_redis.LongestPause(start));
+        _switchovers.Add(_redis.MaxPause(start));
     }
 
     private Task<JsonElement> Whole(string entry) =>
@@ -112,7 +112,7 @@ internal sealed class Upgrade
             entry,
             c => c.AllAreMembers() && c.Serves() && Stage.DataNodes(_formation).All(c.InSync().Contains),
             "every node a member and every replica in sync",
-            Stage.Patience
+            Stage.Timeout
         );
 
     /// <exception cref="TimeoutException">Writes have stopped.</exception>
@@ -121,9 +121,9 @@ internal sealed class Upgrade
         try
         {
             await Task.WhenAll(
-                _redis.More(Writes, Stage.Patience),
-                _http.More(Writes, Stage.Patience),
-                _locks.More(Stage.Patience)
+                _redis.More(Writes, Stage.Timeout),
+                _http.More(Writes, Stage.Timeout),
+                _locks.More(Stage.Timeout)
             );
         }
         catch (OperationCanceledException)

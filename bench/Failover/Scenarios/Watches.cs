@@ -36,12 +36,12 @@ internal static class Watches
         using var stop = new CancellationTokenSource();
 
         await using var crowd = new WriterCrowd([primary.Http], order.Writers);
-        await crowd.More(100, Stage.Patience);
+        await crowd.More(100, Stage.Timeout);
         var start = Stopwatch.GetTimestamp();
         var watchers = await Task.WhenAll(
                 Enumerable.Range(0, Watchers).Select(i => Open(client, $"idle/{i}/", stop.Token))
             )
-            .WaitAsync(Stage.Patience);
+            .WaitAsync(Stage.Timeout);
         var listed = Stopwatch.GetTimestamp();
         await crowd.Stop();
 
@@ -68,7 +68,7 @@ internal static class Watches
             "watches-idle",
             [
                 ("all listed", Row.Ms(Stopwatch.GetElapsedTime(start, listed))),
-                ("longest write meanwhile", Row.Ms(crowd.LongestPause(start, listed))),
+                ("longest write meanwhile", Row.Ms(crowd.MaxPause(start, listed))),
                 ("idle CPU", $"{alone:P2}"),
                 ("added by watchers", $"{added:P2}"),
                 ("p50 on primary", Row.Us(near, 0.5)),
@@ -115,7 +115,7 @@ internal static class Watches
                 Stage.Entry(formation),
                 c => c.Primary() != victim && c.Serves(),
                 "a failover",
-                Stage.Patience
+                Stage.Timeout
             );
             await formation.StartNode(victim);
             cluster = await InSync(formation);
@@ -123,7 +123,7 @@ internal static class Watches
         await enough.CancelAsync();
 
         var written = await writers;
-        var received = await Task.WhenAll(watches).WaitAsync(Stage.Patience);
+        var received = await Task.WhenAll(watches).WaitAsync(Stage.Timeout);
         Array.ForEach(clients, each => each.Dispose());
         var broken =
             from watch in received.Index()
@@ -194,7 +194,7 @@ internal static class Watches
                     .Range(0, count)
                     .All(p => c.Serves(p) && Stage.DataNodes(formation).All(c.InSync(p).Contains)),
             "all replicas in sync",
-            Stage.Patience
+            Stage.Timeout
         );
 
     private static async Task<double> CpuShare(RunningNode node)

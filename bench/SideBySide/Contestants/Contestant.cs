@@ -78,7 +78,7 @@ internal abstract class Contestant : IAsyncDisposable
 
     /// <summary>Checks the product's own guarantees after a failover.</summary>
     /// <exception cref="InvalidOperationException">One was violated.</exception>
-    public virtual Task Verify(Loss loss, long formerRule) => Task.CompletedTask;
+    public virtual Task Verify(Loss loss, long previousRule) => Task.CompletedTask;
 
     public virtual async ValueTask DisposeAsync()
     {

@@ -33,11 +33,11 @@ internal sealed class OursWithService : Contestant
 
     public override void CutFromPeers(int server) => BillingNodes.CutFromPeers(server);
 
-    public override async Task Verify(Loss loss, long formerRule)
+    public override async Task Verify(Loss loss, long previousRule)
     {
         if (loss.Lost > 0)
             throw new InvalidOperationException($"{loss.Lost} acknowledged writes were lost");
-        await Nodes.FirstAfter(formerRule);
+        await Nodes.FirstAfter(previousRule);
         await Task.Delay(Observation);
         var bills = Nodes.Ledger;
         var overlaps = bills

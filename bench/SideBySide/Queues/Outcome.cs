@@ -32,9 +32,9 @@ internal sealed record Outcome(
 
     public int RunTwice => Runs.CountBy(run => run.Id).Count(job => job.Value > 1);
 
-    public TimeSpan EnqueuePause => LongestGap(Enqueued);
+    public TimeSpan EnqueuePause => MaxGap(Enqueued);
 
-    public TimeSpan RunPause => LongestGap(Runs);
+    public TimeSpan RunPause => MaxGap(Runs);
 
     private IEnumerable<int> NeverRun => Enqueued.Select(job => job.Id).Except(Runs.Select(run => run.Id));
 
@@ -46,7 +46,7 @@ internal sealed record Outcome(
         : Gone > droppable ? $"{Gone} jobs are gone, and the framework's fetch explains at most {droppable}"
         : null;
 
-    private TimeSpan LongestGap(IReadOnlyList<JobEvent> events) =>
+    private TimeSpan MaxGap(IReadOnlyList<JobEvent> events) =>
         Periods.Max(period =>
         {
             var within = events.Select(e => e.At).Where(at => at > period.From && at < period.To).Order();

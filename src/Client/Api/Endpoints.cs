@@ -19,16 +19,16 @@ internal static class Endpoints
         IReadOnlyList<string> given,
         string? directory,
         TimeSpan timeout,
-        Surroundings surroundings,
+        CommandEnvironment environment,
         string? authorities = null,
         FormationDocument? partOf = null
     )
     {
-        var token = surroundings.Variable("FAILOVER_TOKEN") ?? (partOf is null ? null : TokenOf(partOf));
-        authorities ??= surroundings.Variable(CertificateCheck.VariableName);
+        var token = environment.Variable("FAILOVER_TOKEN") ?? (partOf is null ? null : TokenOf(partOf));
+        authorities ??= environment.Variable(CertificateCheck.VariableName);
         if (given.Count == 0 && directory is null)
-            given = Split(surroundings.Variable(VariableName));
-        var local = LocalFormation.In(directory, surroundings);
+            given = Split(environment.Variable(VariableName));
+        var local = LocalFormation.In(directory, environment);
         if (
             given.Count == 0
             && directory is null

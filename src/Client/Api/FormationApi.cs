@@ -22,7 +22,7 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
     public async Task<HistoryDocument> HistoryAsync(CancellationToken cancel) =>
         Parse(await GetAsync("/history", cancel), Documents.HistoryDocument);
 
-    public async Task<ApiAnswer> GetAsync(string path, CancellationToken cancel) =>
+    public async Task<ApiResponse> GetAsync(string path, CancellationToken cancel) =>
         Accepted(await client.SendAsync(new(HttpMethod.Get, path), cancel));
 
     /// <summary>An operator's command.</summary>
@@ -97,7 +97,7 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
             ? ApiRequest.PathOf(key)
             : throw new CommandException("a key must not be empty", ExitCode.BadUsage);
 
-    public static T Parse<T>(ApiAnswer answer, JsonTypeInfo<T> type)
+    public static T Parse<T>(ApiResponse answer, JsonTypeInfo<T> type)
     {
         try
         {
@@ -109,10 +109,10 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
         }
     }
 
-    private Task<ApiAnswer> WriteAsync(ApiRequest request, CancellationToken cancel) =>
+    private Task<ApiResponse> WriteAsync(ApiRequest request, CancellationToken cancel) =>
         client.SendAsync(request with { Session = _session }, cancel);
 
-    public static ApiAnswer Accepted(ApiAnswer answer) =>
+    public static ApiResponse Accepted(ApiResponse answer) =>
         answer.IsSuccess
             ? answer
             : throw new CommandException(

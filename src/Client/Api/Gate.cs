@@ -11,7 +11,7 @@ namespace Failover.Client.Api;
 /// </remarks>
 internal sealed class Gate(FormationClient client, Uri node, string check, TextWriter error)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>The clocks of two machines differ by less.</summary>
     private static readonly TimeSpan ClocksDiffer = TimeSpan.FromMinutes(1);
@@ -43,7 +43,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
                 )
             )
                 return role;
-            await Task.Delay(LookEvery, cancel);
+            await Task.Delay(PollInterval, cancel);
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
                 seen = asked;
             else if (isStandby || role is not null || TimeProvider.System.GetElapsedTime(seen) > LostAfter)
                 return true;
-            await Task.Delay(LookEvery, cancel);
+            await Task.Delay(PollInterval, cancel);
         }
 
         return false;
@@ -107,7 +107,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
             .Min(e => (DateTimeOffset?)e.At)
             < TimeProvider.System.GetUtcNow() - settled - ClocksDiffer;
 
-    private static string? Text(ApiAnswer answer, string member) =>
+    private static string? Text(ApiResponse answer, string member) =>
         FormationApi.Parse(answer, DocumentsContext.Default.JsonElement) is { ValueKind: JsonValueKind.Object } problem
         && problem.TryGetProperty(member, out var value)
             ? value.ToString()

@@ -10,7 +10,7 @@ namespace Failover.Client.Api;
 /// </summary>
 internal sealed class GateRecord(FormationApi api, Uri node, string? lease, string[] command)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Not the command itself: there may be a password in it.</summary>
     private readonly string _key =
@@ -47,7 +47,7 @@ internal sealed class GateRecord(FormationApi api, Uri node, string? lease, stri
         });
 
     // A late one that replaces a newer one only makes somebody wait.
-    private Task<ApiAnswer> NoteAsync(long epoch, CancellationToken cancel) =>
+    private Task<ApiResponse> NoteAsync(long epoch, CancellationToken cancel) =>
         api.Client.SendAsync(
             new ApiRequest(HttpMethod.Put, FormationApi.KeyPath(_key), $$"""{"value":{{epoch}}}""")
             {
@@ -58,10 +58,10 @@ internal sealed class GateRecord(FormationApi api, Uri node, string? lease, stri
 
     private static async Task TryAsync(Func<CancellationToken, Task> note)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            await note(patience.Token);
+            await note(timeout.Token);
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {

@@ -50,7 +50,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
         error.WriteLine($"failover: line {line} was rejected: {reason}");
     }
 
-    private async Task<ApiAnswer> AskAsync(ApiRequest request, CancellationToken cancel)
+    private async Task<ApiResponse> AskAsync(ApiRequest request, CancellationToken cancel)
     {
         for (var isTold = false; ; isTold = true)
         {
@@ -79,6 +79,6 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
         bool MayWait() => Accepted > 0 && keepsTrying;
     }
 
-    private static string ReasonOf(ApiAnswer answer) =>
+    private static string ReasonOf(ApiResponse answer) =>
         answer.Problem?.Detail ?? $"{answer.Endpoint} returned HTTP {answer.Status}";
 }

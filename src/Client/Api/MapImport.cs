@@ -10,10 +10,10 @@ namespace Failover.Client.Api;
 internal sealed class MapImport(FormationApi api, int partitions)
 {
     /// <summary>The most that a node takes in one request, unless it is configured otherwise.</summary>
-    private const int MostKeys = 1_000;
+    private const int MaxKeys = 1_000;
 
     /// <summary>With six bytes for each, which is the longest escape, they fit into a body of 8 MiB.</summary>
-    private const int MostCharacters = 1 << 20;
+    private const int MaxCharacters = 1 << 20;
 
     private const int RequestsAtOnce = 32;
 
@@ -58,7 +58,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         var batch = new Dictionary<string, MapLine>(StringComparer.Ordinal);
         await foreach (var line in lines)
         {
-            if (batch.Count == MostKeys || characters > MostCharacters || line.IsPart)
+            if (batch.Count == MaxKeys || characters > MaxCharacters || line.IsPart)
                 await WriteBatch();
             if (_refused.ContainsKey(line.Key) || line.IsReserved)
                 continue;
@@ -176,7 +176,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         };
 
     /// <summary>The node runs release 0.4.0, or its formation is still at that release's level.</summary>
-    private static bool CannotStage(ApiAnswer answer) =>
+    private static bool CannotStage(ApiResponse answer) =>
         answer is { Status: 404 or 405 } or { Status: 409, Problem.Reason: "conflict" };
 
     private static string Together(MapLine[] lines)

@@ -61,10 +61,10 @@ internal sealed class StandardInput
     }
 
     /// <returns>False at the end of the input.</returns>
-    private bool Read(Stream input, int most)
+    private bool Read(Stream input, int max)
     {
         var buffer = _pipe.Writer.GetSpan();
-        var read = buffer[..input.Read(buffer[..Math.Min(most, buffer.Length)])];
+        var read = buffer[..input.Read(buffer[..Math.Min(max, buffer.Length)])];
         if (read is not [.., var last])
             return false;
         _isUtf16 |= _length == 0 && read[0] >= 0xFE;

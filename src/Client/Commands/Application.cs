@@ -22,16 +22,16 @@ internal static class Application
         EnablePosixBundling = false,
     };
 
-    public static Task<int> RunAsync(IReadOnlyList<string> arguments, Surroundings surroundings) =>
-        arguments.Count == 0 && surroundings.HasKeyboard
-            ? new ConsoleSession(surroundings).RunAsync()
-            : RunCommandAsync(arguments, surroundings);
+    public static Task<int> RunAsync(IReadOnlyList<string> arguments, CommandEnvironment environment) =>
+        arguments.Count == 0 && environment.HasKeyboard
+            ? new ConsoleSession(environment).RunAsync()
+            : RunCommandAsync(arguments, environment);
 
-    public static async Task<int> RunCommandAsync(IReadOnlyList<string> arguments, Surroundings surroundings)
+    public static async Task<int> RunCommandAsync(IReadOnlyList<string> arguments, CommandEnvironment environment)
     {
         try
         {
-            var parsed = Commands(surroundings).Parse(arguments, Parsing);
+            var parsed = Commands(environment).Parse(arguments, Parsing);
             var mistake = parsed.Action switch
             {
                 HelpAction => null,
@@ -45,18 +45,18 @@ internal static class Application
                 );
             if (parsed.Action is HelpAction)
             {
-                surroundings.Out.WriteLine(Print(parsed));
+                environment.Out.WriteLine(Print(parsed));
                 return ExitCode.Done;
             }
 
             var invocation = new InvocationConfiguration
             {
-                Output = surroundings.Out,
+                Output = environment.Out,
                 EnableDefaultExceptionHandler = false,
                 // Signals are ours: `up` needs longer than a moment to stop its nodes.
                 ProcessTerminationTimeout = null,
             };
-            return await parsed.InvokeAsync(invocation, surroundings.Interruption.Requested);
+            return await parsed.InvokeAsync(invocation, environment.Interruption.Requested);
         }
         catch (Exception e)
         {
@@ -67,35 +67,35 @@ internal static class Application
                 // A fault of this program; its user still gets a line, not a stack trace.
                 _ => $"{e.Message.ReplaceLineEndings(" ")} ({e.GetType().Name})",
             };
-            surroundings.Error.WriteLine($"failover: {message}");
+            environment.Error.WriteLine($"failover: {message}");
             return (e as CommandException)?.ExitCode ?? ExitCode.Failed;
         }
     }
 
     /// <summary>All commands, as the table of the command line in the documentation lists them.</summary>
-    public static Command Commands(Surroundings surroundings)
+    public static Command Commands(CommandEnvironment environment)
     {
-        var remote = new Remote(surroundings);
-        return Symbols.Command(
+        var connection = new ConnectionOptions(environment);
+        return OptionFactory.Command(
             RootName,
             "Start, monitor and manage a formation: a replicated key-value store with automatic failover.",
             [
                 new HelpOption("--help", "-h", "-?"),
                 new VersionOption(),
-                .. LocalCommands.All(surroundings, remote),
-                .. ViewCommands.All(surroundings, remote),
-                .. MapCommands.All(surroundings, remote),
-                .. BackupCommands.All(surroundings, remote),
-                .. OperationCommands.All(surroundings, remote),
-                NodeCommands.Create(surroundings, remote),
-                RecoverCommand.Create(surroundings, remote),
-                SiteCommands.Create(surroundings, remote),
-                ClusterCommands.Create(surroundings, remote),
-                ClusterCommands.Pbm(surroundings),
-                GateCommand.Create(surroundings, remote),
-                LogCommands.Create(surroundings, remote),
-                BenchCommand.Create(surroundings, remote),
-                CompletionCommand.Create(surroundings),
+                .. LocalCommands.All(environment, connection),
+                .. ViewCommands.All(environment, connection),
+                .. MapCommands.All(environment, connection),
+                .. BackupCommands.All(environment, connection),
+                .. OperationCommands.All(environment, connection),
+                NodeCommands.Create(environment, connection),
+                RecoverCommand.Create(environment, connection),
+                SiteCommands.Create(environment, connection),
+                ClusterCommands.Create(environment, connection),
+                ClusterCommands.Pbm(environment),
+                GateCommand.Create(environment, connection),
+                LogCommands.Create(environment, connection),
+                BenchCommand.Create(environment, connection),
+                CompletionCommand.Create(environment),
             ]
         );
     }

@@ -10,56 +10,56 @@ internal static class BackupCommands
 {
     private const string Stream = "-";
 
-    public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
+    public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var to = Symbols.Argument("FILE", "output file [default: standard output]");
+        var to = OptionFactory.Argument("FILE", "output file [default: standard output]");
         to.DefaultValueFactory = _ => Stream;
-        var replica = Symbols.Option<string?>(
+        var replica = OptionFactory.Option<string?>(
             "--replica",
             "NODE",
             "export this node's own copies, which works without a majority"
         );
-        var from = Symbols.Argument(
+        var from = OptionFactory.Argument(
             "FILE",
             "a file written by export; - reads standard input; redis://HOST:PORT copies from a Redis server"
         );
-        var force = Symbols.Flag("--force", "replace FILE if it exists, unless there are no keys");
-        var partial = Symbols.Flag("--partial", "accept a truncated, filtered or empty backup");
-        var ignoreChecksums = Symbols.Flag("--ignore-checksums", "accept a backup whose lines were edited");
-        var noBump = Symbols.Flag(
+        var force = OptionFactory.Flag("--force", "replace FILE if it exists, unless there are no keys");
+        var partial = OptionFactory.Flag("--partial", "accept a truncated, filtered or empty backup");
+        var ignoreChecksums = OptionFactory.Flag("--ignore-checksums", "accept a backup whose lines were edited");
+        var noBump = OptionFactory.Flag(
             "--no-bump",
             "do not raise epochs and versions; for a file that is not from another formation"
         );
-        var ignoreUnknown = Symbols.Flag("--ignore-unknown-fields", "ignore fields that export does not write");
+        var ignoreUnknown = OptionFactory.Flag("--ignore-unknown-fields", "ignore fields that export does not write");
         return
         [
-            remote.Command(
+            connection.Command(
                 "export",
                 "Back up all keys as JSON lines",
                 async (api, parsed, cancel) =>
                 {
                     var (file, node) = (parsed.GetRequiredValue(to), parsed.GetValue(replica));
                     if (node is not null)
-                        surroundings.Error.WriteLine(
+                        environment.Error.WriteLine(
                             $"failover: warning: this has only the partitions that {node} holds, and may lack acknowledged writes"
                         );
                     if (file == Stream)
                     {
-                        await MapExport.WriteAsync(api, node, surroundings.Out, cancel);
+                        await MapExport.WriteAsync(api, node, environment.Out, cancel);
                         return;
                     }
 
-                    var path = Path.Combine(surroundings.WorkingDirectory, file);
+                    var path = Path.Combine(environment.WorkingDirectory, file);
                     var count = await BackupFile.SaveAsync(path, parsed.GetValue(force), writer =>
                         MapExport.WriteAsync(api, node, writer, cancel)
                     );
-                    surroundings.Out.WriteLine($"exported {Keys(count)} to {file}");
+                    environment.Out.WriteLine($"exported {Keys(count)} to {file}");
                 },
                 to,
                 replica,
                 force
             ),
-            remote.Command(
+            connection.Command(
                 "import",
                 "Import keys from a backup or a Redis server; other keys are unchanged",
                 async (api, parsed, cancel) =>
@@ -67,14 +67,14 @@ internal static class BackupCommands
                     var name = parsed.GetRequiredValue(from);
                     if (RedisSource.IsAddress(name))
                     {
-                        await RedisImport.RunAsync(api, name, surroundings, cancel);
+                        await RedisImport.RunAsync(api, name, environment, cancel);
                         return;
                     }
 
                     using var file = await (
                         name == Stream
                             ? StandardInput.ReadAsync(input => ImportFile.CopyAsync(input, name, cancel), cancel)
-                            : ImportFile.OpenAsync(Path.Combine(surroundings.WorkingDirectory, name), name, cancel)
+                            : ImportFile.OpenAsync(Path.Combine(environment.WorkingDirectory, name), name, cancel)
                     );
                     var check = new BackupCheck();
                     await foreach (var line in Lines())
@@ -84,11 +84,11 @@ internal static class BackupCommands
                             $"{name} {defect} (--partial imports what is there); nothing was applied"
                         );
                     if (check.LacksEnd && !parsed.GetValue(partial))
-                        surroundings.Error.WriteLine(
+                        environment.Error.WriteLine(
                             $"failover: warning: {name} does not end with the backup's last key: it is filtered or truncated"
                         );
                     if (check.IncompleteKey is { } incomplete)
-                        surroundings.Error.WriteLine(
+                        environment.Error.WriteLine(
                             $"failover: warning: skipped key '{incomplete}', because {name} ends within its value"
                         );
                     if (!check.IsTail && !parsed.GetValue(noBump))
@@ -96,13 +96,13 @@ internal static class BackupCommands
                     var partitions = (await api.ClusterAsync(cancel)).Partitions.Count;
                     var import = new MapImport(api, partitions);
                     var count = await import.WriteAsync(Lines().Where(line => line.Key != check.IncompleteKey), cancel);
-                    surroundings.Out.WriteLine($"imported {Keys(count)}");
+                    environment.Out.WriteLine($"imported {Keys(count)}");
                     if (import.Expired > 0)
-                        surroundings.Error.WriteLine(
+                        environment.Error.WriteLine(
                             $"failover: warning: skipped {Keys(import.Expired)} that expired after the export"
                         );
                     if (import.WroteInPlace)
-                        surroundings.Error.WriteLine($"failover: warning: {WroteInPlace}");
+                        environment.Error.WriteLine($"failover: warning: {WroteInPlace}");
 
                     IAsyncEnumerable<MapLine> Lines() =>
                         file.Lines(parsed.GetValue(ignoreUnknown), parsed.GetValue(ignoreChecksums), cancel);

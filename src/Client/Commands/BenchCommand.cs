@@ -9,19 +9,19 @@ namespace Failover.Client.Commands;
 /// <summary>Load with live progress; kill the primary meanwhile, and the longest write gap says what it cost.</summary>
 internal static class BenchCommand
 {
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var clients = Symbols.Number("--clients", "number of concurrent clients", 1, 10_000, otherwise: 16);
-        var seconds = Symbols.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
-        var size = Symbols.Number("--size", "value size in bytes", 0, 1_048_574, otherwise: 100);
-        var keys = Symbols.Number("--keys", "number of keys", 1, 1_000_000, otherwise: 100);
+        var clients = OptionFactory.Number("--clients", "number of concurrent clients", 1, 10_000, otherwise: 16);
+        var seconds = OptionFactory.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
+        var size = OptionFactory.Number("--size", "value size in bytes", 0, 1_048_574, otherwise: 100);
+        var keys = OptionFactory.Number("--keys", "number of keys", 1, 1_000_000, otherwise: 100);
         var mode = new Option<LoadMode>("--mode")
         {
             Description = "operation type; mixed is half reads, half writes",
             HelpName = "write|read|mixed",
         };
         mode.AcceptOnlyFromAmong("write", "read", "mixed");
-        return remote.Command(
+        return connection.Command(
             "bench",
             "Run a load test: throughput, latency percentiles, errors, and the longest gap between acknowledged writes",
             (api, parsed, cancel) =>
@@ -33,14 +33,14 @@ internal static class BenchCommand
                     parsed.GetValue(mode),
                     (int)parsed.GetValue(keys)!
                 );
-                return RunAsync(api, options, parsed.GetValue(remote.Json), surroundings, cancel);
+                return RunAsync(api, options, parsed.GetValue(connection.Json), environment, cancel);
             },
             clients,
             seconds,
             size,
             mode,
             keys,
-            remote.Json
+            connection.Json
         );
     }
 
@@ -48,7 +48,7 @@ internal static class BenchCommand
         FormationApi api,
         LoadOptions options,
         bool json,
-        Surroundings surroundings,
+        CommandEnvironment environment,
         CancellationToken cancel
     )
     {
@@ -66,23 +66,23 @@ internal static class BenchCommand
         while (await Task.WhenAny(run, Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None)) != run)
         {
             var now = load.Writes + load.Reads;
-            if (surroundings.IsTerminal)
-                surroundings.Out.Write(
+            if (environment.IsTerminal)
+                environment.Out.Write(
                     $"\r{load.Elapsed.TotalSeconds, 4:0} s  {now - before, 8} operations/s  {load.Errors.Values.Sum()} errors "
                 );
             before = now;
         }
 
         await run;
-        if (surroundings.IsTerminal)
-            surroundings.Out.Write("\r\e[K");
+        if (environment.IsTerminal)
+            environment.Out.Write("\r\e[K");
         var result = Result(load, options);
         if (json)
-            surroundings.Out.WriteLine(result.ToJsonString(DocumentsContext.Indented.Options));
+            environment.Out.WriteLine(result.ToJsonString(DocumentsContext.Indented.Options));
         else
             foreach (var (name, value) in result.SelectMany(each => each.Value as IEnumerable<JsonMember> ?? [each]))
-                surroundings.Out.WriteLine($"{name, -20}  {value}");
-        await load.CleanUpAsync(surroundings.Interruption.Insisted);
+                environment.Out.WriteLine($"{name, -20}  {value}");
+        await load.CleanUpAsync(environment.Interruption.Insisted);
         if (load.Writes + load.Reads == 0 && !cancel.IsCancellationRequested)
             throw new CommandException("no operation succeeded");
     }
@@ -107,6 +107,6 @@ internal static class BenchCommand
                 ["p99.9"] = load.Latency.GetValueAtPercentile(99.9) / 1000.0,
                 ["max"] = load.Latency.GetValueAtPercentile(100) / 1000.0,
             },
-            ["longestWriteGapMs"] = Math.Round(load.LongestWriteGap.TotalMilliseconds, 3),
+            ["longestWriteGapMs"] = Math.Round(load.MaxWriteGap.TotalMilliseconds, 3),
         };
 }

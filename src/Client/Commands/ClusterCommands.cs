@@ -8,25 +8,25 @@ namespace Failover.Client.Commands;
 internal static class ClusterCommands
 {
     /// <summary>The same below the name of Petabridge's own program, which is told first where to connect.</summary>
-    public static Command Pbm(Surroundings surroundings)
+    public static Command Pbm(CommandEnvironment environment)
     {
         var address = new Argument<string?>("HOST:PORT")
         {
             Description = "HTTP address of the node to query [default: any node]",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var remote = new Remote(surroundings);
-        remote.Endpoint.DefaultValueFactory = option => option.GetValue(address) is { } given ? [given] : [];
-        return Symbols.Command("pbm", "Run Petabridge.Cmd commands over HTTP", address, Create(surroundings, remote));
+        var connection = new ConnectionOptions(environment);
+        connection.Endpoint.DefaultValueFactory = option => option.GetValue(address) is { } given ? [given] : [];
+        return OptionFactory.Command("pbm", "Run Petabridge.Cmd commands over HTTP", address, Create(environment, connection));
     }
 
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var output = surroundings.Out;
-        var member = remote.Node("a node name, or an address as printed by `cluster show`");
-        var leaving = remote.Node("a node name or address [default: the only --endpoint]");
+        var output = environment.Out;
+        var member = connection.Node("a node name, or an address as printed by `cluster show`");
+        var leaving = connection.Node("a node name or address [default: the only --endpoint]");
         leaving.Arity = ArgumentArity.ZeroOrOne;
-        return Symbols.Command(
+        return OptionFactory.Command(
             "cluster",
             "Show or change cluster membership (pbm-compatible)",
             View("show", "List all members", Show),
@@ -36,14 +36,14 @@ internal static class ClusterCommands
             View("leader", "Show the cluster leader", cluster =>
                 [cluster.Leader ?? Leader(cluster) ?? throw new CommandException("the cluster currently has no leader")]
             ),
-            remote.Command(
+            connection.Command(
                 "tail",
                 "List all members, then stream membership changes until Ctrl+C",
                 async (api, _, cancel) =>
                 {
                     foreach (var line in Show(await api.ClusterAsync(cancel)))
                         output.WriteLine(line);
-                    await surroundings.StreamAsync(
+                    await environment.StreamAsync(
                         stop => EventStream.FollowAsync(api.Client, output.WriteLine, stop, "membership"),
                         cancel
                     );
@@ -51,7 +51,7 @@ internal static class ClusterCommands
             ),
             Change("leave", "Make a member leave the cluster; its process exits", leaving),
             Change("down", "Mark a member as down", member),
-            remote.Command(
+            connection.Command(
                 "down-unreachable",
                 "Mark all members that the responding node cannot reach as down",
                 async (api, _, cancel) =>
@@ -60,7 +60,7 @@ internal static class ClusterCommands
         );
 
         Command View(string name, string description, Func<ClusterDocument, IEnumerable<string>> lines) =>
-            remote.View(
+            connection.View(
                 name,
                 description,
                 "/cluster",
@@ -73,7 +73,7 @@ internal static class ClusterCommands
             );
 
         Command Change(string change, string description, Argument<string> node) =>
-            remote.Command(
+            connection.Command(
                 change,
                 description,
                 async (api, parsed, cancel) =>
@@ -88,7 +88,7 @@ internal static class ClusterCommands
             );
 
         string OnlyOneAsked(ParseResult parsed, ClusterDocument cluster) =>
-            parsed.GetValue(remote.Endpoint) is [_] && cluster.Self is { } self
+            parsed.GetValue(connection.Endpoint) is [_] && cluster.Self is { } self
                 ? self
                 : throw new CommandException("name the node that leaves", ExitCode.BadUsage);
     }

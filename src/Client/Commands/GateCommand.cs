@@ -8,10 +8,10 @@ namespace Failover.Client.Commands;
 /// <summary><c>gate</c>: for a program that must wait, or run, for as long as one node is primary.</summary>
 internal static class GateCommand
 {
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var grace = Symbols.Number("--grace", "seconds between SIGTERM and SIGKILL", 0, 3600, otherwise: 5);
-        var site = Symbols.Flag("--site", "wait until this node's site is active, regardless of which node is primary");
+        var grace = OptionFactory.Number("--grace", "seconds between SIGTERM and SIGKILL", 0, 3600, otherwise: 5);
+        var site = OptionFactory.Flag("--site", "wait until this node's site is active, regardless of which node is primary");
         var lease = new Option<string?>("--lease")
         {
             Description = "wait for the named lease; different leases may be held by different nodes",
@@ -22,15 +22,15 @@ internal static class GateCommand
             Description = "a program to run while this node is primary, given after --",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = Symbols.Command(
+        var command = OptionFactory.Command(
             "gate",
             "Wait until this node is primary, then exit or run a command (for init containers, systemd and scripts)",
-            [program, site, lease, grace, remote.Endpoint, remote.Authorities]
+            [program, site, lease, grace, connection.Endpoint, connection.Authorities]
         );
         command.SetAction(
             async (parsed, cancel) =>
             {
-                using var api = remote.Connect(parsed, TimeSpan.FromSeconds(10));
+                using var api = connection.Connect(parsed, TimeSpan.FromSeconds(10));
                 if (api.Client.Endpoints is not [var node])
                     throw new CommandException(
                         "specify exactly one endpoint, this node's: --endpoint URL",
@@ -43,7 +43,7 @@ internal static class GateCommand
                     parsed.GetValue(site) ? "/readiness"
                     : name is null ? "/primary"
                     : $"/primary?lease={Uri.EscapeDataString(name)}";
-                var gate = new Gate(api.Client, node, check, surroundings.Error);
+                var gate = new Gate(api.Client, node, check, environment.Error);
                 if (parsed.GetValue(program) is not { Length: > 0 } words)
                 {
                     await gate.OpenAsync(TimeSpan.Zero, (_, _) => Task.FromResult(true), cancel);
@@ -51,17 +51,17 @@ internal static class GateCommand
                 }
 
                 // Only a warning: the program may be installed or mounted by the time this node is primary.
-                if (Find(words[0], surroundings) is not { } found || !IsExecutable(found))
-                    surroundings.Error.WriteLine(
+                if (Find(words[0], environment) is not { } found || !IsExecutable(found))
+                    environment.Error.WriteLine(
                         $"failover: warning: \"{words[0]}\" is missing or not executable; the gate will fail if it still is when this node becomes primary"
                     );
-                var patience = TimeSpan.FromSeconds(parsed.GetValue(grace)!.Value);
+                var timeout = TimeSpan.FromSeconds(parsed.GetValue(grace)!.Value);
                 var record = new GateRecord(api, node, name, words);
-                var role = await gate.OpenAsync(Gate.LostAfter * 2 + patience, record.IsVacantAsync, cancel);
-                using var running = Start(words, role, surroundings);
+                var role = await gate.OpenAsync(Gate.LostAfter * 2 + timeout, record.IsVacantAsync, cancel);
+                using var running = Start(words, role, environment);
                 // The site's gates are open on all of its nodes at once: they have nothing to tell each other.
                 var noted = role.Epoch > 0 ? record.BeganAsync(role.Epoch) : Task.CompletedTask;
-                var exitCode = await EndedAsync(running, words[0], role, gate, patience, surroundings, cancel);
+                var exitCode = await EndedAsync(running, words[0], role, gate, timeout, environment, cancel);
                 await noted;
                 if (role.Epoch > 0)
                     await record.EndedAsync(role);
@@ -77,7 +77,7 @@ internal static class GateCommand
         PrimaryDocument role,
         Gate gate,
         TimeSpan grace,
-        Surroundings surroundings,
+        CommandEnvironment environment,
         CancellationToken cancel
     )
     {
@@ -85,7 +85,7 @@ internal static class GateCommand
         var exit = program.Process.WaitForExitAsync(CancellationToken.None);
         var closed = gate.ClosedAsync(role.Epoch, ended.Token);
         if (await Task.WhenAny(exit, closed) == closed && !cancel.IsCancellationRequested)
-            surroundings.Error.WriteLine($"failover: {role.Node} has lost the role: stopping {name}");
+            environment.Error.WriteLine($"failover: {role.Node} has lost the role: stopping {name}");
         // Also what a command has left behind that ended by itself.
         await program.EndAsync(grace);
         await exit;
@@ -93,10 +93,10 @@ internal static class GateCommand
         return program.Process.ExitCode;
     }
 
-    private static SupervisedProcess Start(string[] words, PrimaryDocument role, Surroundings surroundings)
+    private static SupervisedProcess Start(string[] words, PrimaryDocument role, CommandEnvironment environment)
     {
         var start = new ProcessStartInfo(
-            Find(words[0], surroundings) ?? throw new CommandException($"program \"{words[0]}\" not found"),
+            Find(words[0], environment) ?? throw new CommandException($"program \"{words[0]}\" not found"),
             words[1..]
         );
         start.Environment["FAILOVER_NODE"] = role.Node;
@@ -106,12 +106,12 @@ internal static class GateCommand
     }
 
     /// <summary>Searches the current directory and then PATH. As in a shell, a file that is not executable hides no program.</summary>
-    private static string? Find(string program, Surroundings surroundings)
+    private static string? Find(string program, CommandEnvironment environment)
     {
         var folders = Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
         return folders
             .Prepend("")
-            .Select(folder => Path.Combine(surroundings.WorkingDirectory, folder, program))
+            .Select(folder => Path.Combine(environment.WorkingDirectory, folder, program))
             .Where(File.Exists)
             .Select(Path.GetFullPath)
             .OrderByDescending(IsExecutable)

@@ -7,23 +7,23 @@ namespace Failover.Client.Commands;
 /// <summary>Generates everything that a formation needs to run on a network.</summary>
 internal static class InitCommand
 {
-    public static Command Create(Surroundings surroundings)
+    public static Command Create(CommandEnvironment environment)
     {
         var nodes = new Argument<string[]>("NAME=ADDRESS")
         {
             Description = "each node's host name and IP address; a name alone gets only a certificate",
             Arity = ArgumentArity.OneOrMore,
         };
-        var output = Symbols.Option<string>("--out", "DIR", "directory of the credentials");
+        var output = OptionFactory.Option<string>("--out", "DIR", "directory of the credentials");
         output.DefaultValueFactory = _ => "credentials";
-        var hosts = Symbols.Option<string[]>(
+        var hosts = OptionFactory.Option<string[]>(
             "--host",
             "HOST",
             "another DNS name or IP address for the certificates, such as a load balancer's; repeatable"
         );
-        var add = Symbols.Flag("--add", "prepare more nodes with the existing credentials");
-        var renew = Symbols.Flag("--renew", "replace the certificates of existing nodes");
-        var init = Symbols.Command(
+        var add = OptionFactory.Flag("--add", "prepare more nodes with the existing credentials");
+        var renew = OptionFactory.Flag("--renew", "replace the certificates of existing nodes");
+        var init = OptionFactory.Command(
             "init",
             "Generate a formation's secret, CA, certificates, tokens and node configurations",
             nodes,
@@ -37,7 +37,7 @@ internal static class InitCommand
             var named = Parse(parsed.GetRequiredValue(nodes));
             var path = parsed.GetRequiredValue(output);
             var directory = new CredentialsDirectory(
-                Path.GetFullPath(path, surroundings.WorkingDirectory),
+                Path.GetFullPath(path, environment.WorkingDirectory),
                 [.. (parsed.GetValue(hosts) ?? []).Select(Host)],
                 DateTimeOffset.UtcNow
             );
@@ -48,15 +48,15 @@ internal static class InitCommand
                     throw new CommandException("--add and --renew cannot be combined", ExitCode.BadUsage);
                 case (true, _):
                     directory.Add(named);
-                    surroundings.Out.WriteLine($"created {written}");
+                    environment.Out.WriteLine($"created {written}");
                     break;
                 case (_, true):
                     directory.Renew(named);
-                    surroundings.Out.WriteLine($"renewed tls/tls.crt and tls/tls.key in {written}");
+                    environment.Out.WriteLine($"renewed tls/tls.crt and tls/tls.key in {written}");
                     break;
                 default:
                     directory.Create(named);
-                    surroundings.Out.WriteLine(
+                    environment.Out.WriteLine(
                         $"""
                         created {written}: each holds one node's files for /etc/failover
                         clients need {Path.Combine(path, "ca.crt")} and a token from {Path.Combine(path, "tokens")}

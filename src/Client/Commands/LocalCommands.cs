@@ -7,14 +7,14 @@ namespace Failover.Client.Commands;
 /// <summary>Commands for the files and processes of a formation on this machine.</summary>
 internal static class LocalCommands
 {
-    public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
+    public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var partition = Symbols.Number("--partition", "partition number", 0, 1023, otherwise: 0);
-        var node = remote.Node("name of a node in the local formation");
+        var partition = OptionFactory.Number("--partition", "partition number", 0, 1023, otherwise: 0);
+        var node = connection.Node("name of a node in the local formation");
         return
         [
-            InitCommand.Create(surroundings),
-            UpCommand.Create(surroundings, remote),
+            InitCommand.Create(environment),
+            UpCommand.Create(environment, connection),
             Local("down", "Stop a detached formation gracefully", async (local, _, cancel) =>
                 await local.EndAllAsync(cancel) is [_, ..] stopped
                     ? $"stopped {string.Join(", ", stopped)}"
@@ -35,7 +35,7 @@ internal static class LocalCommands
                     $"killed {await local.EndAsync(parsed.GetRequiredValue(node), atOnce: true, cancel)}",
                 node
             ),
-            remote.Command(
+            connection.Command(
                 "kill-primary",
                 "Kill the primary's process to trigger a failover",
                 async (api, parsed, cancel) =>
@@ -52,8 +52,8 @@ internal static class LocalCommands
                     var view = cluster.Partitions.FirstOrDefault(each => each.Partition == number);
                     if (view?.Primary is null)
                         throw new CommandException($"partition {number} currently has no primary");
-                    var killed = await remote.Local(parsed).EndAsync(view.Primary, atOnce: true, cancel);
-                    surroundings.Out.WriteLine(
+                    var killed = await connection.Local(parsed).EndAsync(view.Primary, atOnce: true, cancel);
+                    environment.Out.WriteLine(
                         $"killed {killed}, the primary of partition {number} in epoch {view.Epoch}"
                     );
                 },
@@ -68,11 +68,11 @@ internal static class LocalCommands
             params IEnumerable<Symbol> symbols
         )
         {
-            var command = Symbols.Command(name, description, [.. symbols, remote.Directory]);
+            var command = OptionFactory.Command(name, description, [.. symbols, connection.Directory]);
             command.SetAction(
                 async (parsed, cancel) =>
                 {
-                    surroundings.Out.WriteLine(await run(remote.Local(parsed), parsed, cancel));
+                    environment.Out.WriteLine(await run(connection.Local(parsed), parsed, cancel));
                     return ExitCode.Done;
                 }
             );
@@ -82,7 +82,7 @@ internal static class LocalCommands
         async Task<string> StartAsync(LocalFormation local, ParseResult parsed, CancellationToken cancel)
         {
             var started = await local.StartAsync(parsed.GetRequiredValue(node), NodeProgram.BesideThisOne, cancel);
-            using var client = Endpoints.Connect([], local.Directory, default, surroundings);
+            using var client = Endpoints.Connect([], local.Directory, default, environment);
             await local.WaitAsync(client, [started], _ => true, cancel);
             return $"started {started} at {started.Http}";
         }

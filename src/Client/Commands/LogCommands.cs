@@ -11,37 +11,37 @@ namespace Failover.Client.Commands;
 internal static class LogCommands
 {
     private const int LinesAtATime = 1000;
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    public static Command Create(Surroundings surroundings, Remote remote) =>
-        Symbols.Command(
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection) =>
+        OptionFactory.Command(
             "logs",
             "Use the log pipeline, which stores each event exactly once; start it with: up --logs",
-            Post(surroundings, remote),
-            Tail(surroundings, remote),
-            LogStatusCommand.Create(surroundings, remote),
-            Load(surroundings, remote)
+            Post(environment, connection),
+            Tail(environment, connection),
+            LogStatusCommand.Create(environment, connection),
+            Load(environment, connection)
         );
 
-    private static Command Post(Surroundings surroundings, Remote remote)
+    private static Command Post(CommandEnvironment environment, ConnectionOptions connection)
     {
         var message = new Argument<string?>("MESSAGE")
         {
             Description = "a single event; if omitted, each line of standard input is an event",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var level = Symbols.Option<string?>("--level", "LEVEL", "log level, such as ERROR [default: INFO]");
-        var source = Symbols.Option<string?>("--source", "NAME", "event source [default: the user name]");
-        return remote.Command(
+        var level = OptionFactory.Option<string?>("--level", "LEVEL", "log level, such as ERROR [default: INFO]");
+        var source = OptionFactory.Option<string?>("--source", "NAME", "event source [default: the user name]");
+        return connection.Command(
             "post",
             "Submit events and wait until they are on disk",
             async (api, parsed, cancel) =>
             {
                 // What has been read is still handed in when somebody ends the command; the second time it ends at once.
-                var insisted = surroundings.Interruption.Insisted;
+                var insisted = environment.Interruption.Insisted;
                 var input = parsed.GetValue(message) is null ? new StandardInput(cancel) : null;
                 var isLimited = parsed.GetResult("--timeout") is OptionResult { Implicit: false };
-                var sender = new LogSender(api.Client, surroundings.Error, keepsTrying: !isLimited);
+                var sender = new LogSender(api.Client, environment.Error, keepsTrying: !isLimited);
                 var lines = input is null
                     ? Only(ValueText.Typed(parsed.GetValue(message)!))
                     : TextLines.ReadAsync(input.Reader, CancellationToken.None);
@@ -52,7 +52,7 @@ internal static class LogCommands
                     await sender.SendAsync([.. chunk.Where(line => line.Problem is null).Select(Event)], insisted);
                 }
 
-                surroundings.Out.WriteLine($"{sender.Accepted} accepted");
+                environment.Out.WriteLine($"{sender.Accepted} accepted");
                 if (sender.Refused > 0)
                     throw new CommandException($"{sender.Refused} not accepted");
 
@@ -73,15 +73,15 @@ internal static class LogCommands
         );
     }
 
-    private static Command Tail(Surroundings surroundings, Remote remote)
+    private static Command Tail(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var last = Symbols.Number("--last", "start with the last N events", 0, 10_000, otherwise: 20);
+        var last = OptionFactory.Number("--last", "start with the last N events", 0, 10_000, otherwise: 20);
         last.Aliases.Add("-n");
-        var level = Symbols.Option<string?>("--level", "LEVEL", "show only events of this level");
-        var source = Symbols.Option<string?>("--source", "NAME", "show only events from this source");
-        var follow = Symbols.Flag("--follow", "stream new events until Ctrl+C");
+        var level = OptionFactory.Option<string?>("--level", "LEVEL", "show only events of this level");
+        var source = OptionFactory.Option<string?>("--source", "NAME", "show only events from this source");
+        var follow = OptionFactory.Flag("--follow", "stream new events until Ctrl+C");
         follow.Aliases.Add("-f");
-        return remote.Command(
+        return connection.Command(
             "tail",
             "Show the most recently stored events",
             async (api, parsed, cancel) =>
@@ -94,13 +94,13 @@ internal static class LogCommands
                 var initial = parsed.GetValue(last)!.Value;
                 await PrintAsync(-Math.Max(1, initial), isShown: initial > 0, cancel);
                 if (parsed.GetValue(follow))
-                    await surroundings.StreamAsync(FollowAsync, cancel);
+                    await environment.StreamAsync(FollowAsync, cancel);
 
                 async Task FollowAsync(CancellationToken stop)
                 {
                     while (true)
                     {
-                        await Task.Delay(LookEvery, stop);
+                        await Task.Delay(PollInterval, stop);
                         await PrintAsync(1000, isShown: true, stop);
                     }
                 }
@@ -113,8 +113,8 @@ internal static class LogCommands
                         after = one.Number;
                         if (!isShown)
                             continue;
-                        surroundings.Out.WriteLine(
-                            parsed.GetValue(remote.Json)
+                        environment.Out.WriteLine(
+                            parsed.GetValue(connection.Json)
                                 ? JsonSerializer.Serialize(one, DocumentsContext.Compact.LogEventDocument)
                                 : $"{one.Timestamp.LocalDateTime:yyyy-MM-dd HH:mm:ss.fff}  {one.Level, -5}  {one.Source}  {one.Message}"
                         );
@@ -125,15 +125,15 @@ internal static class LogCommands
             level,
             source,
             follow,
-            remote.Json
+            connection.Json
         );
     }
 
-    private static Command Load(Surroundings surroundings, Remote remote)
+    private static Command Load(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var rate = Symbols.Number("--rate", "events per second; unlimited if omitted", 1, 100_000);
-        var seconds = Symbols.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
-        return remote.Command(
+        var rate = OptionFactory.Number("--rate", "events per second; unlimited if omitted", 1, 100_000);
+        var seconds = OptionFactory.Number("--seconds", "duration in seconds", 1, 86_400, otherwise: 10);
+        return connection.Command(
             "load",
             "Post events and verify that they are stored; reports the longest wait (RTO), lost events (RPO) and duplicates",
             async (api, parsed, cancel) =>
@@ -143,17 +143,17 @@ internal static class LogCommands
                 var result = parsed.GetValue(rate) is { } steady
                     ? await load.SteadyAsync((int)steady, duration, cancel)
                     : await load.FastestAsync(duration, cancel);
-                if (parsed.GetValue(remote.Json))
-                    surroundings.Out.WriteLine(result.ToJsonString(DocumentsContext.Indented.Options));
+                if (parsed.GetValue(connection.Json))
+                    environment.Out.WriteLine(result.ToJsonString(DocumentsContext.Indented.Options));
                 else
                     foreach (var (name, value) in result)
-                        surroundings.Out.WriteLine($"{name, -20}  {value}");
+                        environment.Out.WriteLine($"{name, -20}  {value}");
                 if (load.IsBroken)
                     throw new CommandException("events were lost or stored twice");
             },
             rate,
             seconds,
-            remote.Json
+            connection.Json
         );
     }
 

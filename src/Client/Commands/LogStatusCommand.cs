@@ -10,10 +10,10 @@ namespace Failover.Client.Commands;
 internal static class LogStatusCommand
 {
     private const string Path = "/api/logs/status";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    public static Command Create(Surroundings surroundings, Remote remote) =>
-        remote.Command(
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection) =>
+        connection.Command(
             "status",
             "Show the consumer, the backlog, events set aside, and broker and store availability",
             async (api, parsed, cancel) =>
@@ -24,26 +24,26 @@ internal static class LogStatusCommand
                 if (cluster.Partitions is [{ Primary: { } primary }, ..] && nodes.TryGetValue(primary, out var storing))
                     api.Client.Prefer(new Uri(storing.Http!));
                 var answer = await api.GetAsync(Path, cancel);
-                if (parsed.GetValue(remote.Json))
+                if (parsed.GetValue(connection.Json))
                 {
-                    remote.Print(FormationApi.Parse(answer, DocumentsContext.Default.JsonElement));
+                    connection.Print(FormationApi.Parse(answer, DocumentsContext.Default.JsonElement));
                     return;
                 }
 
                 var own = await Task.WhenAll(
-                    nodes.Values.Select(node => api.Client.AskAsync(new Uri(node.Http!), Path, Patience, cancel))
+                    nodes.Values.Select(node => api.Client.AskAsync(new Uri(node.Http!), Path, Timeout, cancel))
                 );
                 Show(
                     FormationApi.Parse(answer, DocumentsContext.Default.LogStatusDocument),
                     own.Where(each => each is { IsSuccess: true })
                         .Select(each => FormationApi.Parse(each!, LogNodeContext.Default.LogNodeDocument)),
-                    surroundings
+                    environment
                 );
             },
-            remote.Json
+            connection.Json
         );
 
-    private static void Show(LogStatusDocument status, IEnumerable<LogNodeDocument> nodes, Surroundings surroundings)
+    private static void Show(LogStatusDocument status, IEnumerable<LogNodeDocument> nodes, CommandEnvironment environment)
     {
         var circuits = string.Join(
             ", ",
@@ -51,21 +51,21 @@ internal static class LogStatusCommand
         );
         // Without partitions nobody could count.
         var waiting = status.Partitions.Count > 0 ? $"{status.Lag}" : "unknown";
-        surroundings.Out.WriteLine(
+        environment.Out.WriteLine(
             $"consumer {status.Consumer ?? "none yet"} (epoch {status.Epoch}) · {status.Processed} stored · {waiting} waiting · {status.Duplicates} duplicates dropped"
                 + (status.LastGapMs is { } gap ? $" · last gap {gap:0} ms" : "")
                 + (circuits.Length > 0 ? $" · circuit: {circuits}" : "")
         );
         if (status.Problem is { } problem)
-            surroundings.Out.WriteLine(problem);
+            environment.Out.WriteLine(problem);
         foreach (var node in nodes)
         {
-            foreach (var trouble in node.Troubles ?? [])
-                surroundings.Out.WriteLine(
-                    $"{node.Node}: {trouble.What} since {trouble.Since.LocalDateTime:yyyy-MM-dd HH:mm:ss}: {trouble.Reason}"
+            foreach (var fault in node.Troubles ?? [])
+                environment.Out.WriteLine(
+                    $"{node.Node}: {fault.What} since {fault.Since.LocalDateTime:yyyy-MM-dd HH:mm:ss}: {fault.Reason}"
                 );
             if (node.SetAside > 0)
-                surroundings.Out.WriteLine(
+                environment.Out.WriteLine(
                     $"{node.Node}: {node.SetAside} that cannot be stored are set aside in {node.SetAsideFile}"
                 );
         }
@@ -73,7 +73,7 @@ internal static class LogStatusCommand
         var table = PlainTable.Of("Partition", "Stored", "Waiting");
         foreach (var partition in status.Partitions)
             table.AddRow(partition.Partition, $"{partition.Offset}", $"{partition.Lag}");
-        surroundings.Console.Write(table);
+        environment.Console.Write(table);
     }
 }
 

@@ -7,48 +7,48 @@ namespace Failover.Client.Commands;
 /// <summary>Commands that read and change the replicated map.</summary>
 internal static class MapCommands
 {
-    public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
+    public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var key = Symbols.Argument("KEY", "key name");
-        var value = Symbols.Argument(
+        var key = OptionFactory.Argument("KEY", "key name");
+        var value = OptionFactory.Argument(
             "VALUE",
             "parsed as JSON if it is an object, array, number, true, false or null; otherwise a string"
         );
-        var ifVersion = Symbols.Number(
+        var ifVersion = OptionFactory.Number(
             "--if-version",
             "only if the key has this version (compare-and-set); 0: only if the key does not exist",
             0,
             long.MaxValue
         );
-        var ttl = Symbols.Number("--ttl", "expire the key after this many seconds", 1, 3_000_000_000);
-        var stale = Symbols.Flag(
+        var ttl = OptionFactory.Number("--ttl", "expire the key after this many seconds", 1, 3_000_000_000);
+        var stale = OptionFactory.Flag(
             "--stale",
             "read from the responding node without contacting the primary; the value may be stale"
         );
-        var replica = Symbols.Argument("REPLICA", "primary, standby, or a node name");
-        replica.CompletionSources.Add(_ => ["primary", "standby", .. remote.NodeNames()]);
+        var replica = OptionFactory.Argument("REPLICA", "primary, standby, or a node name");
+        replica.CompletionSources.Add(_ => ["primary", "standby", .. connection.NodeNames()]);
         return
         [
-            remote.MapCommand(
+            connection.MapCommand(
                 "get-state",
                 "Print all keys and values held by a replica",
                 async (map, parsed, cancel) =>
                 {
                     var state = await map.StateAsync(parsed.GetRequiredValue(replica), cancel);
-                    if (parsed.GetValue(remote.Json))
-                        remote.Print(state);
+                    if (parsed.GetValue(connection.Json))
+                        connection.Print(state);
                     else
                         foreach (var entry in state.EnumerateObject())
-                            surroundings.Out.WriteLine(
+                            environment.Out.WriteLine(
                                 $"{entry.Name}={ValueText.ToText(entry.Value).ReplaceLineEndings("\\n")}"
                             );
                 },
                 replica,
-                remote.Json
+                connection.Json
             ),
-            Keys(surroundings, remote),
-            Update(surroundings, remote),
-            remote.MapCommand(
+            Keys(environment, connection),
+            Update(environment, connection),
+            connection.MapCommand(
                 "put",
                 "Set a key",
                 async (map, parsed, cancel) =>
@@ -61,30 +61,30 @@ internal static class MapCommands
                         parsed.GetValue(ttl),
                         cancel
                     );
-                    surroundings.Out.WriteLine($"{name} (version {written.Version}, epoch {written.Epoch})");
+                    environment.Out.WriteLine($"{name} (version {written.Version}, epoch {written.Epoch})");
                 },
                 key,
                 value,
                 ifVersion,
                 ttl
             ),
-            remote.MapCommand(
+            connection.MapCommand(
                 "get",
                 "Print the value of a key",
                 async (map, parsed, cancel) =>
                 {
                     var name = parsed.GetRequiredValue(key);
                     var entry = await map.GetAsync(name, parsed.GetValue(stale), cancel) ?? throw NoSuchKey(name);
-                    if (parsed.GetValue(remote.Json))
-                        remote.Print(entry);
+                    if (parsed.GetValue(connection.Json))
+                        connection.Print(entry);
                     else
-                        surroundings.Out.WriteLine(ValueText.ToText(entry.GetProperty("value")));
+                        environment.Out.WriteLine(ValueText.ToText(entry.GetProperty("value")));
                 },
                 key,
                 stale,
-                remote.Json
+                connection.Json
             ),
-            remote.MapCommand(
+            connection.MapCommand(
                 "delete",
                 "Delete a key",
                 async (map, parsed, cancel) =>
@@ -92,43 +92,43 @@ internal static class MapCommands
                     var name = parsed.GetRequiredValue(key);
                     if (!await map.DeleteAsync(name, cancel))
                         throw NoSuchKey(name);
-                    surroundings.Out.WriteLine($"{name} deleted");
+                    environment.Out.WriteLine($"{name} deleted");
                 },
                 key
             ),
         ];
     }
 
-    private static Command Keys(Surroundings surroundings, Remote remote)
+    private static Command Keys(CommandEnvironment environment, ConnectionOptions connection)
     {
         var prefix = new Argument<string?>("PREFIX")
         {
             Description = "list only keys that start with this text",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        return remote.Command(
+        return connection.Command(
             "keys",
             "List the keys, sorted, one per line",
             async (api, parsed, cancel) =>
             {
                 var start = ValueText.Typed(parsed.GetValue(prefix) ?? "");
                 var keys = await KeyNames.ReadAsync(api, start, cancel);
-                if (parsed.GetValue(remote.Json))
-                    remote.Print(JsonElement.Parse($"[{string.Join(',', keys.Select(ValueText.Quote))}]"));
+                if (parsed.GetValue(connection.Json))
+                    connection.Print(JsonElement.Parse($"[{string.Join(',', keys.Select(ValueText.Quote))}]"));
                 else
                     foreach (var key in keys)
-                        surroundings.Out.WriteLine(key.ReplaceLineEndings("\\n"));
+                        environment.Out.WriteLine(key.ReplaceLineEndings("\\n"));
                 if (keys.Count == 0 && start.Contains('*'))
-                    surroundings.Error.WriteLine("failover: warning: PREFIX is plain text; '*' is not a wildcard");
+                    environment.Error.WriteLine("failover: warning: PREFIX is plain text; '*' is not a wildcard");
             },
             prefix,
-            remote.Json
+            connection.Json
         );
     }
 
-    private static Command Update(Surroundings surroundings, Remote remote)
+    private static Command Update(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var file = Symbols.Option<string?>(
+        var file = OptionFactory.Option<string?>(
             "--file",
             "FILE",
             "key=value or export KEY=VALUE lines; # comments; - reads standard input"
@@ -139,7 +139,7 @@ internal static class MapCommands
             Description = "entries to set",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var update = remote.MapCommand(
+        var update = connection.MapCommand(
             "update",
             "Set multiple keys atomically",
             async (map, parsed, cancel) =>
@@ -149,10 +149,10 @@ internal static class MapCommands
                 {
                     null => UpdateFile.Parse(Array.ConvertAll(parsed.GetValue(pairs) ?? [], ValueText.Typed), null),
                     "-" => await StandardInput.ReadAsync(Read, cancel),
-                    _ => await Read(File.OpenRead(Path.Combine(surroundings.WorkingDirectory, name))),
+                    _ => await Read(File.OpenRead(Path.Combine(environment.WorkingDirectory, name))),
                 };
                 var written = await map.UpdateAsync(entries, cancel);
-                surroundings.Out.WriteLine(
+                environment.Out.WriteLine(
                     $"updated {written.Updated} {(written.Updated == 1 ? "entry" : "entries")} (version {written.Version}, epoch {written.Epoch})"
                 );
 
@@ -160,7 +160,7 @@ internal static class MapCommands
                     UpdateFile.ReadAsync(
                         input,
                         name,
-                        doubt => surroundings.Error.WriteLine($"failover: warning: {doubt}"),
+                        doubt => environment.Error.WriteLine($"failover: warning: {doubt}"),
                         cancel
                     );
             },

@@ -8,26 +8,26 @@ using Spectre.Console;
 namespace Failover.Client.Commands;
 
 /// <summary>Adds, removes and replaces nodes. The formation does the work, so these commands only ask and then show the progress.</summary>
-internal sealed partial class NodeCommands(Surroundings surroundings, Remote remote)
+internal sealed partial class NodeCommands(CommandEnvironment environment, ConnectionOptions connection)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A node that has just been started needs a moment to be heard by every member.</summary>
     private const int LooksForNewNode = 50;
 
-    private readonly Option<bool> _yes = Symbols.Flag(
+    private readonly Option<bool> _yes = OptionFactory.Flag(
         "--yes",
         "proceed even if fewer than three voters would remain, or the new node is already a member"
     );
-    private readonly Option<bool> _noWait = Symbols.Flag(
+    private readonly Option<bool> _noWait = OptionFactory.Flag(
         "--no-wait",
         "return immediately; `node list` shows the progress"
     );
-    private readonly Option<bool> _monitor = Symbols.Flag(
+    private readonly Option<bool> _monitor = OptionFactory.Flag(
         "--monitor",
         "local formation only: start a monitor instead of a data node"
     );
-    private readonly Option<string?> _zone = Symbols.Option<string?>(
+    private readonly Option<string?> _zone = OptionFactory.Option<string?>(
         "--zone",
         "ZONE",
         "local formation only: zone of the new node"
@@ -36,26 +36,26 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]
     private static partial Regex Name { get; }
 
-    public static Command Create(Surroundings surroundings, Remote remote) =>
-        new NodeCommands(surroundings, remote).Create();
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection) =>
+        new NodeCommands(environment, connection).Create();
 
     private Command Create()
     {
         var (member, added) = (
-            remote.Node("name of a member, running or not"),
-            Symbols.Argument("NEW", "name of the new node")
+            connection.Node("name of a member, running or not"),
+            OptionFactory.Argument("NEW", "name of the new node")
         );
-        return Symbols.Command(
+        return OptionFactory.Command(
             "node",
             "Add, remove or replace a node; safe to interrupt and retry",
-            remote.View(
+            connection.View(
                 "list",
                 "List the members and their share of the partitions",
                 "/nodes",
                 d => d.MembersDocument,
                 (members, _) => Show(members)
             ),
-            remote.Command(
+            connection.Command(
                 "add",
                 "Add a node started with failover.join, and move its share of the data to it",
                 (_, parsed, cancel) => ChangeAsync(parsed, parsed.GetRequiredValue(added), null, cancel),
@@ -64,7 +64,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
                 _zone,
                 _noWait
             ),
-            remote.Command(
+            connection.Command(
                 "remove",
                 "Move a node's replicas and vote to the other nodes; its process then exits",
                 (_, parsed, cancel) => ChangeAsync(parsed, null, parsed.GetRequiredValue(member), cancel),
@@ -72,7 +72,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
                 _yes,
                 _noWait
             ),
-            remote.Command(
+            connection.Command(
                 "replace",
                 "Add one node and remove another without reducing the number of copies",
                 (_, parsed, cancel) =>
@@ -98,7 +98,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
                 ExitCode.BadUsage
             );
 
-        var local = remote.LocalIfAddressed(parsed);
+        var local = connection.LocalIfAddressed(parsed);
         if (local is null && (parsed.GetValue(_monitor) || parsed.GetValue(_zone) is not null))
             throw new CommandException(
                 "--monitor and --zone apply only to a local formation; set the roles and failover.zone on the node",
@@ -108,12 +108,12 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             await StartAsync(local, parsed, add, remove, cancel);
 
         using var api = local is null
-            ? remote.Connect(parsed)
-            : remote.Connect(parsed, SiteOf(local.Read(), add ?? remove!));
+            ? connection.Connect(parsed)
+            : connection.Connect(parsed, SiteOf(local.Read(), add ?? remove!));
         // The node that answers may be the one that is removed, so the others' addresses are learned first.
         await api.ClusterAsync(cancel);
         var asked = await AskAsync(api, add, remove, parsed.GetValue(_yes), cancel);
-        surroundings.Out.WriteLine(asked.Message);
+        environment.Out.WriteLine(asked.Message);
         if (parsed.GetValue(_noWait))
             return;
 
@@ -122,7 +122,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             await local.ForgetAsync([remove], cancel);
         if (members.Partitions > 1)
             await RebalanceAsync(api, cancel);
-        surroundings.Out.WriteLine(
+        environment.Out.WriteLine(
             remove is null ? $"added {add}"
             : add is null ? $"removed {remove}"
             : $"replaced {remove} with {add}"
@@ -155,7 +155,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             NodeProgram.BesideThisOne,
             cancel
         );
-        using var api = remote.Connect(parsed, [node.Http]);
+        using var api = connection.Connect(parsed, [node.Http]);
         try
         {
             await local.WaitAsync(api.Client, [node], cluster => cluster.Formation is not null, cancel);
@@ -167,7 +167,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             throw;
         }
 
-        surroundings.Out.WriteLine($"{node} is running at {node.Http}");
+        environment.Out.WriteLine($"{node} is running at {node.Http}");
     }
 
     private static async Task<OperationDocument> AskAsync(
@@ -185,7 +185,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         {
             if ((await MembersAsync(api, cancel)).Nodes.Any(n => n.Node == add && (n.Reachable || n.Stage == "active")))
                 break;
-            await Task.Delay(LookEvery, cancel);
+            await Task.Delay(PollInterval, cancel);
         }
 
         var answer = await api.Client.SendAsync(
@@ -204,7 +204,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         CancellationToken cancel
     )
     {
-        for (string? shown = null; ; await Task.Delay(LookEvery, cancel))
+        for (string? shown = null; ; await Task.Delay(PollInterval, cancel))
         {
             var members = await MembersAsync(api, cancel);
             if (members.Version < version)
@@ -218,7 +218,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
 
             var line = Progress(members);
             if (line != shown)
-                surroundings.Out.WriteLine(shown = line);
+                environment.Out.WriteLine(shown = line);
 
             string? StageOf(string? node) => members.Nodes.FirstOrDefault(each => each.Node == node)?.Stage;
         }
@@ -233,7 +233,7 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
         }
         catch (CommandException failed)
         {
-            surroundings.Error.WriteLine(
+            environment.Error.WriteLine(
                 $"the primaries are not spread evenly ({failed.Message}); run `failover rebalance`"
             );
         }
@@ -264,12 +264,12 @@ internal sealed partial class NodeCommands(Surroundings surroundings, Remote rem
             table.AddRow(cells.Select(cell => new Text(cell)));
         }
 
-        surroundings.Console.Write(table);
-        surroundings.Out.WriteLine($"partitions: {members.Partitions} · copies: {(object?)members.Copies ?? "all"}");
+        environment.Console.Write(table);
+        environment.Out.WriteLine($"partitions: {members.Partitions} · copies: {(object?)members.Copies ?? "all"}");
         if (members.Moving > 0 || members.Nodes.Any(node => node.Stage is "joining" or "leaving"))
-            surroundings.Out.WriteLine(Progress(members));
+            environment.Out.WriteLine(Progress(members));
         if (ZoneWarning(members.Nodes) is { } warning)
-            surroundings.Out.WriteLine($"warning: {warning}");
+            environment.Out.WriteLine($"warning: {warning}");
     }
 
     /// <summary>A formation within one zone is not meant to survive its loss.</summary>

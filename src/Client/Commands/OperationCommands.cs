@@ -7,32 +7,32 @@ namespace Failover.Client.Commands;
 /// <summary>Commands that change who does what.</summary>
 internal static class OperationCommands
 {
-    public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
+    public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var to = Symbols.Option<string?>("--to", "NODE", "the node to promote");
-        to.CompletionSources.Add(_ => remote.NodeNames());
-        var acceptDataLoss = Symbols.Flag(
+        var to = OptionFactory.Option<string?>("--to", "NODE", "the node to promote");
+        to.CompletionSources.Add(_ => connection.NodeNames());
+        var acceptDataLoss = OptionFactory.Flag(
             "--accept-data-loss",
             "allow promoting a standby that may be missing acknowledged writes"
         );
-        var partition = Symbols.Number(
+        var partition = OptionFactory.Number(
             "--partition",
             "partition number [default: all partitions awaiting recovery, otherwise 0]",
             0,
             1023
         );
-        var yes = Symbols.Flag("--yes", "proceed even if only one voter would remain");
-        var node = remote.Node("node name");
+        var yes = OptionFactory.Flag("--yes", "proceed even if only one voter would remain");
+        var node = connection.Node("node name");
         return
         [
-            remote.MapCommand(
+            connection.MapCommand(
                 "switchover",
                 "Transfer the primary role gracefully, without failing any request",
                 async (map, parsed, cancel) =>
-                    surroundings.Out.WriteLine(await map.SwitchoverAsync(parsed.GetValue(to), cancel)),
+                    environment.Out.WriteLine(await map.SwitchoverAsync(parsed.GetValue(to), cancel)),
                 to
             ),
-            remote.Command(
+            connection.Command(
                 "failover",
                 "Force the promotion of a standby without the primary's cooperation",
                 async (api, parsed, cancel) =>
@@ -43,7 +43,7 @@ internal static class OperationCommands
                     if (parsed.GetValue(partition) is { } number)
                         request["partition"] = number;
                     var json = request.ToJsonString();
-                    surroundings.Out.WriteLine(await api.OperateAsync(HttpMethod.Post, "/failover", json, cancel));
+                    environment.Out.WriteLine(await api.OperateAsync(HttpMethod.Post, "/failover", json, cancel));
                 },
                 acceptDataLoss,
                 partition
@@ -53,7 +53,7 @@ internal static class OperationCommands
             Plain("upgrade", "Enable a new release's features once all nodes run it; prevents rolling back"),
             Plain("pause", "Pause automatic failover; nothing else is affected"),
             Plain("resume", "Resume automatic failover"),
-            Symbols.Command(
+            OptionFactory.Command(
                 "maintenance",
                 "Enable or disable maintenance mode for a node",
                 OnNode(
@@ -64,18 +64,18 @@ internal static class OperationCommands
                 ),
                 OnNode("disable", "Make the node eligible for promotion again", HttpMethod.Delete, "maintenance")
             ),
-            Symbols.Command(
+            OptionFactory.Command(
                 "voters",
                 "List or change the voters, whose majority elects the primary",
-                remote.View(
+                connection.View(
                     "list",
                     "List the voters",
                     "/voters",
                     documents => documents.VotersDocument,
-                    (document, _) => Show(document, surroundings.Out)
+                    (document, _) => Show(document, environment.Out)
                 ),
                 OnNode("add", "Add a node to the voters", HttpMethod.Put, "voters"),
-                remote.Command(
+                connection.Command(
                     "remove",
                     "Remove a node from the voters; it keeps its data",
                     async (api, parsed, cancel) =>
@@ -92,12 +92,12 @@ internal static class OperationCommands
         ];
 
         Command Plain(string name, string description) =>
-            remote.Command(name, description, (api, _, cancel) =>
+            connection.Command(name, description, (api, _, cancel) =>
                 OperateAsync(api, HttpMethod.Post, $"/{name}", cancel)
             );
 
         Command OnNode(string name, string description, HttpMethod method, string path) =>
-            remote.Command(
+            connection.Command(
                 name,
                 description,
                 (api, parsed, cancel) =>
@@ -106,7 +106,7 @@ internal static class OperationCommands
             );
 
         async Task OperateAsync(FormationApi api, HttpMethod method, string path, CancellationToken cancel) =>
-            surroundings.Out.WriteLine(await api.OperateAsync(method, path, null, cancel));
+            environment.Out.WriteLine(await api.OperateAsync(method, path, null, cancel));
     }
 
     private static async Task RefuseTooFewVotersAsync(FormationApi api, string leaving, CancellationToken cancel)

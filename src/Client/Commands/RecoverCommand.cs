@@ -7,26 +7,26 @@ namespace Failover.Client.Commands;
 /// <summary>Rebuilds a formation from one survivor, after showing what that may lose.</summary>
 internal static class RecoverCommand
 {
-    private static readonly TimeSpan RestartPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromMinutes(2);
 
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var yes = Symbols.Flag("--yes", "skip the confirmation prompt");
-        var survivor = remote.Node("the data node to keep [default: the responding node]");
+        var yes = OptionFactory.Flag("--yes", "skip the confirmation prompt");
+        var survivor = connection.Node("the data node to keep [default: the responding node]");
         survivor.Arity = ArgumentArity.ZeroOrOne;
-        return remote.Command(
+        return connection.Command(
             "recover",
             "Rebuild the formation from one data node after permanently losing a majority of the voters",
             async (any, parsed, cancel) =>
             {
-                var local = remote.LocalIfAddressed(parsed);
+                var local = connection.LocalIfAddressed(parsed);
                 var name = parsed.GetValue(survivor);
                 var endpoint = local
                     ?.Read()
                     .Running.FirstOrDefault(node => name is null ? !node.IsMonitor : node.Name == name)
                     ?.Http
                     ?? (await any.GetAsync("/cluster", cancel)).Endpoint.ToString()[..^"/cluster".Length];
-                using var api = remote.Connect(parsed, [endpoint]);
+                using var api = connection.Connect(parsed, [endpoint]);
                 var plan = FormationApi.Parse(
                     await api.GetAsync("/recovery", cancel),
                     DocumentsContext.Default.RecoveryDocument
@@ -37,17 +37,17 @@ internal static class RecoverCommand
                     );
 
                 foreach (var line in Describe(plan))
-                    surroundings.Out.WriteLine(line);
+                    environment.Out.WriteLine(line);
                 if (!parsed.GetValue(yes))
-                    Confirm(surroundings, plan.Node);
+                    Confirm(environment, plan.Node);
 
-                surroundings.Out.WriteLine(
+                environment.Out.WriteLine(
                     await api.OperateAsync(HttpMethod.Post, $"/recovery/{plan.Node}", null, cancel)
                 );
                 if (local is not null)
                     await local.ForgetAsync(plan.Former, cancel);
                 await AwaitRestartAsync(api, new Uri(endpoint), plan, cancel);
-                surroundings.Out.WriteLine(
+                environment.Out.WriteLine(
                     $"recovered: {plan.Node} is the only member. Next, add nodes with empty data directories: failover node add NAME"
                 );
             },
@@ -72,12 +72,12 @@ internal static class RecoverCommand
         yield return "Epochs and versions will jump above all earlier ones, so fencing tokens keep increasing.";
     }
 
-    private static void Confirm(Surroundings surroundings, string node)
+    private static void Confirm(CommandEnvironment environment, string node)
     {
-        if (!surroundings.HasKeyboard)
+        if (!environment.HasKeyboard)
             throw new CommandException("nothing was changed; confirm with --yes");
-        surroundings.Out.Write($"Type {node} to continue: ");
-        if (surroundings.ReadLine()?.Trim() != node)
+        environment.Out.Write($"Type {node} to continue: ");
+        if (environment.ReadLine()?.Trim() != node)
             throw new CommandException("nothing was changed");
     }
 
@@ -90,7 +90,7 @@ internal static class RecoverCommand
     {
         for (
             var start = Stopwatch.GetTimestamp();
-            Stopwatch.GetElapsedTime(start) < RestartPatience;
+            Stopwatch.GetElapsedTime(start) < RestartTimeout;
             await Task.Delay(100, cancel)
         )
         {

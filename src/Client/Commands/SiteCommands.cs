@@ -8,23 +8,23 @@ namespace Failover.Client.Commands;
 /// <summary>Two sites: which one is active, and changing that.</summary>
 internal static class SiteCommands
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var to = Symbols.Option<string?>("--to", "SITE", "the site to activate (the one currently following)");
-        var force = Symbols.Flag("--force", "take over without the agreed witness; the other site must be down");
-        return Symbols.Command(
+        var to = OptionFactory.Option<string?>("--to", "SITE", "the site to activate (the one currently following)");
+        var force = OptionFactory.Flag("--force", "take over without the agreed witness; the other site must be down");
+        return OptionFactory.Command(
             "site",
             "Show or change the active site of a two-site deployment",
-            remote.Command(
+            connection.Command(
                 "status",
                 "Show each reachable site's role (active or following) and replication lag",
                 async (api, parsed, cancel) =>
                 {
                     var sites = await SitesAsync(api, cancel);
-                    if (parsed.GetValue(remote.Json))
-                        remote.Print(
+                    if (parsed.GetValue(connection.Json))
+                        connection.Print(
                             JsonSerializer.SerializeToElement(
                                 sites.Select(site => site.Document).ToArray(),
                                 DocumentsContext.Default.SiteDocumentArray
@@ -33,14 +33,14 @@ internal static class SiteCommands
                     else
                         foreach (var (document, _) in sites)
                         {
-                            surroundings.Out.WriteLine(StatusView.Line(document));
+                            environment.Out.WriteLine(StatusView.Line(document));
                             foreach (var tail in document.Tails)
-                                surroundings.Out.WriteLine($"  tail file: {tail}");
+                                environment.Out.WriteLine($"  tail file: {tail}");
                         }
                 },
-                remote.Json
+                connection.Json
             ),
-            remote.Command(
+            connection.Command(
                 "takeover",
                 "Activate the following site; the active site must be unreachable",
                 async (api, parsed, cancel) =>
@@ -61,7 +61,7 @@ internal static class SiteCommands
                 },
                 force
             ),
-            remote.Command(
+            connection.Command(
                 "handover",
                 "Transfer the active role to the other site gracefully, without failing requests or losing data",
                 async (api, parsed, cancel) =>
@@ -81,7 +81,7 @@ internal static class SiteCommands
         async Task OperateAsync(FormationApi api, Uri node, string path, string? json, CancellationToken cancel)
         {
             api.Client.Prefer(node);
-            surroundings.Out.WriteLine(await api.OperateAsync(HttpMethod.Post, path, json, cancel));
+            environment.Out.WriteLine(await api.OperateAsync(HttpMethod.Post, path, json, cancel));
         }
     }
 
@@ -101,7 +101,7 @@ internal static class SiteCommands
     )
     {
         var answers = await Task.WhenAll(
-            api.Client.Endpoints.Select(node => api.Client.AskAsync(node, "/site", Patience, cancel))
+            api.Client.Endpoints.Select(node => api.Client.AskAsync(node, "/site", Timeout, cancel))
         );
         var sites = answers
             .Where(answer => answer is { IsSuccess: true })

@@ -7,28 +7,28 @@ using Failover.Client.Output;
 namespace Failover.Client.Commands;
 
 /// <summary>Starts a local formation, shows it, and stops it again when the user leaves.</summary>
-internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
+internal sealed class UpCommand(CommandEnvironment environment, LocalFormation local)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    public static Command Create(Surroundings surroundings, Remote remote)
+    public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var nodes = Symbols.Number("--nodes", "number of data nodes [default: 2]", 1, 99);
-        var monitors = Symbols.Number(
+        var nodes = OptionFactory.Number("--nodes", "number of data nodes [default: 2]", 1, 99);
+        var monitors = OptionFactory.Number(
             "--monitors",
             "number of monitors; with 0, three equal nodes by default [default: 1]",
             0,
             9
         );
-        var partitions = Symbols.Number("--partitions", "number of partitions [default: 1]", 1, 1024);
-        var zones = Symbols.Number("--zones", "spread the nodes over this many zones", 1, 99);
-        var sites = Symbols.Number(
+        var partitions = OptionFactory.Number("--partitions", "number of partitions [default: 1]", 1, 1024);
+        var zones = OptionFactory.Number("--zones", "spread the nodes over this many zones", 1, 99);
+        var sites = OptionFactory.Number(
             "--sites",
             "number of sites; with 2, a second formation follows the first [default: 1]",
             1,
             2
         );
-        var httpPort = Symbols.Number(
+        var httpPort = OptionFactory.Number(
             "--http-port",
             "HTTP port of the first node, incremented for the others; 0 picks free ports",
             0,
@@ -48,22 +48,22 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             )
                 result.AddError($"--set takes KEY=VALUE, not '{wrong.Value}'");
         });
-        var logs = Symbols.Flag("--logs", "also run the log pipeline on the nodes; see `failover logs`");
-        var garnet = Symbols.Flag(
+        var logs = OptionFactory.Flag("--logs", "also run the log pipeline on the nodes; see `failover logs`");
+        var garnet = OptionFactory.Flag(
             "--garnet",
             "run Garnet, a Redis-compatible server, next to each data node and fail over with it"
         );
-        var fresh = Symbols.Flag("--fresh", "delete any existing formation data in DIR");
-        var empty = Symbols.Flag(
+        var fresh = OptionFactory.Flag("--fresh", "delete any existing formation data in DIR");
+        var empty = OptionFactory.Flag(
             "--empty",
             "start a new formation without the demo keys, for example to restore a backup"
         );
-        var detach = Symbols.Flag(
+        var detach = OptionFactory.Flag(
             "--detach",
             "run in the background and return once the formation is ready; stop it with `down`"
         );
-        var verbose = Symbols.Flag("--verbose", "show all node events, not only decisions");
-        var up = Symbols.Command(
+        var verbose = OptionFactory.Flag("--verbose", "show all node events, not only decisions");
+        var up = OptionFactory.Command(
             "up",
             "Start a local formation with one process per node; Ctrl+C stops it",
             nodes,
@@ -72,7 +72,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             sites,
             zones,
             httpPort,
-            remote.Directory,
+            connection.Directory,
             logs,
             garnet,
             settings,
@@ -83,7 +83,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         );
         up.SetAction(
             async (parsed, cancel) =>
-                await new UpCommand(surroundings, remote.Local(parsed)).RunAsync(
+                await new UpCommand(environment, connection.Local(parsed)).RunAsync(
                     new UpRequest(
                         (int?)parsed.GetValue(nodes),
                         (int?)parsed.GetValue(monitors),
@@ -92,7 +92,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
                         parsed.GetValue(logs),
                         (int?)parsed.GetValue(sites),
                         parsed.GetValue(garnet)
-                            ? await Garnet.FindAsync(NodeProgram.BesideThisOne.Dotnet, surroundings, cancel)
+                            ? await Garnet.FindAsync(NodeProgram.BesideThisOne.Dotnet, environment, cancel)
                             : null,
                         parsed.GetValue(settings)!
                     )
@@ -125,8 +125,8 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         var isDetached = false;
         try
         {
-            surroundings.Out.WriteLine($"starting {string.Join(", ", formation.Nodes.Select(node => node.Name))} …");
-            using var client = Endpoints.Connect([], local.Directory, TimeSpan.FromSeconds(30), surroundings);
+            environment.Out.WriteLine($"starting {string.Join(", ", formation.Nodes.Select(node => node.Name))} …");
+            using var client = Endpoints.Connect([], local.Directory, TimeSpan.FromSeconds(30), environment);
             var api = new FormationApi(client);
             var clusters = await ReadyAsync();
             // Others may hold more than can be looked through here.
@@ -135,12 +135,12 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             if (formation.Garnet is not null)
                 await Garnet.ReadyAsync(api, formation, clusters[0].Partitions[0].Epoch, cancel);
             ports.Release();
-            surroundings.Out.WriteLine($"ready after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s");
+            environment.Out.WriteLine($"ready after {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s");
             foreach (var cluster in clusters)
-                surroundings.Console.Write(StatusView.Of(cluster, surroundings.Console.Profile.Width));
-            surroundings.Out.WriteLine($"Redis clients: {Addresses(node => node.Redis)}");
+                environment.Console.Write(StatusView.Of(cluster, environment.Console.Profile.Width));
+            environment.Out.WriteLine($"Redis clients: {Addresses(node => node.Redis)}");
             if (formation.Garnet is not null)
-                surroundings.Out.WriteLine($"Garnet clients: {Addresses(node => node.Garnet)}\n{Garnet.Advice}");
+                environment.Out.WriteLine($"Garnet clients: {Addresses(node => node.Garnet)}\n{Garnet.Advice}");
             Suggest(detach);
             isDetached = detach;
             if (!detach)
@@ -160,8 +160,8 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
         finally
         {
             // Before anything is printed: the terminal may be gone, and printing to it fails.
-            if (!isDetached && await local.EndAllAsync(surroundings.Interruption.Insisted) is [_, ..] stopped)
-                surroundings.Out.WriteLine($"stopped {string.Join(", ", stopped)}");
+            if (!isDetached && await local.EndAllAsync(environment.Interruption.Insisted) is [_, ..] stopped)
+                environment.Out.WriteLine($"stopped {string.Join(", ", stopped)}");
         }
     }
 
@@ -176,7 +176,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
     /// <summary>Shows what is decided until the user leaves, or until the last node was stopped from elsewhere.</summary>
     private async Task FollowAsync(FormationApi api, bool verbose, CancellationToken cancel)
     {
-        var events = verbose ? EventStream.FollowAsync(api.Client, surroundings.Out.WriteLine, cancel) : null;
+        var events = verbose ? EventStream.FollowAsync(api.Client, environment.Out.WriteLine, cancel) : null;
         var seen = (await api.HistoryAsync(cancel)).Events.Max(one => one.Version);
         while (!cancel.IsCancellationRequested && local.TryRead()?.Running.Any() == true)
         {
@@ -184,7 +184,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
             {
                 foreach (var one in DecisionView.After(seen, (await api.HistoryAsync(cancel)).Events))
                 {
-                    surroundings.Out.WriteLine(DecisionView.Line(one));
+                    environment.Out.WriteLine(DecisionView.Line(one));
                     seen = one.Version;
                 }
             }
@@ -193,7 +193,7 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
                 // No node answers now, or the user leaves.
             }
 
-            await Task.Delay(LookEvery, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -218,10 +218,10 @@ internal sealed class UpCommand(Surroundings surroundings, LocalFormation local)
 
     private void Suggest(bool isDetached)
     {
-        var command = File.Exists(Path.Combine(surroundings.WorkingDirectory, "failover")) ? "./failover" : "failover";
+        var command = File.Exists(Path.Combine(environment.WorkingDirectory, "failover")) ? "./failover" : "failover";
         var directory =
-            local.Directory == LocalFormation.In(null, surroundings).Directory ? "" : $" --dir {local.Directory}";
-        surroundings.Out.WriteLine(
+            local.Directory == LocalFormation.In(null, environment).Directory ? "" : $" --dir {local.Directory}";
+        environment.Out.WriteLine(
             $"""
             try {(isDetached ? "this" : "this in another terminal")}:
               {command} get-state primary{directory}   show the data

@@ -12,25 +12,25 @@ internal static class ViewCommands
 {
     private static readonly TimeSpan RedrawEvery = TimeSpan.FromMilliseconds(500);
 
-    public static IEnumerable<Command> All(Surroundings surroundings, Remote remote)
+    public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)
     {
-        var last = Symbols.Number("--last", "show only the last N decisions", 1, int.MaxValue);
+        var last = OptionFactory.Number("--last", "show only the last N decisions", 1, int.MaxValue);
         last.Aliases.Add("-n");
-        var events = Symbols.Flag("--events", "stream all node events instead of showing the table");
-        var key = Symbols.Option<string?>("--key", "KEY", "print a key and each change to it as JSON lines");
-        var prefix = Symbols.Option<string?>("--prefix", "TEXT", "like --key, for all keys with this prefix");
-        var after = Symbols.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
-        var memory = Symbols.Flag("--memory", "show each node's memory budget and its use instead");
-        var status = remote.View(
+        var events = OptionFactory.Flag("--events", "stream all node events instead of showing the table");
+        var key = OptionFactory.Option<string?>("--key", "KEY", "print a key and each change to it as JSON lines");
+        var prefix = OptionFactory.Option<string?>("--prefix", "TEXT", "like --key, for all keys with this prefix");
+        var after = OptionFactory.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
+        var memory = OptionFactory.Flag("--memory", "show each node's memory budget and its use instead");
+        var status = connection.View(
             "status",
             "Show each node's roles, reported and assigned state, epoch, position, lag and last heartbeat",
             "/cluster",
             documents => documents.ClusterDocument,
             (cluster, parsed) =>
-                surroundings.Console.Write(
+                environment.Console.Write(
                     parsed.GetValue(memory)
                         ? MemoryView.Of(cluster)
-                        : StatusView.Of(cluster, surroundings.Console.Profile.Width)
+                        : StatusView.Of(cluster, environment.Console.Profile.Width)
                 ),
             memory
         );
@@ -38,7 +38,7 @@ internal static class ViewCommands
         return
         [
             status,
-            remote.Command(
+            connection.Command(
                 "watch",
                 "Show the `status` table, refreshed twice a second, until Ctrl+C",
                 async (api, parsed, cancel) =>
@@ -49,7 +49,7 @@ internal static class ViewCommands
                         parsed.GetValue(after)
                     );
                     await api.ClusterAsync(cancel);
-                    await surroundings.StreamAsync(PrintAsync, cancel);
+                    await environment.StreamAsync(PrintAsync, cancel);
 
                     Task PrintAsync(CancellationToken stop)
                     {
@@ -58,13 +58,13 @@ internal static class ViewCommands
                                 api.Client,
                                 target,
                                 parsed.GetValue(after),
-                                surroundings.Out,
+                                environment.Out,
                                 stop
                             );
                         // A pipe cannot be redrawn.
-                        return parsed.GetValue(events) || !surroundings.IsTerminal
-                            ? EventStream.FollowAsync(api.Client, surroundings.Out.WriteLine, stop)
-                            : DrawAsync(() => remote.Connect(parsed, RedrawEvery), surroundings.Console, stop);
+                        return parsed.GetValue(events) || !environment.IsTerminal
+                            ? EventStream.FollowAsync(api.Client, environment.Out.WriteLine, stop)
+                            : DrawAsync(() => connection.Connect(parsed, RedrawEvery), environment.Console, stop);
                     }
                 },
                 events,
@@ -72,25 +72,25 @@ internal static class ViewCommands
                 prefix,
                 after
             ),
-            remote.Command(
+            connection.Command(
                 "history",
                 "Show past decisions with their time, reason, evidence and duration",
                 async (api, parsed, cancel) =>
                 {
                     var answer = await api.GetAsync("/history", cancel);
                     var count = (int)(parsed.GetValue(last) ?? int.MaxValue);
-                    if (parsed.GetValue(remote.Json))
-                        remote.Print(
+                    if (parsed.GetValue(connection.Json))
+                        connection.Print(
                             LastEvents(FormationApi.Parse(answer, DocumentsContext.Default.JsonElement), count)
                         );
                     else
                         Show(
                             FormationApi.Parse(answer, DocumentsContext.Default.HistoryDocument).Events.TakeLast(count),
-                            surroundings.Out
+                            environment.Out
                         );
                 },
                 last,
-                remote.Json
+                connection.Json
             ),
         ];
     }

@@ -7,12 +7,12 @@ using PrettyPrompt.Documents;
 namespace Failover.Client.Interactive;
 
 /// <summary>The words that may stand where the cursor is, from the same definition that parses the line.</summary>
-internal sealed class Completion(Surroundings surroundings) : PromptCallbacks
+internal sealed class Completion(CommandEnvironment environment) : PromptCallbacks
 {
     public IEnumerable<string> Of(string line)
     {
         var begun = line[StartOfWord(line, line.Length)..];
-        var parsed = Application.Commands(surroundings).Parse(line);
+        var parsed = Application.Commands(environment).Parse(line);
         // After a word that is not understood, nothing sensible can follow.
         if (parsed.UnmatchedTokens.Any(token => token != begun))
             return [];

@@ -3,7 +3,7 @@ using Akka.Cluster.Tools.Client;
 using Failover.Core;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Client.Interactive;
@@ -24,7 +24,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     private StoredMap _map = StoredMap.Empty;
     private Request? _request;
     private bool _awaitsConnection;
-    private IActorRef _asker = ActorRefs.Nobody;
+    private IActorRef _replyTo = ActorRefs.Nobody;
 
     public ConsoleActor(IEnumerable<string> nodes, Action<FormationState> learned, string token)
     {
@@ -34,7 +34,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
             ClusterClient.Props(ClusterClientSettings.Create(Context.System).WithInitialContacts([.. contacts]))
         );
         Receive<Request>(OnRequest);
-        Receive<Answer>(m =>
+        Receive<Response>(m =>
         {
             Finish(m.Id, m.Outcome);
             OnConnected();
@@ -51,14 +51,14 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private RegisterEnvelope StateWanted => new(new("console"), RegisterMessage.Wanted.Instance) { Token = _token };
+    private RegisterEnvelope StateWanted => new(new("console"), RegisterMessage.StateRequest.Instance) { Token = _token };
 
     protected override void PreStart() =>
         Timers.StartPeriodicTimer(nameof(Again), new Again(), TimeSpan.Zero, AgainAfter);
 
     private void OnRequest(Request request)
     {
-        (_request, _asker) = (request with { Token = _token }, Sender);
+        (_request, _replyTo) = (request with { Token = _token }, Sender);
         _map = StoredMap.Empty;
         // A switchover is never repeated, so it must not be dropped while the client looks for another node.
         _awaitsConnection = request is Request.Switchover;
@@ -95,7 +95,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     {
         if (id != _request?.Id)
             return;
-        _asker.Tell(outcome);
+        _replyTo.Tell(outcome);
         _request = null;
     }
 

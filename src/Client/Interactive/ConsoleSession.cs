@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Failover.Client.Api;
 using Failover.Client.Commands;
 using Failover.Client.Output;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using PrettyPrompt;
 
 namespace Failover.Client.Interactive;
@@ -14,24 +14,24 @@ namespace Failover.Client.Interactive;
 /// Data commands and decisions go by message once a node's gateway has answered, and over HTTP until then. A formation with a
 /// secret or mutual TLS admits only nodes to its remoting port, so there the console stays on HTTP.
 /// </remarks>
-internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsyncDisposable
+internal sealed partial class ConsoleSession(CommandEnvironment environment) : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<string> _news = [];
+    private readonly ConcurrentQueue<string> _update = [];
     private readonly Lock _showing = new();
     private PeriodicTimer? _pollTimer;
     private Task _polling = Task.CompletedTask;
     private string[] _nodes = [];
-    private DeskClient? _desk;
+    private GatewayClient? _desk;
     private long _seen;
     private volatile bool _isTyping;
 
     public async Task<int> RunAsync()
     {
-        surroundings.Out.WriteLine("Tab completes, ↑ recalls history, `help` lists commands, `exit` quits");
+        environment.Out.WriteLine("Tab completes, ↑ recalls history, `help` lists commands, `exit` quits");
         await using var prompt = new Prompt(
-            callbacks: new Completion(surroundings),
+            callbacks: new Completion(environment),
             console: new Keyboard(),
             // Enter runs what is typed, and not what is offered.
             configuration: new PromptConfiguration(
@@ -44,11 +44,11 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
             while (true)
             {
                 await ConnectAsync();
-                while (_news.TryDequeue(out var line))
-                    surroundings.Out.WriteLine(line);
-                surroundings.Interruption.Reset();
+                while (_update.TryDequeue(out var line))
+                    environment.Out.WriteLine(line);
+                environment.Interruption.Reset();
                 _isTyping = true;
-                var typed = await Task.Run(prompt.ReadLineAsync).WaitAsync(surroundings.Interruption.Requested);
+                var typed = await Task.Run(prompt.ReadLineAsync).WaitAsync(environment.Interruption.Requested);
                 _isTyping = false;
                 if (typed.IsSuccess && !await ExecuteAsync(typed.Text))
                     return ExitCode.Done;
@@ -95,14 +95,14 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
             case ["exit" or "quit"]:
                 return false;
             case ["help", .. var command]:
-                await Application.RunCommandAsync([.. command, "--help"], surroundings);
+                await Application.RunCommandAsync([.. command, "--help"], environment);
                 return true;
             // "failover status" means "status" here.
             case ["failover", [not '-', ..], ..]:
-                await Application.RunCommandAsync(words[1..], surroundings);
+                await Application.RunCommandAsync(words[1..], environment);
                 return true;
             default:
-                await Application.RunCommandAsync(words, surroundings);
+                await Application.RunCommandAsync(words, environment);
                 return true;
         }
     }
@@ -111,7 +111,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
     {
         _pollTimer?.Dispose();
         await _polling;
-        surroundings.Desk = null;
+        environment.Desk = null;
         if (_desk is not null)
             await _desk.DisposeAsync();
     }
@@ -121,7 +121,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
     {
         try
         {
-            using var client = Endpoints.Connect([], null, TimeSpan.FromSeconds(1), surroundings);
+            using var client = Endpoints.Connect([], null, TimeSpan.FromSeconds(1), environment);
             var cluster = await new FormationApi(client).ClusterAsync(CancellationToken.None);
             string[] nodes = [.. cluster.Nodes.Select(node => node.Address).OfType<string>()];
             if (nodes.Intersect(_nodes).Any())
@@ -130,9 +130,9 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
             (_nodes, _seen) = (nodes, cluster.Version);
             // Remoting is not encrypted here. Without a token the gateway sends no state, and the commands keep to HTTPS.
             var isSecret = cluster.Nodes.Any(node => node.Http?.StartsWith("https", StringComparison.Ordinal) == true);
-            _desk = new DeskClient(nodes, OnLearned, isSecret ? "" : client.Token);
+            _desk = new GatewayClient(nodes, OnLearned, isSecret ? "" : client.Token);
             _pollTimer = new(PollInterval);
-            _polling = PollAsync(Endpoints.Connect([], null, PollInterval, surroundings), _pollTimer);
+            _polling = PollAsync(Endpoints.Connect([], null, PollInterval, environment), _pollTimer);
         }
         catch (CommandException)
         {
@@ -143,7 +143,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
     private async Task PollAsync(FormationClient client, PeriodicTimer timer)
     {
         using var api = new FormationApi(client);
-        while (await timer.WaitForNextTickAsync() && surroundings.Desk is null)
+        while (await timer.WaitForNextTickAsync() && environment.Desk is null)
         {
             try
             {
@@ -158,7 +158,7 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
 
     private void OnLearned(FormationState state)
     {
-        surroundings.Desk = _desk;
+        environment.Desk = _desk;
         Show([.. state.History.Select(ToDocument)]);
     }
 
@@ -178,10 +178,10 @@ internal sealed partial class ConsoleSession(Surroundings surroundings) : IAsync
     private void Tell(string line)
     {
         if (!_isTyping)
-            _news.Enqueue(line);
+            _update.Enqueue(line);
         else
             // Make room below, return, remember the place, insert a line there, and go back to the place, one line further down.
-            surroundings.Out.Write($"\eD\e[A\e7\r\e[L{line[..Math.Min(line.Length, Console.WindowWidth)]}\e8\e[B");
+            environment.Out.Write($"\eD\e[A\e7\r\e[L{line[..Math.Min(line.Length, Console.WindowWidth)]}\e8\e[B");
     }
 
     private static DecisionDocument ToDocument(HistoryEvent one) =>

@@ -39,7 +39,7 @@ internal sealed class LoadGenerator(FormationClient client, LoadOptions options,
     public LongConcurrentHistogram Latency { get; } = new(1, TimeStamp.Hours(1) / 1_000, 3);
 
     /// <summary>The longest time in which no write at all was acknowledged: what a failover costs the clients.</summary>
-    public TimeSpan LongestWriteGap { get; private set; }
+    public TimeSpan MaxWriteGap { get; private set; }
 
     public TimeSpan Elapsed => time.GetElapsedTime(_start);
 
@@ -97,7 +97,7 @@ internal sealed class LoadGenerator(FormationClient client, LoadOptions options,
         lock (_gap)
         {
             var gap = time.GetElapsedTime(_lastWrite, at);
-            LongestWriteGap = gap > LongestWriteGap ? gap : LongestWriteGap;
+            MaxWriteGap = gap > MaxWriteGap ? gap : MaxWriteGap;
             _lastWrite = Math.Max(at, _lastWrite);
         }
     }

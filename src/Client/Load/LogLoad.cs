@@ -15,8 +15,8 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
     private const int Page = 10_000;
 
     /// <summary>If nothing comes for so long, the rest counts as lost. Longer than any failover.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly string _source = $"load-{Guid.NewGuid():N}"[..13];
     private readonly LongHistogram _waits = new(TimeStamp.Hours(1) / 1_000_000, 3);
@@ -75,7 +75,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
         await Task.WhenAll(Enumerable.Range(0, Senders).Select(_ => Task.Run(SendAsync, CancellationToken.None)));
         var posted = time.GetElapsedTime(start);
         while ((await StatusAsync()).Lag > 0)
-            await Task.Delay(LookEvery, time, CancellationToken.None);
+            await Task.Delay(PollInterval, time, CancellationToken.None);
         var stored = time.GetElapsedTime(start);
         await LookForAsync(LargeBatch, Task.CompletedTask);
         var events = _accepted.Count * LargeBatch;
@@ -137,12 +137,12 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
     private async Task LookForAsync(int size, Task sending)
     {
         var last = time.GetTimestamp();
-        while (!sending.IsCompleted || (_stored.Count < _accepted.Count * size && time.GetElapsedTime(last) < Patience))
+        while (!sending.IsCompleted || (_stored.Count < _accepted.Count * size && time.GetElapsedTime(last) < Timeout))
         {
             if (await LookAsync())
                 last = time.GetTimestamp();
             else
-                await Task.Delay(LookEvery, time, CancellationToken.None);
+                await Task.Delay(PollInterval, time, CancellationToken.None);
         }
     }
 

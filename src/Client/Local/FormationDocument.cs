@@ -80,4 +80,4 @@ internal sealed record LocalNode(
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, WriteIndented = true)]
 [JsonSerializable(typeof(FormationDocument))]
-internal sealed partial class FormationContext : JsonSerializerContext;
+internal sealed partial class FormationJsonContext : JsonSerializerContext;

@@ -28,25 +28,25 @@ internal static class FormationPlan
     private const int FirstRedisPort = 6380;
     private const int FirstGarnetPort = 7001;
 
-    /// <param name="former">The formation that was started in the same directory before, if any: its data expects the same nodes.</param>
-    public static FormationDocument Make(UpRequest request, FormationDocument? former, PortReservations ports)
+    /// <param name="previous">The formation that was started in the same directory before, if any: its data expects the same nodes.</param>
+    public static FormationDocument Make(UpRequest request, FormationDocument? previous, PortReservations ports)
     {
-        var monitors = Choose("--monitors", request.Monitors, former?.Sites.First().Count(node => node.IsMonitor), 1);
+        var monitors = Choose("--monitors", request.Monitors, previous?.Sites.First().Count(node => node.IsMonitor), 1);
         var apps = Choose(
             "--nodes",
             request.Nodes,
-            former?.Sites.First().Count(node => !node.IsMonitor),
+            previous?.Sites.First().Count(node => !node.IsMonitor),
             monitors == 0 ? 3 : 2
         );
         // The nodes apply --set last, and only when they bootstrap.
-        var partitions = (former is null ? PartitionsIn(request.Settings) : null)
-            ?? Choose("--partitions", request.Partitions, former?.Partitions, 1);
-        var sites = Choose("--sites", request.Sites, former?.Sites.Count(), 1);
+        var partitions = (previous is null ? PartitionsIn(request.Settings) : null)
+            ?? Choose("--partitions", request.Partitions, previous?.Partitions, 1);
+        var sites = Choose("--sites", request.Sites, previous?.Sites.Count(), 1);
         if (sites == 2 && request.Garnet is not null)
             throw new CommandException("--garnet supports only one site", ExitCode.BadUsage);
         string?[] siteNames = sites == 1 ? [null] : ["a", "b"];
-        (string Name, string? Site)[] nodes = former is not null
-            ? [.. former.Nodes.Select(node => (node.Name, node.Site))]
+        (string Name, string? Site)[] nodes = previous is not null
+            ? [.. previous.Nodes.Select(node => (node.Name, node.Site))]
             :
             [
                 .. siteNames.SelectMany(site =>
@@ -61,10 +61,10 @@ internal static class FormationPlan
             ? first == 0
                 ? []
                 : [.. Enumerable.Range(first, nodes.Length)]
-            : former is null
+            : previous is null
                 ? [.. Enumerable.Range(FirstHttpPort, nodes.Length)]
-                : [.. former.Nodes.Select(node => node.Endpoint.Port)];
-        HashSet<int> taken = [.. http, .. former?.Nodes.SelectMany(PortsOf) ?? []];
+                : [.. previous.Nodes.Select(node => node.Endpoint.Port)];
+        HashSet<int> taken = [.. http, .. previous?.Nodes.SelectMany(PortsOf) ?? []];
         var scheme = request.Settings.Any(s => s.StartsWith("failover.http.certificate.path", StringComparison.Ordinal))
             ? "https"
             : "http";
@@ -73,7 +73,7 @@ internal static class FormationPlan
         LocalNode Node((string Name, string? Site) node, int index)
         {
             var (name, site) = node;
-            var kept = former?.Nodes.FirstOrDefault(each => each.Name == name);
+            var kept = previous?.Nodes.FirstOrDefault(each => each.Name == name);
             var isMonitor = kept?.IsMonitor ?? index % (monitors + apps) < monitors;
             if (http.Length > 0 && !ports.TryReserve(http[index]))
                 throw InUse(http[index], "HTTP");
@@ -95,13 +95,13 @@ internal static class FormationPlan
             );
 
             // Its clients know it. If another formation has taken the port meanwhile, they would write there.
-            string AddressFor(string what, string? known, int usual)
+            string AddressFor(string what, string? known, int standard)
             {
                 var before = known is null ? (int?)null : PortOf(known);
                 if (http.Length > 0 && before is { } lost && !ports.TryReserve(lost))
                     throw InUse(lost, what);
-                var isUsual = before is null && http.Length > 0 && ports.TryReserve(usual) && taken.Add(usual);
-                return $"127.0.0.1:{(isUsual ? usual : Keep(before) ?? FreePort(taken, ports))}";
+                var isDefault = before is null && http.Length > 0 && ports.TryReserve(standard) && taken.Add(standard);
+                return $"127.0.0.1:{(isDefault ? standard : Keep(before) ?? FreePort(taken, ports))}";
             }
 
             CommandException InUse(int port, string what) =>

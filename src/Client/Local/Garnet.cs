@@ -18,8 +18,8 @@ internal static class Garnet
     /// <summary>The key in which the handler notes the epoch and the nodes that have all data, the primary first.</summary>
     public const string InSync = "application-in-sync";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // The shell becomes the node. Before that it leaves behind a server, which is started again when it ends, and a watcher. The node
     // holds the writing end of a pipe: that closes when the node ends, however it ends, and the server is killed.
@@ -47,7 +47,7 @@ internal static class Garnet
 
     /// <returns>The server's program: the one in PATH, or one that is installed now for this user.</returns>
     /// <param name="dotnet">Null: there is none to install it with.</param>
-    public static async Task<string> FindAsync(string? dotnet, Surroundings surroundings, CancellationToken cancel)
+    public static async Task<string> FindAsync(string? dotnet, CommandEnvironment environment, CancellationToken cancel)
     {
         if (InPath("redis-cli") is null || InPath("curl") is null)
             throw new CommandException("--garnet needs redis-cli and curl: apt-get install redis-tools curl");
@@ -68,7 +68,7 @@ internal static class Garnet
             throw new CommandException(
                 $"garnet-server not found in PATH; install it with the .NET SDK: dotnet tool install --global garnet-server --version {Version}"
             );
-        surroundings.Out.WriteLine($"installing Garnet {Version} in {folder} (first run only) …");
+        environment.Out.WriteLine($"installing Garnet {Version} in {folder} (first run only) …");
         string[] install = ["tool", "install", "garnet-server", "--version", Version, "--tool-path", folder];
         using var process = Process.Start(
             new ProcessStartInfo(dotnet, install) { RedirectStandardOutput = true, RedirectStandardError = true }
@@ -83,7 +83,7 @@ internal static class Garnet
             );
 
         string? InPath(string name) =>
-            surroundings
+            environment
                 .Variable("PATH")
                 ?.Split(':')
                 .Select(folder => Path.Combine(folder, name))
@@ -157,11 +157,11 @@ internal static class Garnet
                 && !servers.Except(nodes).Any()
             )
                 return;
-            if (Stopwatch.GetElapsedTime(start) > Patience)
+            if (Stopwatch.GetElapsedTime(start) > Timeout)
                 throw new CommandException(
-                    $"not all Garnet servers are replicating from the primary after {Patience.TotalSeconds} s; see the logs"
+                    $"not all Garnet servers are replicating from the primary after {Timeout.TotalSeconds} s; see the logs"
                 );
-            await Task.Delay(LookEvery, cancel);
+            await Task.Delay(PollInterval, cancel);
         }
     }
 

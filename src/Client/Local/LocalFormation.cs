@@ -15,10 +15,10 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     /// <summary>What decides between two sites.</summary>
     public const string Witness = "witness";
 
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>On a busy machine with two cores, 1,024 partitions take more than half a minute to start.</summary>
-    private static readonly TimeSpan StartPatiencePerPartition = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan StartTimeoutPerPartition = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Each poll lists every replica, and would otherwise take the CPU time that the nodes need to start.</summary>
@@ -30,8 +30,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
 
     private string FullName => Path.Combine(directory, "formation.json");
 
-    public static LocalFormation In(string? directory, Surroundings surroundings) =>
-        new(Path.GetFullPath(directory ?? DefaultDirectory, surroundings.WorkingDirectory));
+    public static LocalFormation In(string? directory, CommandEnvironment environment) =>
+        new(Path.GetFullPath(directory ?? DefaultDirectory, environment.WorkingDirectory));
 
     public string LogOf(LocalNode node) => Path.Combine(directory, node.Name + ".log");
 
@@ -48,7 +48,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         {
             var written = JsonSerializer.Deserialize(
                 File.ReadAllText(FullName),
-                FormationContext.Default.FormationDocument
+                FormationJsonContext.Default.FormationDocument
             )!;
             return written with
             {
@@ -75,14 +75,14 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     {
         System.IO.Directory.CreateDirectory(directory);
         using var held = await LockAsync(cancel);
-        var former = TryRead();
-        if (former?.Running.Any() == true)
+        var previous = TryRead();
+        if (previous?.Running.Any() == true)
             throw new CommandException(
                 $"a formation is already running in {directory}; stop it with `failover down`, or use another --dir"
             );
-        var formation = FormationPlan.Make(request, fresh ? null : former, ports);
+        var formation = FormationPlan.Make(request, fresh ? null : previous, ports);
         if (fresh)
-            FormationFiles.Delete(this, [.. formation.Nodes, .. former?.Nodes ?? []]);
+            FormationFiles.Delete(this, [.. formation.Nodes, .. previous?.Nodes ?? []]);
         if (formation.Nodes[0].Site is not null)
             System.IO.Directory.CreateDirectory(Path.Combine(directory, Witness));
         if (formation.Garnet is not null)
@@ -220,7 +220,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         var start = _time.GetTimestamp();
         HashSet<ProblemDocument> progress = [];
         var partitions = TryRead()?.Partitions ?? 0;
-        var patience = StartPatience + (StartPatiencePerPartition * partitions);
+        var timeout = StartTimeout + (StartTimeoutPerPartition * partitions);
         while (true)
         {
             if (nodes.FirstOrDefault(node => !IsAlive(node)) is { } dead)
@@ -248,12 +248,12 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             if (!progress.IsSupersetOf(loading))
                 start = _time.GetTimestamp();
             progress.UnionWith(loading);
-            if (_time.GetElapsedTime(start) > patience)
+            if (_time.GetElapsedTime(start) > timeout)
                 return told.FirstOrDefault(cluster =>
                     cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
                 )
                     ?? throw new CommandException(
-                        $"not ready after {patience.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? told.SelectMany(StatusView.Troubles).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
+                        $"not ready after {timeout.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? told.SelectMany(StatusView.Faults).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
             await Task.Delay(PollEvery + (PollPausePerPartition * partitions), cancel);
         }
@@ -273,8 +273,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     private async Task EndAsync(LocalNode node, TimeSpan limit, CancellationToken cancel)
     {
         using var late = new CancellationTokenSource(limit, _time);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
-        await new NodeProcess(node.Pid!.Value, DataOf(node), LogOf(node)).EndAsync(patience.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        await new NodeProcess(node.Pid!.Value, DataOf(node), LogOf(node)).EndAsync(timeout.Token);
     }
 
     private bool IsAlive(LocalNode node) =>
@@ -291,7 +291,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
     {
         File.Delete(FullName + ".new");
         using (var file = PrivateFiles.Open(FullName + ".new", FileMode.CreateNew, FileShare.None))
-            JsonSerializer.Serialize(file, formation, FormationContext.Default.FormationDocument);
+            JsonSerializer.Serialize(file, formation, FormationJsonContext.Default.FormationDocument);
         File.Move(FullName + ".new", FullName, overwrite: true);
     }
 

@@ -64,14 +64,14 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
     }
 
     /// <summary>Asks the node to leave in an orderly way, and kills it when its time is up.</summary>
-    /// <param name="patience">Cancelled when its time is up.</param>
-    public async Task EndAsync(CancellationToken patience)
+    /// <param name="timeout">Cancelled when its time is up.</param>
+    public async Task EndAsync(CancellationToken timeout)
     {
-        if (!patience.IsCancellationRequested)
+        if (!timeout.IsCancellationRequested)
             Stop(kill: false);
         while (IsAlive)
         {
-            if (patience.IsCancellationRequested)
+            if (timeout.IsCancellationRequested)
                 Stop(kill: true);
             await Task.Delay(TimeSpan.FromMilliseconds(10), CancellationToken.None);
         }

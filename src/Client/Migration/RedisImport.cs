@@ -14,18 +14,18 @@ internal static class RedisImport
     public static async Task RunAsync(
         FormationApi api,
         string address,
-        Surroundings surroundings,
+        CommandEnvironment environment,
         CancellationToken cancel
     )
     {
         var (cluster, refused, permanent) = (await api.ClusterAsync(cancel), 0, 0);
-        var (reported, error) = (Stopwatch.GetTimestamp(), TextWriter.Synchronized(surroundings.Error));
+        var (reported, error) = (Stopwatch.GetTimestamp(), TextWriter.Synchronized(environment.Error));
         var import = new MapImport(api, cluster.Partitions.Count) { Refuse = Refuse };
         try
         {
             await using var source = await RedisSource.OpenAsync(
                 address,
-                surroundings.Variable("REDISCLI_AUTH"),
+                environment.Variable("REDISCLI_AUTH"),
                 cluster.Formation
             );
             error.WriteLine($"importing {Backup.Keys(source.TotalKeys)}");
@@ -33,7 +33,7 @@ internal static class RedisImport
                 source.ReadAsync(Refuse, LoseFieldTtls, cancel).Select(line => Report(source, line)),
                 cancel
             );
-            surroundings.Out.WriteLine($"imported {Backup.Keys(count)}");
+            environment.Out.WriteLine($"imported {Backup.Keys(count)}");
         }
         catch (Exception failure) when (failure is RedisException or RedisTimeoutException)
         {

@@ -178,10 +178,10 @@ internal sealed class RedisSource : IAsyncDisposable
     {
         var bytes = (byte[]?)key ?? [];
         var name =
-            $"{(database < KeyList.Databases ? KeyList.KeyIn(database, bytes) : new Bytes((byte[])[.. Encoding.ASCII.GetBytes(KeyList.PrefixOf(database)), .. bytes]))}";
-        if (database >= KeyList.Databases || bytes is [])
+            $"{(database < Databases.Count ? Databases.KeyIn(database, bytes) : new Bytes((byte[])[.. Encoding.ASCII.GetBytes(Databases.PrefixOf(database)), .. bytes]))}";
+        if (database >= Databases.Count || bytes is [])
         {
-            refuse(name, bytes is [] ? "the key is empty" : $"there are only {KeyList.Databases} databases");
+            refuse(name, bytes is [] ? "the key is empty" : $"there are only {Databases.Count} databases");
             yield break;
         }
 

@@ -11,7 +11,7 @@ internal static class StatusView
     private const int FullWidth = 112;
 
     /// <summary>More partitions than this are counted, not listed.</summary>
-    private const int MostListed = 16;
+    private const int MaxListed = 16;
 
     private static readonly Style Bad = new(Color.Red);
 
@@ -20,13 +20,13 @@ internal static class StatusView
             new Text(Headline(cluster)),
             .. cluster.Site is { } site ? [new Text(Line(site))] : Array.Empty<Text>(),
             .. cluster.Leases is { } leases ? [new Text(Line(leases))] : Array.Empty<Text>(),
-            .. Troubles(cluster).Select(trouble => new Text(trouble, Bad)),
+            .. Faults(cluster).Select(fault => new Text(fault, Bad)),
             .. (cluster.Notices ?? []).Select(notice => new Text($"notice: {notice}")),
             TableOf(cluster, isFull: width >= FullWidth),
         ]);
 
     /// <summary>The problems, a line each: the most important first, then those that the node itself tells.</summary>
-    public static IEnumerable<string> Troubles(ClusterDocument cluster)
+    public static IEnumerable<string> Faults(ClusterDocument cluster)
     {
         string[] silent = [.. cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node)];
         // Of two sites, the one that follows serves nothing.
@@ -34,7 +34,7 @@ internal static class StatusView
             ? []
             : [.. cluster.Partitions.Where(each => !each.Serving).Select(each => $"{each.Partition}")];
         string[] first =
-            unserved.Length > MostListed ? [$"{unserved.Length} partitions have no primary and accept no writes"]
+            unserved.Length > MaxListed ? [$"{unserved.Length} partitions have no primary and accept no writes"]
             : unserved.Length > 0 ? [$"partition {string.Join(", ", unserved)} has no primary and accepts no writes"]
             : silent.Length > 0 ? [$"no response from {string.Join(", ", silent)}"]
             : [];
@@ -62,7 +62,7 @@ internal static class StatusView
             (partition.Serving || cluster.Site?.Following is not null ? partition.Primary : "none") ?? "";
 
         var partitions =
-            cluster.Partitions.Count > MostListed
+            cluster.Partitions.Count > MaxListed
                 ? cluster
                     .Partitions.CountBy(PrimaryOf)
                     .OrderBy(led => led.Key, StringComparer.Ordinal)
@@ -109,7 +109,7 @@ internal static class StatusView
                 .ThenBy(node => node.Node.Length)
                 .ThenBy(node => node.Node, StringComparer.Ordinal)
         )
-        foreach (var (replica, count) in RowsOf(node, isCounted: cluster.Partitions.Count > MostListed))
+        foreach (var (replica, count) in RowsOf(node, isCounted: cluster.Partitions.Count > MaxListed))
         {
             var cells = Cells(node, replica, count).Where(cell => !left.Contains(cell.Heading)).ToArray();
             table ??= PlainTable.Of(cells.Select(cell => cell.Heading));

@@ -13,14 +13,14 @@ internal sealed class ApplicationHealth(int failures, int recoveries, string che
     private int _passed;
 
     /// <summary>Why the application counts as unhealthy, for the node's report; null while it is healthy.</summary>
-    public string? Trouble { get; private set; }
+    public string? Fault { get; private set; }
 
     public void Passed()
     {
         _failed = 0;
         _passed++;
         if (_passed >= recoveries)
-            Trouble = null;
+            Fault = null;
     }
 
     /// <param name="reason">The check's own words, on one line.</param>
@@ -30,7 +30,7 @@ internal sealed class ApplicationHealth(int failures, int recoveries, string che
         _failed++;
         // The sentence stays as it was first found: one that counts on would be news with every check.
         if (_failed == failures)
-            Trouble ??= string.Create(CultureInfo.InvariantCulture, $"{check} failed {Times(_failed)}: {reason}");
+            Fault ??= string.Create(CultureInfo.InvariantCulture, $"{check} failed {Times(_failed)}: {reason}");
     }
 
     private static string Times(int count) =>

@@ -36,7 +36,7 @@ internal sealed class LatencyMeters
 internal sealed class PauseMeter(Instant start)
 {
     /// <summary>A busy machine delays a timer by less than this.</summary>
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(15);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(15);
 
     private Instant _since = start;
     private TimeSpan _paused;
@@ -46,7 +46,7 @@ internal sealed class PauseMeter(Instant start)
     public void Tick(TimeSpan lateness)
     {
         _ticks++;
-        if (lateness >= ShortestPause)
+        if (lateness >= MinPause)
             (_pauses, _paused) = (_pauses + 1, _paused + lateness);
     }
 

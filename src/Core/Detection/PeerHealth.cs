@@ -116,7 +116,7 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
             return Verdict.Dead;
         if (LastHeartbeat is not { } last)
             return Verdict.Unknown;
-        return now - last >= _options.SilenceAllowed + (RoundTrips.Allowance * 2) && _phi.Phi(now) >= _options.Phi
+        return now - last >= _options.SilenceAllowed + (RoundTrips.LatencyMargin * 2) && _phi.Phi(now) >= _options.Phi
             ? Verdict.Suspected
             : Verdict.Alive;
     }

@@ -17,7 +17,7 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
 
     private const int TimesSlower = 4;
     private const int FewestSamples = 3;
-    private const int MostDoublings = 5;
+    private const int MaxDoublings = 5;
 
     private static readonly TimeSpan LatencyFloor = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan PausedFloor = TimeSpan.FromMilliseconds(350);
@@ -139,10 +139,10 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
             Signal.Network => $"its network adds {Ms(value)} to every round trip; its peers' at most {others}",
             _ => $"it delays writes from {reporter} by {Ms(value)}; its peers by at most {others}",
         };
-        var longest = probation * (1 << MostDoublings);
+        var max = probation * (1 << MaxDoublings);
         var relapses =
-            _outliers.GetValueOrDefault(node) is { } last && now - last.Until < longest * 2 && !Mutant.NoSlowBackOff
-                ? Math.Min(last.Relapses + 1, MostDoublings)
+            _outliers.GetValueOrDefault(node) is { } last && now - last.Until < max * 2 && !Mutant.NoSlowBackOff
+                ? Math.Min(last.Relapses + 1, MaxDoublings)
                 : 0;
         var wait = probation * (1 << relapses);
         _outliers[node] = new Episode(new Slowness(evidence, IsOutlier: true), now + wait, wait, relapses);

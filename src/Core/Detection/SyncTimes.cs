@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Detection;
 
@@ -15,7 +15,7 @@ internal static class SyncTimes
     private static readonly TimeSpan Fast = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Keeps a hung disk from extending timeouts indefinitely.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Max = TimeSpan.FromSeconds(1);
 
     private static readonly int[] StepsInMilliseconds = [2_000, 1_000, 500, 200, 100];
 
@@ -23,12 +23,12 @@ internal static class SyncTimes
     public static TimeSpan Significant(TimeSpan sync) => sync < Fast ? TimeSpan.Zero : sync;
 
     /// <summary>The time that a timeout adds for each sync that it waits for.</summary>
-    public static TimeSpan Allowance(TimeSpan sync) => Significant(sync).AtMost(Longest);
+    public static TimeSpan LatencyMargin(TimeSpan sync) => Significant(sync).AtMost(Max);
 
     /// <summary>The sync time of the slowest voter in the fastest majority; zero if there is no majority.</summary>
     /// <param name="syncTimeOf">Null for a voter that is down or cannot vote.</param>
-    public static TimeSpan OfMajority(Electorate electorate, Func<NodeId, TimeSpan?> syncTimeOf) =>
-        electorate.Lists.Max(list =>
+    public static TimeSpan OfMajority(VoterConfiguration voterConfiguration, Func<NodeId, TimeSpan?> syncTimeOf) =>
+        voterConfiguration.Lists.Max(list =>
             list.Select(syncTimeOf)
                 .OfType<TimeSpan>()
                 .Order()
@@ -45,7 +45,7 @@ internal static class SyncTimes
             let sync = syncTimeOf(node)
             where sync >= Slow
             group node by StepsInMilliseconds.First(step => sync >= TimeSpan.FromMilliseconds(step)) into same
-            select $"{same.Key} ms or more on {Phrases.List(same)}",
+            select $"{same.Key} ms or more on {ListFormatting.List(same)}",
         ];
         return slow is [] ? null : $"a disk sync takes {string.Join(", and ", slow)}";
     }

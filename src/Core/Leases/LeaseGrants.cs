@@ -1,8 +1,8 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Leases;
 
-/// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder, except in an <see cref="Overlap"/>.</summary>
+/// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder, except in an <see cref="LeaseOverlap"/>.</summary>
 /// <remarks>
 /// Volatile by design. A voter that has just started does not know what it promised before, so it refuses every
 /// deposition for the longest reliance that the register permits any node. One owner drives it.
@@ -11,7 +11,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 {
     private readonly Dictionary<PartitionId, Grant> _grants = [];
     private readonly Dictionary<NodeId, Incarnation> _newest = [];
-    private readonly Predecessors _predecessors = new(unknownSince);
+    private readonly OutstandingGrants _outstandingGrants = new(unknownSince);
 
     /// <summary>When each partition's lease was last given back, on the clock of its holder.</summary>
     private readonly Dictionary<PartitionId, (NodeId Holder, Incarnation Incarnation, Instant SentAt)> _releases = [];
@@ -70,7 +70,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     {
         var isRenewal = _grants.TryGetValue(partition, out var grant);
         var isChecked = ReferenceEquals(grant.Checked, state) && grant.Epoch == epoch && grant.Holder == holder;
-        if (CountsFormerVoters(state, known) || (!isChecked && IsReplaced(state, partition, holder, epoch)))
+        if (CountsPreviousVoters(state, known) || (!isChecked && IsReplaced(state, partition, holder, epoch)))
             return false;
         if (_newest.TryGetValue(holder, out var newest) && newest > incarnation)
             return false;
@@ -85,14 +85,14 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                 : sentAt;
         var (binds, ends) =
             terms is { } stated && !Mutant.OwnLeaseTerms
-                ? (now + (stated.Reliance * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
+                ? (now + (stated.ValidFor * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
                 : (now + options.GraceAfterDeath.AtMost(options.GrantDuration), now + options.GrantDuration);
 
         // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
         if (isRenewal && grant.Epoch == epoch && grant.Binds > binds)
             binds = grant.Binds;
         if (isRenewal && grant.Epoch < epoch && grant.Binds > now)
-            _predecessors.Add(partition, grant.Holder, epoch, grant.Known, grant.Binds);
+            _outstandingGrants.Add(partition, grant.Holder, epoch, grant.Known, grant.Binds);
         _grants[partition] = new Grant(
             holder,
             incarnation,
@@ -106,16 +106,16 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         return true;
     }
 
-    /// <inheritdoc cref="Predecessors.Confirm" path="/summary"/>
+    /// <inheritdoc cref="OutstandingGrants.Confirm" path="/summary"/>
     /// <returns>For how long an earlier one may still rely on this voter; null if it has restarted too recently to know.</returns>
     internal TimeSpan? Confirm(PartitionId partition, Epoch epoch, FormationState accepted, Instant now) =>
-        QuarantineEnds(accepted, isRenewed: true) > now ? null : _predecessors.Confirm(partition, epoch, now);
+        QuarantineEnds(accepted, isRenewed: true) > now ? null : _outstandingGrants.Confirm(partition, epoch, now);
 
     /// <summary>Whether a voter that has accepted <paramref name="state"/> may grant the claim.</summary>
     internal static bool Allows(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch, long known) =>
-        !CountsFormerVoters(state, known) && !IsReplaced(state, partition, holder, epoch);
+        !CountsPreviousVoters(state, known) && !IsReplaced(state, partition, holder, epoch);
 
-    private static bool CountsFormerVoters(FormationState? state, long known) => known < state?.LeasesNeed;
+    private static bool CountsPreviousVoters(FormationState? state, long known) => known < state?.LeasesNeed;
 
     private static bool IsReplaced(FormationState? state, PartitionId partition, NodeId holder, Epoch epoch) =>
         state?.ViewOf(partition) is { } accepted
@@ -169,17 +169,17 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// <returns>Null when nothing stands in its way.</returns>
     public HeldLease? Blocks(FormationState next, FormationState? accepted, Instant now)
     {
-        HeldLease? longest = null;
+        HeldLease? max = null;
         foreach (var lease in Held(accepted, next, now))
         {
-            if (lease.Forbids(next) && !(longest?.Remaining >= lease.Remaining))
-                longest = lease;
+            if (lease.Forbids(next) && !(max?.Remaining >= lease.Remaining))
+                max = lease;
         }
 
-        return longest
+        return max
             ?? BlockedOutdated(next, accepted, now)
             ?? BlockedUnseen(next, accepted, now)
-            ?? _predecessors.BlocksRollback(next, accepted, now);
+            ?? _outstandingGrants.BlocksRollback(next, accepted, now);
     }
 
     /// <summary>
@@ -231,9 +231,9 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// <param name="isRenewed">Until the first claim, the holder may be of a release that records no limit.</param>
     private Instant? QuarantineEnds(FormationState limits, bool isRenewed)
     {
-        var recorded = Mutant.ForgetLeaseLimit ? TimeSpan.Zero : limits.LongestLimits.Reliance;
-        var longest = recorded.AtLeast(LeaseTerms.UnrecordedReliance);
-        return unknownSince + ((isRenewed ? longest : longest.AtLeast(options.Duration)) * LeaseOptions.Margin);
+        var recorded = Mutant.ForgetLeaseLimit ? TimeSpan.Zero : limits.MaxLimits.ValidFor;
+        var max = recorded.AtLeast(LeaseTerms.UnrecordedValidity);
+        return unknownSince + ((isRenewed ? max : max.AtLeast(options.Duration)) * LeaseOptions.Margin);
     }
 
     /// <summary>The promises that bind now.</summary>
@@ -245,7 +245,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         List<HeldLease> held = [];
         if (Mutant.IgnoreGrant)
             return held;
-        held.AddRange(_predecessors.Held(now));
+        held.AddRange(_outstandingGrants.Held(now));
         foreach (var (partition, grant) in _grants)
         {
             if (grant.Ends > now)
@@ -253,7 +253,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                     new HeldLease(partition, grant.Epoch, grant.Holder, grant.Ends - now)
                     {
                         Known = grant.Known < accepted?.VotersSince ? grant.Known : null,
-                        MayOverlap = grant.HasExited && grant.Ends - now <= Overlap.Longest,
+                        MayOverlap = grant.HasExited && grant.Ends - now <= LeaseOverlap.Max,
                     }
                 );
         }

@@ -42,14 +42,14 @@ internal sealed record LeaseOptions
     /// what makes it do so can be untrue in a way that the primary does not notice: a firewall beside the primary that
     /// resets what the voters send, and lets the primary's own segments pass.
     /// </remarks>
-    public TimeSpan Reliance => GraceAfterDeath / Margin < Duration ? GraceAfterDeath / Margin : Duration;
+    public TimeSpan ValidFor => GraceAfterDeath / Margin < Duration ? GraceAfterDeath / Margin : Duration;
 
-    /// <summary>The terms for a network with this <see cref="Detection.RoundTrips.Allowance"/>.</summary>
+    /// <summary>The terms for a network with this <see cref="Detection.RoundTrips.LatencyMargin"/>.</summary>
     /// <remarks>The grant takes one round trip to arrive. The second covers jitter, or TCP's fast retransmit of a lost segment.</remarks>
-    internal LeaseTerms TermsAt(TimeSpan allowance)
+    internal LeaseTerms TermsAt(TimeSpan latencyMargin)
     {
-        var reliance = Reliance + (allowance * 2);
-        return new LeaseTerms(reliance, (Duration + allowance).AtLeast(reliance));
+        var validFor = ValidFor + (latencyMargin * 2);
+        return new LeaseTerms(validFor, (Duration + latencyMargin).AtLeast(validFor));
     }
 
     /// <exception cref="ArgumentException">The lease is not at least twice the interval.</exception>

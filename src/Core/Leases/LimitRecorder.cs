@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Leases;
 
@@ -8,7 +8,7 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
 {
     /// <summary>Spares the register a change for each fluctuation of the round trip.</summary>
     private const double Headroom = 1.5;
-    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MinPeriod = TimeSpan.FromSeconds(3);
 
     private NodeLimits _peak;
     private Instant _periodStart = startedAt;
@@ -28,19 +28,19 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
         if (_proposed is not null)
             return null;
 
-        var wanted = _peak with { Reliance = _peak.Reliance * Headroom };
+        var wanted = _peak with { ValidFor = _peak.ValidFor * Headroom };
         if (!Usable.Covers(needed))
             return _proposed = wanted.AtLeast(Usable).AtLeast(current);
 
         // Whatever began before this period, in an earlier process too, has expired by its end.
         if (
             now - _periodStart
-            < ((current.Reliance + current.StopsWithin) * LeaseOptions.Margin).AtLeast(ShortestPeriod)
+            < ((current.ValidFor + current.StopsWithin) * LeaseOptions.Margin).AtLeast(MinPeriod)
         )
             return null;
         (_peak, _periodStart) = (needed, now);
-        wanted = wanted with { Reliance = wanted.Reliance.AtMost(Usable.Reliance) };
-        if ((wanted with { Reliance = wanted.Reliance * Headroom }).Covers(current))
+        wanted = wanted with { ValidFor = wanted.ValidFor.AtMost(Usable.ValidFor) };
+        if ((wanted with { ValidFor = wanted.ValidFor * Headroom }).Covers(current))
             return null;
         return _proposed = Usable = wanted;
     }

@@ -25,7 +25,7 @@ internal readonly record struct Capacity(long Used, long Limit, long Reserve, No
     /// A producer's last write may cross the soft limit, so that the store shows as full, but it leaves half of the reserve
     /// to consumers.
     /// </summary>
-    public bool Admits(Growth growth) =>
+    public bool Admits(MemoryDelta growth) =>
         growth.Total <= 0
         || (
             growth.ByProducers > 0
@@ -36,8 +36,8 @@ internal readonly record struct Capacity(long Used, long Limit, long Reserve, No
 
 /// <summary>By how many bytes a write enlarges the data. Negative if it frees memory.</summary>
 /// <param name="ByProducers">The same, without the changes that may use the reserve.</param>
-internal readonly record struct Growth(long Total, long ByProducers)
+internal readonly record struct MemoryDelta(long Total, long ByProducers)
 {
-    public static Growth operator +(Growth left, Growth right) =>
+    public static MemoryDelta operator +(MemoryDelta left, MemoryDelta right) =>
         new(left.Total + right.Total, left.ByProducers + right.ByProducers);
 }

@@ -21,7 +21,7 @@ internal sealed class MemoryAccount(NodeMemory node, Action closed) : IDisposabl
     /// How much of a share the replica may keep: whatever the others leave, and at least an equal part. So one busy partition
     /// can use the whole share, and gives way as the others need theirs.
     /// </summary>
-    public long AllowanceOf(MemoryUse use) =>
+    public long QuotaOf(MemoryUse use) =>
         Math.Max(node.Budget[use] - UsedByOthers(use), node.Budget[use] / node.Replicas);
 
     public void Dispose()

@@ -44,7 +44,7 @@ internal sealed class NodeMemory(MemoryBudget budget)
     /// Each node bounds its own clients' requests, but all of them meet at the primary. Those from other nodes may fill
     /// <see cref="MemoryUse.Clients"/>, whose last eighth is for small ones. The first always fits.
     /// </summary>
-    public bool HasRoomForForwarded(long bytes) =>
+    public bool HasCapacityForForwarded(long bytes) =>
         Volatile.Read(ref _forwarded) is var held
         && (held == 0 || held + bytes <= budget[MemoryUse.Clients] / 8 * (bytes < 4096 ? 8 : 7));
 
@@ -59,7 +59,7 @@ internal sealed class NodeMemory(MemoryBudget budget)
     /// Whether another snapshot fits beside those that are held. Each counts in full, because writes may replace all of its items.
     /// Snapshots may also use the memory that the data does not need yet, and the first always fits.
     /// </summary>
-    public bool HasRoomForSnapshot(long bytes, long held) =>
+    public bool HasCapacityForSnapshot(long bytes, long held) =>
         held == 0
         || held + bytes <= budget[MemoryUse.Snapshots] + Math.Max(0, budget[MemoryUse.Data] - UsedBy(MemoryUse.Data));
 

@@ -88,7 +88,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
     {
         if (
             _entry is not { At: null } entry
-            || entry.Id != ack.Parcel
+            || entry.Id != ack.TransferId
             || followers.Find(ack.From) is not { } follower
             || ProgressOf(entry, follower) is not { } progress
         )

@@ -47,7 +47,7 @@ internal static class DivergedEntries
         var entries = start < log.Last.Sequence ? log.Slice(start + 1, int.MaxValue, int.MaxValue) : [];
         var (after, through) = (log.VersionAt(shared), log.VersionAt(start));
         var written = start > shared ? map.LiveItems.Where(i => i.Version > after && i.Version <= through) : [];
-        var tail = new Tail(
+        var tail = new DivergedTail(
             context.Options.Partition,
             after,
             [.. written.OrderBy(i => i.Version).Select(i => KeyValuePair.Create(i.Key, i.ViewAt(map.Time)))],

@@ -31,7 +31,7 @@ internal static class EntryCodec
     public const byte Committed = 7;
 
     /// <summary>The longest that position and session can be, without the client's name.</summary>
-    internal const int MostBesides = 96;
+    internal const int MaxOverhead = 96;
 
     private const int MaxSpareEntries = 2048;
 

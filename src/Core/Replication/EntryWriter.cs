@@ -15,14 +15,14 @@ internal sealed class EntryWriter
 
     public LogEntry Write(Position position, Command command, SessionStamp? session)
     {
-        var space = Reserve(MostOf(command, session));
+        var space = Reserve(MaxSizeOf(command, session));
         return Complete(position, space, Encode(space, position, command, session));
     }
 
     /// <summary>Most entries of a pipeline are of this kind, which needs no objects for its command and result.</summary>
     public LogEntry Write(Position position, in Continuation continuation)
     {
-        var space = Reserve(continuation.Changes.Length + continuation.Reply.Length + EntryCodec.MostBesides);
+        var space = Reserve(continuation.Changes.Length + continuation.Reply.Length + EntryCodec.MaxOverhead);
         var writer = new PackedWriter(space);
         EntryCodec.Write(ref writer, position, continuation);
         return Complete(position, space, writer.Length);
@@ -31,14 +31,14 @@ internal sealed class EntryWriter
     /// <summary>In memory of its own.</summary>
     public static ReadOnlyMemory<byte> Encode(Position position, Command command, SessionStamp? session)
     {
-        var record = new byte[MostOf(command, session)];
+        var record = new byte[MaxSizeOf(command, session)];
         return record.AsMemory(0, Encode(record, position, command, session));
     }
 
     /// <summary>A command alone, without a position and a session.</summary>
     public static (byte[] Record, int Length) Draft(Command command)
     {
-        var record = new byte[MostOf(command, session: null)];
+        var record = new byte[MaxSizeOf(command, session: null)];
         var writer = new PackedWriter(record);
         EntryCodec.Write(ref writer, command);
         return (record, writer.Length);
@@ -60,8 +60,8 @@ internal sealed class EntryWriter
         return new LogEntry(position, new(space.Array, space.Offset, length));
     }
 
-    private static int MostOf(Command command, SessionStamp? session) =>
-        command.Size + EntryCodec.MostBesides + (session?.Client.Length ?? 0);
+    private static int MaxSizeOf(Command command, SessionStamp? session) =>
+        command.Size + EntryCodec.MaxOverhead + (session?.Client.Length ?? 0);
 
     private static int Encode(Span<byte> to, Position position, Command command, SessionStamp? session)
     {

@@ -73,12 +73,12 @@ internal sealed class PrimaryState
         && !_context.View.Follows
         && _context.Site is not { IsActive: false };
 
-    public Obstacle Obstacle =>
-        _context.Role == ReplicaRole.Draining || _context.View.Follows ? Obstacle.None
-        : !HasEnoughResponsive ? Obstacle.TooFewInSync
-        : _context.Role == ReplicaRole.Promoting ? Obstacle.None
-        : _context.Memory.Capacity.IsFull ? Obstacle.Full
-        : Obstacle.None;
+    public UnavailabilityCause Unavailability =>
+        _context.Role == ReplicaRole.Draining || _context.View.Follows ? UnavailabilityCause.None
+        : !HasEnoughResponsive ? UnavailabilityCause.TooFewInSync
+        : _context.Role == ReplicaRole.Promoting ? UnavailabilityCause.None
+        : _context.Memory.Capacity.IsFull ? UnavailabilityCause.Full
+        : UnavailabilityCause.None;
 
     public Instant? StallsAt => _stall?.Since + _context.Timeouts.Stall;
 
@@ -249,7 +249,7 @@ internal sealed class PrimaryState
     public void TrackStall()
     {
         // The lack of replicas is reported as such.
-        if (_data.IsAllCommitted || Obstacle == Obstacle.TooFewInSync)
+        if (_data.IsAllCommitted || Unavailability == UnavailabilityCause.TooFewInSync)
             _stall = null;
         else if (_stall?.Commit != _data.Commit)
             _stall = (_data.Commit, _context.Now);

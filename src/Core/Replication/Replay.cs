@@ -71,11 +71,11 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
             _sessions.Apply(_log[++_commit], _map);
         if (_commit > _log.Start.Sequence + (2 * KeptEntries))
             _log.DropThrough(_commit - KeptEntries);
-        _log.Shrink(Math.Min(MaxKeptBytes, Memory?.AllowanceOf(MemoryUse.Log) ?? long.MaxValue), _commit);
+        _log.Shrink(Math.Min(MaxKeptBytes, Memory?.QuotaOf(MemoryUse.Log) ?? long.MaxValue), _commit);
         if (Memory is null)
             return;
         if (_map.Entries.Time > 0)
-            _sessions.Trim(Memory.AllowanceOf(MemoryUse.Sessions));
+            _sessions.Trim(Memory.QuotaOf(MemoryUse.Sessions));
         Memory.Set(MemoryUse.Log, _log.Bytes);
         Memory.Set(MemoryUse.Sessions, _sessions.Size);
     }

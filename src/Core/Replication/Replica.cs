@@ -3,7 +3,7 @@ using Failover.Core.Detection;
 using Failover.Core.Execution;
 using Failover.Core.Leases;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Replication;
@@ -21,10 +21,10 @@ internal sealed class Replica
 {
     private readonly ReplicaContext _context;
     private readonly ReplicaData _data;
-    private readonly Handover _handover;
+    private readonly SwitchoverState _switchover;
     private readonly SiteReplication _sites;
     private readonly ReplicaRoles _roles;
-    private readonly LeaseSlot _leaseSlot;
+    private readonly PublishedLease _publishedLease;
     private Lease _lease = Lease.None;
 
     /// <param name="options">Its identity and its limits.</param>
@@ -36,16 +36,16 @@ internal sealed class Replica
         ReplicaOptions options,
         Snapshot recovered,
         ImmutableArray<LogEntry> entries,
-        LeaseSlot? lease = null,
+        PublishedLease? lease = null,
         Instant now = default
     )
     {
         _data = new ReplicaData(options, recovered, entries, now);
-        _leaseSlot = lease ?? new LeaseSlot();
-        _context = new ReplicaContext(options, _data, _leaseSlot);
-        _handover = new Handover(_context);
+        _publishedLease = lease ?? new PublishedLease();
+        _context = new ReplicaContext(options, _data, _publishedLease);
+        _switchover = new SwitchoverState(_context);
         _sites = new SiteReplication(_context);
-        _roles = new ReplicaRoles(_context, _handover, _sites);
+        _roles = new ReplicaRoles(_context, _switchover, _sites);
         Memory.Report(default);
     }
 
@@ -66,7 +66,7 @@ internal sealed class Replica
     /// <summary>The lease was released: this replica does not serve in its epoch unless it claims the lease again.</summary>
     public bool Released => _context.Released;
 
-    public string? Trouble => _roles.Trouble;
+    public string? Fault => _roles.Fault;
 
     /// <summary>Whether this replica is the primary, and may acknowledge while it holds the lease.</summary>
     public bool Serves => Role is ReplicaRole.Primary;
@@ -83,7 +83,7 @@ internal sealed class Replica
     /// <summary>When <see cref="Step"/> must next be called with <see cref="ReplicaInput.DeadlineReached"/>.</summary>
     public Instant? NextDeadline =>
         Primary is { } primary
-            ? Instant.Earliest(_handover.Deadline, primary.NextDeadline)
+            ? Instant.Earliest(_switchover.Deadline, primary.NextDeadline)
             : _roles.Standby?.AttachAgainAt;
 
     internal bool IsLeading => Primary is not null;
@@ -113,7 +113,7 @@ internal sealed class Replica
         set => _data.Map.Changes = value;
     }
 
-    /// <inheritdoc cref="StatusBoard.SlowNodes"/>
+    /// <inheritdoc cref="SharedNodeStatus.SlowNodes"/>
     internal ImmutableDictionary<NodeId, Slowness> SlowNodes
     {
         get => _context.SlowNodes;
@@ -151,11 +151,11 @@ internal sealed class Replica
 
     /// <summary>The replica's part of the node's heartbeats.</summary>
     public ReplicaStatus Status(Instant now) =>
-        new(_context.Options.Partition, Self, Role, Epoch, Last, Commit, Released, Trouble, now)
+        new(_context.Options.Partition, Self, Role, Epoch, Last, Commit, Released, Fault, now)
         {
             IsUnconfirmed = IsUnconfirmed,
             Size = Size,
-            Obstacle = Primary?.Obstacle ?? (_roles.IsIsolated ? Obstacle.Isolated : Obstacle.None),
+            Unavailability = Primary?.Unavailability ?? (_roles.IsIsolated ? UnavailabilityCause.Isolated : UnavailabilityCause.None),
             LinkCheck = Primary?.Followers.LinkCheck ?? LinkCheck.None,
             StallsAt = Primary?.StallsAt,
         };
@@ -171,7 +171,7 @@ internal sealed class Replica
 
     /// <inheritdoc cref="PrimaryReads.TryRead"/>
     internal RequestOutcome? TryRead(Command read, Instant now) =>
-        Primary?.Reads.TryRead(read, _leaseSlot.Current, now);
+        Primary?.Reads.TryRead(read, _publishedLease.Current, now);
 
     public void Step(ReplicaInput input, Instant now, ICollection<ReplicaEffect> effects)
     {
@@ -242,7 +242,7 @@ internal sealed class Replica
             case ReplicaInput.DeadlineReached:
                 OnDeadline();
                 break;
-            case ReplicaInput.BetweenSites between:
+            case ReplicaInput.SiteRequest between:
                 _sites.OnRequest(between, Primary);
                 break;
             default:
@@ -253,14 +253,14 @@ internal sealed class Replica
     /// <summary>The work that any input may have made possible.</summary>
     private void FinishStep(PrimaryState primary)
     {
-        if (!_handover.IsInProgress)
+        if (!_switchover.IsInProgress)
             _sites.EndEpochIfNeeded(primary);
         primary.Followers.EvictSlow();
         primary.SendLargeWrites();
         primary.Reads.ResumeStamped();
 
         // Only a replica that waits for its lease is woken for a renewal. One that arrived during this step is taken here.
-        while (primary.WaitsForLease && !_leaseSlot.Await(_lease))
+        while (primary.WaitsForLease && !_publishedLease.Await(_lease))
         {
             TakeLease();
             // Large writes have had their turn in this step, and nothing else would resume them.
@@ -274,11 +274,11 @@ internal sealed class Replica
     /// <summary>A step must not rely on a lease that was lost since the last one.</summary>
     private void TakeLease()
     {
-        var lease = _leaseSlot.Current;
+        var lease = _publishedLease.Current;
         if (ReferenceEquals(lease, _lease))
             return;
         _lease = lease;
-        if (lease.Epoch == Epoch && !_handover.HasReleasedLease)
+        if (lease.Epoch == Epoch && !_switchover.HasReleasedLease)
             Primary?.OnLease(lease.HeldUntil);
     }
 
@@ -297,7 +297,7 @@ internal sealed class Replica
         if (Primary is { } primary)
         {
             primary.Flush();
-            _handover.Advance(primary);
+            _switchover.Advance(primary);
         }
         else
         {
@@ -326,7 +326,7 @@ internal sealed class Replica
         if (Primary is { } primary)
         {
             primary.OnPersisted();
-            _handover.Advance(primary);
+            _switchover.Advance(primary);
         }
         else
         {
@@ -345,7 +345,7 @@ internal sealed class Replica
         if (Primary is not { } primary)
             return;
         if (ended.Change is Change.Promote promote && promote.Epoch == Epoch)
-            _handover.OnProposalEnded(ended.Outcome, primary);
+            _switchover.OnProposalEnded(ended.Outcome, primary);
         else if (ended.Change is Change.BeginEpoch begin && begin.Epoch == Epoch)
             _sites.OnEpochNotEnded(primary);
         else if (primary.Followers.OnProposalEnded(ended))
@@ -359,10 +359,10 @@ internal sealed class Replica
         {
             _context.Answer(switchover.Token, RequestOutcome.NotPrimary.Instance);
         }
-        else if (_handover.ChooseTarget(switchover, primary) is { } target)
+        else if (_switchover.ChooseTarget(switchover, primary) is { } target)
         {
             OnFlush();
-            _handover.Start(switchover, target, primary);
+            _switchover.Start(switchover, target, primary);
         }
     }
 
@@ -372,7 +372,7 @@ internal sealed class Replica
         if (Primary is { } primary)
         {
             primary.OnDeadline();
-            _handover.OnDeadline(primary);
+            _switchover.OnDeadline(primary);
         }
         else
         {

@@ -3,12 +3,12 @@ using Failover.Core.Execution;
 using Failover.Core.Leases;
 using Failover.Core.Sites;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
 /// <summary>What all parts of a <see cref="Replica"/> share: its view, role and data, and the time and effects of the current step.</summary>
-internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, LeaseSlot lease)
+internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, PublishedLease lease)
 {
     private ICollection<ReplicaEffect> _effects = [];
     private View? _view;
@@ -31,7 +31,7 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, L
 
     public ImmutableDictionary<NodeId, Slowness> SlowNodes { get; set; } = ImmutableDictionary<NodeId, Slowness>.Empty;
 
-    /// <inheritdoc cref="LeaseSlot.AwaitsPredecessor"/>
+    /// <inheritdoc cref="PublishedLease.AwaitsPredecessor"/>
     public bool AwaitsPredecessor => lease.AwaitsPredecessor && !Mutant.CommitInOverlap;
 
     public bool HasView => _view is not null;
@@ -72,14 +72,14 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, L
     public void Send(NodeId to, ReplicaMessage message) => _effects.Add(new ReplicaEffect.Send(to, message));
 
     public void Answer(RequestToken token, RequestOutcome outcome) =>
-        _effects.Add(new ReplicaEffect.Answer(token, outcome));
+        _effects.Add(new ReplicaEffect.Response(token, outcome));
 
     public void Refuse(RequestToken token, RefusalKind kind, string reason) =>
         Answer(token, new RequestOutcome.Refused(kind, reason));
 
     public void Propose(Change change) => _effects.Add(new ReplicaEffect.Propose(change));
 
-    public void Note(string message) => _effects.Add(new ReplicaEffect.Noted(message));
+    public void Note(string message) => _effects.Add(new ReplicaEffect.LogMessage(message));
 
     public void Emit(ReplicaEffect effect) => _effects.Add(effect);
 

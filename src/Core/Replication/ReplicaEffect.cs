@@ -1,5 +1,5 @@
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
@@ -40,7 +40,7 @@ internal abstract record ReplicaEffect
 
     public sealed record Send(NodeId To, ReplicaMessage Message) : ReplicaEffect;
 
-    public sealed record Answer(RequestToken Token, RequestOutcome Outcome) : ReplicaEffect;
+    public sealed record Response(RequestToken Token, RequestOutcome Outcome) : ReplicaEffect;
 
     /// <summary>Propose the change to the register; answer with <see cref="ReplicaInput.ProposalEnded"/>.</summary>
     public sealed record Propose(Change Change) : ReplicaEffect;
@@ -67,10 +67,10 @@ internal abstract record ReplicaEffect
     /// Keep the tail for an operator. It must be on disk before any later
     /// effect is carried out.
     /// </summary>
-    public sealed record KeepTail(Tail Tail) : ReplicaEffect;
+    public sealed record KeepTail(DivergedTail Tail) : ReplicaEffect;
 
     /// <summary>Something an operator may want to read in the log.</summary>
-    public sealed record Noted(string Message) : ReplicaEffect;
+    public sealed record LogMessage(string Message) : ReplicaEffect;
 }
 
 /// <summary>How a request ended at a replica.</summary>
@@ -105,9 +105,9 @@ internal abstract record RequestOutcome
     public sealed record LogRead(ImmutableArray<LogEntry> Entries, long Commit) : RequestOutcome;
 
     /// <summary>The position asked for is not in this log, or its successors are gone: only a snapshot helps.</summary>
-    public sealed record Parted : RequestOutcome
+    public sealed record LogDiverged : RequestOutcome
     {
-        public static readonly Parted Instance = new();
+        public static readonly LogDiverged Instance = new();
     }
 
     public sealed record SnapshotRead(Snapshot Snapshot) : RequestOutcome;

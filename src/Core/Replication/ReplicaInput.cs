@@ -1,6 +1,6 @@
 using Failover.Core.Sites;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
@@ -30,7 +30,7 @@ internal abstract record ReplicaInput
             new(view, state.Version, state.Site)
             {
                 Copies = state.CopyCount,
-                ChecksLinks = state.Level >= Membership.Level.SafeDefaults,
+                ChecksLinks = state.Level >= Membership.ProtocolLevel.SafeDefaults,
             };
 
         /// <summary>Whether the states differ in something besides the views that a replica acts on.</summary>
@@ -112,18 +112,18 @@ internal abstract record ReplicaInput
     }
 
     /// <summary>One log, and its copy at the other site.</summary>
-    public abstract record BetweenSites(RequestToken Token) : ReplicaInput;
+    public abstract record SiteRequest(RequestToken Token) : ReplicaInput;
 
     /// <summary>The other site asks for what is committed behind this position.</summary>
-    public sealed record ReadLog(RequestToken Token, Position After) : BetweenSites(Token);
+    public sealed record ReadLog(RequestToken Token, Position After) : SiteRequest(Token);
 
     /// <summary>The other site asks for everything.</summary>
-    public sealed record ReadSnapshot(RequestToken Token) : BetweenSites(Token);
+    public sealed record ReadSnapshot(RequestToken Token) : SiteRequest(Token);
 
     /// <summary>The active site's committed entries behind <paramref name="Previous"/>.</summary>
     public sealed record Copy(RequestToken Token, Position Previous, ImmutableArray<LogEntry> Entries)
-        : BetweenSites(Token);
+        : SiteRequest(Token);
 
     /// <summary>All that the active site has: this log is no part of its own, or too old.</summary>
-    public sealed record Adopt(RequestToken Token, Snapshot Snapshot) : BetweenSites(Token);
+    public sealed record Adopt(RequestToken Token, Snapshot Snapshot) : SiteRequest(Token);
 }

@@ -18,7 +18,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
     /// <summary>The log is cut in half at twice this size.</summary>
     public long RetainedLogBytes =>
-        Math.Min(context.Options.RetainedBytes, (_account?.AllowanceOf(MemoryUse.Log) ?? long.MaxValue) / 2);
+        Math.Min(context.Options.RetainedBytes, (_account?.QuotaOf(MemoryUse.Log) ?? long.MaxValue) / 2);
 
     /// <summary>
     /// A follower catches up only if the writes during its snapshot fit into this. The excess over the log's share belongs to the
@@ -27,15 +27,15 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     private long CatchUpBytes =>
         _account is null
             ? 4 * context.Options.RetainedBytes
-            : Math.Min(MaxCatchUpBytes, 4 * _account.AllowanceOf(MemoryUse.Log));
+            : Math.Min(MaxCatchUpBytes, 4 * _account.QuotaOf(MemoryUse.Log));
 
     public Capacity Capacity
     {
         get
         {
-            var (size, most) = (_data.Entries.Size, context.Options.MaxMapBytes);
+            var (size, max) = (_data.Entries.Size, context.Options.MaxMapBytes);
             if (_account is not { Node: var node })
-                return new Capacity(size, most, most / 32);
+                return new Capacity(size, max, max / 32);
 
             var capacity = new Capacity(
                 size + _account.UsedByOthers(MemoryUse.Data),
@@ -57,13 +57,13 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <param name="sendingBytes">The size of the snapshots that this replica is sending.</param>
     public bool MayStartTransfer(long sendingBytes) =>
         _account is not { Node: var node }
-        || (node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8 && HasRoomForSnapshot(sendingBytes));
+        || (node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8 && HasCapacityForSnapshot(sendingBytes));
 
     /// <summary>Call it before the host writes a snapshot to disk.</summary>
     /// <returns>False if it must wait for another checkpoint, a transfer or an export to end.</returns>
     public bool TryStartCheckpoint()
     {
-        if (_isCheckpointing || !HasRoomForSnapshot(_transferBytes))
+        if (_isCheckpointing || !HasCapacityForSnapshot(_transferBytes))
             return false;
         _isCheckpointing = true;
         ReportSnapshots();
@@ -106,7 +106,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
         // While the log holds commands, each replica deduplicates them, so all must forget the same sessions.
         if (_data.Entries.Time > 0)
-            _data.Sessions.Trim(_account.AllowanceOf(MemoryUse.Sessions));
+            _data.Sessions.Trim(_account.QuotaOf(MemoryUse.Sessions));
 
         // Garbage makes writes cheaper, so it may also take memory that the data does not need yet.
         var used = Math.Max(1, node.UsedBy(MemoryUse.Data));
@@ -128,7 +128,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
     /// <summary>Fails the replica before a snapshot that it is receiving exhausts the heap, and with it the whole node.</summary>
     /// <exception cref="InsufficientMemoryException">The message says how much memory the node needs.</exception>
-    public void RequireRoomForSnapshot(long receivedBytes)
+    public void RequireCapacityForSnapshot(long receivedBytes)
     {
         if (_account is not { Node.Budget: var budget })
             return;
@@ -145,8 +145,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
 
     private void ReportSnapshots() => _account?.Set(MemoryUse.Snapshots, _transferBytes + CheckpointBytes);
 
-    private bool HasRoomForSnapshot(long transferBytes) =>
-        _account?.Node.HasRoomForSnapshot(
+    private bool HasCapacityForSnapshot(long transferBytes) =>
+        _account?.Node.HasCapacityForSnapshot(
             _data.Entries.Size,
             held: _account.UsedByOthers(MemoryUse.Snapshots) + transferBytes + CheckpointBytes
         )

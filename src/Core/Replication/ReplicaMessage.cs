@@ -40,7 +40,7 @@ internal abstract record ReplicaMessage(Epoch Epoch)
         /// <summary>The sender's process.</summary>
         internal Incarnation Run { get; init; }
 
-        /// <summary>The <see cref="Views.View.PlacedAt"/> that the sender knows.</summary>
+        /// <summary>The <see cref="Consensus.View.PlacedAt"/> that the sender knows.</summary>
         internal long PlacedAt { get; init; }
     }
 
@@ -88,16 +88,16 @@ internal abstract record ReplicaMessage(Epoch Epoch)
     public sealed record SnapshotAck(Epoch Epoch, ReplicaId From, Position At, int Index) : ReplicaMessage(Epoch);
 
     /// <summary>A part of a large command that is to get its place in the log later; without content, the question how much has arrived.</summary>
-    /// <param name="Parcel">Which one, of those that this epoch's primary has sent.</param>
+    /// <param name="TransferId">Which one, of those that this epoch's primary has sent.</param>
     /// <param name="Length">Of the whole command.</param>
     /// <param name="Offset">Where in it the part begins.</param>
-    public sealed record Part(Epoch Epoch, long Parcel, int Length, int Offset, Bytes Content) : ReplicaMessage(Epoch);
+    public sealed record Part(Epoch Epoch, long TransferId, int Length, int Offset, Bytes Content) : ReplicaMessage(Epoch);
 
     /// <summary>The sender has the parcel's first <paramref name="Held"/> bytes.</summary>
-    public sealed record PartTaken(Epoch Epoch, ReplicaId From, long Parcel, int Held) : ReplicaMessage(Epoch);
+    public sealed record PartTaken(Epoch Epoch, ReplicaId From, long TransferId, int Held) : ReplicaMessage(Epoch);
 
     /// <summary>As <see cref="Replicate"/> with one entry, of which the receiver has the parcel.</summary>
     /// <param name="Rest">The entry's bytes behind the command.</param>
-    public sealed record Placed(Epoch Epoch, Position Previous, Position At, long Parcel, Bytes Rest, long Commit)
+    public sealed record Placed(Epoch Epoch, Position Previous, Position At, long TransferId, Bytes Rest, long Commit)
         : ReplicaMessage(Epoch);
 }

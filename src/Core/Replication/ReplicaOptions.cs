@@ -30,7 +30,7 @@ internal sealed record ReplicaOptions
     public long LinkBytesPerSecond { get; init; } = 4L << 20;
 
     /// <summary>How many replicas must hold an entry at least, the primary among them (<c>failover.replication.min-in-sync</c>).</summary>
-    /// <value>Default 1, or <see cref="Views.InSyncMinimum.Auto"/>. While fewer respond, new writes are refused and admitted ones wait.</value>
+    /// <value>Default 1, or <see cref="Consensus.InSyncMinimum.Auto"/>. While fewer respond, new writes are refused and admitted ones wait.</value>
     public int MinInSync { get; init; } = 1;
 
     /// <summary>How long a switchover may take before it is called off.</summary>
@@ -77,7 +77,7 @@ internal sealed record ReplicaOptions
     /// Part of what the log means, and so no setting: two replicas that forget differently carry the same retry out
     /// differently, and hold different maps from then on.
     /// </remarks>
-    public int SessionCapacity { get; init; } = UsualSessionCapacity;
+    public int SessionCapacity { get; init; } = DefaultSessionCapacity;
 
-    public const int UsualSessionCapacity = 10_000;
+    public const int DefaultSessionCapacity = 10_000;
 }

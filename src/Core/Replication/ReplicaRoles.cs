@@ -1,13 +1,13 @@
 using Failover.Core.Sites;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
 /// <summary>Moves a replica between its roles as views and epochs change, and owns the state of the current role.</summary>
-internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, SiteReplication sites)
+internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switchover, SiteReplication sites)
 {
     /// <summary>Replaced in every epoch.</summary>
-    private StandbyState _standby = new(context, handover);
+    private StandbyState _standby = new(context, switchover);
 
     /// <summary>The version of the formation's state that the view comes from.</summary>
     private long _version;
@@ -28,7 +28,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
     public StandbyState? Standby => Role is ReplicaRole.Joining or ReplicaRole.Standby ? _standby : null;
 
     /// <summary>Why the replica has failed; null if it has not.</summary>
-    public string? Trouble { get; private set; }
+    public string? Fault { get; private set; }
 
     /// <summary>It was the primary of this epoch, and stepped down because its data links were broken.</summary>
     public bool IsIsolated { get; private set; }
@@ -73,7 +73,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
         else if (Primary is { } primary)
         {
             primary.OnInSyncChanged();
-            handover.Advance(primary);
+            switchover.Advance(primary);
         }
         else
         {
@@ -86,7 +86,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
         Invariant.Holds(view.Epoch > _bootEpoch);
         IsIsolated = false;
         StepDown();
-        handover.OnNewEpoch();
+        switchover.OnNewEpoch();
         sites.OnNewEpoch();
         if (view.Primary != Self)
             Follow();
@@ -112,14 +112,14 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
     private void Follow()
     {
         sites.CancelAdoption();
-        _standby = new StandbyState(context, handover);
+        _standby = new StandbyState(context, switchover);
         _standby.Start();
     }
 
     private void Lead()
     {
         context.Data.IsUnconfirmed = false;
-        _standby = new StandbyState(context, handover);
+        _standby = new StandbyState(context, switchover);
         context.Become(ReplicaRole.Promoting);
         sites.AdoptSnapshot();
         Primary = new PrimaryState(context);
@@ -148,7 +148,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
         else if (Standby is { } standby)
             standby.OnMessage(message);
         else if (Primary is { } primary && primary.OnMessage(message))
-            handover.Advance(primary);
+            switchover.Advance(primary);
     }
 
     /// <summary>The refusal tells a primary of an older epoch that it has been replaced.</summary>
@@ -173,10 +173,10 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
 
         // Anything that this primary acknowledged from now on could be lost. One that has handed over expects this: the new
         // primary's first message may arrive before the view.
-        if (!handover.HasReleasedLease)
+        if (!switchover.HasReleasedLease)
         {
             context.Note($"fenced by epoch {received.Message.Epoch}: no longer primary");
-            handover.Abort($"fenced by epoch {received.Message.Epoch}");
+            switchover.Abort($"fenced by epoch {received.Message.Epoch}");
         }
 
         StepDown();
@@ -196,7 +196,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
 
         IsIsolated = true;
         StepDown();
-        handover.Abort(isolation);
+        switchover.Abort(isolation);
         context.Note($"steps down: {isolation}");
         context.Become(ReplicaRole.Candidate);
     }
@@ -206,9 +206,9 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
         if (Role == ReplicaRole.Failed)
             return;
         var led = Primary is not null;
-        Trouble = reason;
+        Fault = reason;
         StepDown();
-        handover.Abort(reason);
+        switchover.Abort(reason);
         if (led)
             context.ReleaseLease();
         context.Note($"gives up its role: {reason}");
@@ -219,7 +219,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, Handover handover, Si
     public void OnRetire(View view)
     {
         StepDown();
-        handover.Abort("the replica has moved to another node");
+        switchover.Abort("the replica has moved to another node");
 
         // No primary has compared this log with its own since then, so it may be the only one with some acknowledged writes.
         var mayBeAhead =

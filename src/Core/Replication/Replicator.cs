@@ -69,8 +69,8 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
         if (chunks.TrySendPosition(follower, previous))
             return;
 
-        var most = Math.Min(BatchesPerMessage * context.Options.BatchEntries, chunks.EntriesBefore(follower));
-        var entries = isBehind ? _log.Slice(follower.Next, most, BatchesPerMessage * context.Options.BatchBytes) : [];
+        var max = Math.Min(BatchesPerMessage * context.Options.BatchEntries, chunks.EntriesBefore(follower));
+        var entries = isBehind ? _log.Slice(follower.Next, max, BatchesPerMessage * context.Options.BatchBytes) : [];
         Send(follower, previous, entries, confirm);
         follower.Sent(previous.Sequence + entries.Length, entries.Sum(e => (long)e.Size), Now);
         if (isBehind || confirm)

@@ -45,7 +45,7 @@ internal sealed class SessionTable
         _capacity = capacity;
         foreach (var record in recovered.OrderBy(r => r.LastUsed))
         {
-            if (ForgottenSessions.IsMarker(record))
+            if (EvictedSessions.IsMarker(record))
             {
                 _trimmed = record.LastUsed;
                 continue;
@@ -182,7 +182,7 @@ internal sealed class SessionTable
         return
         [
             .. _sessions.Count < _capacity && _trimmed != Position.Zero
-                ? [ForgottenSessions.Marker(_trimmed)]
+                ? [EvictedSessions.Marker(_trimmed)]
                 : ImmutableArray<SessionRecord>.Empty,
             .. _byLastUse.Select(client =>
             {

@@ -1,5 +1,5 @@
 using Failover.Core.Sites;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
@@ -27,7 +27,7 @@ internal sealed class SiteReplication(ReplicaContext context)
     public static RequestOutcome RefusalOf(SiteState site) =>
         new RequestOutcome.Refused(RefusalKind.StandbySite, $"site {site.Active} is active");
 
-    public void OnRequest(ReplicaInput.BetweenSites request, PrimaryState? primary)
+    public void OnRequest(ReplicaInput.SiteRequest request, PrimaryState? primary)
     {
         if (primary is null || context.Role == ReplicaRole.Promoting)
         {
@@ -119,7 +119,7 @@ internal sealed class SiteReplication(ReplicaContext context)
     {
         // Entries that the sites wrote before they were paired may have the same positions and different contents.
         if (SiteState.TermOf(after.Epoch) == 0 || !_log.Agrees(after) || after.Sequence < _log.Start.Sequence)
-            return IsAuthoritative(primary) ? RequestOutcome.Parted.Instance : RequestOutcome.NotPrimary.Instance;
+            return IsAuthoritative(primary) ? RequestOutcome.LogDiverged.Instance : RequestOutcome.NotPrimary.Instance;
         var commit = _data.Commit;
         if (after.Sequence >= commit)
             return new RequestOutcome.LogRead([], commit);

@@ -3,7 +3,7 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>The state of a standby or a joining replica in one epoch. It stores and applies what the primary sends.</summary>
-internal sealed class StandbyState(ReplicaContext context, Handover handover)
+internal sealed class StandbyState(ReplicaContext context, SwitchoverState switchover)
 {
     private readonly ReplicaData _data = context.Data;
     private readonly ReplicatedLog _log = context.Log;
@@ -79,7 +79,7 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
     public void ApplyCommitted()
     {
         context.Apply(_toApply);
-        handover.RecordPhases();
+        switchover.RecordPhases();
     }
 
     public void AcknowledgeStored()
@@ -138,7 +138,7 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
             context.ScheduleFlush();
         else
             context.Apply(_toApply);
-        handover.RecordPhases();
+        switchover.RecordPhases();
         if (replicate.Confirm || replicate.Entries.Length > 0)
         {
             _ackOwed = Math.Max(_ackOwed, last);
@@ -223,7 +223,7 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
         if (isNext)
         {
             incoming.Add(part);
-            context.Memory.RequireRoomForSnapshot(incoming.Size);
+            context.Memory.RequireCapacityForSnapshot(incoming.Size);
         }
 
         SendToPrimary(new ReplicaMessage.SnapshotAck(context.Epoch, Self, part.At, part.Index));
@@ -245,12 +245,12 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
     private void OnChunk(ReplicaMessage.Part chunk)
     {
         PostponeAttach();
-        if (chunk.Parcel < _chunks?.Id)
+        if (chunk.TransferId < _chunks?.Id)
             return;
-        if (chunk.Parcel != _chunks?.Id)
-            _chunks = new IncomingChunks(chunk.Parcel, chunk.Length);
+        if (chunk.TransferId != _chunks?.Id)
+            _chunks = new IncomingChunks(chunk.TransferId, chunk.Length);
         _chunks.Add(chunk.Offset, chunk.Content.Memory);
-        SendToPrimary(new ReplicaMessage.PartTaken(context.Epoch, Self, chunk.Parcel, _chunks.Received));
+        SendToPrimary(new ReplicaMessage.PartTaken(context.Epoch, Self, chunk.TransferId, _chunks.Received));
     }
 
     private void OnPlaced(ReplicaMessage.Placed placed)
@@ -260,7 +260,7 @@ internal sealed class StandbyState(ReplicaContext context, Handover handover)
         {
             OnReplicate(new(placed.Epoch, placed.At, [], placed.Commit, Confirm: true) { For = default(Incarnation) });
         }
-        else if (_chunks?.Id == placed.Parcel && _chunks.Complete(placed.Rest.Memory) is { } entry)
+        else if (_chunks?.Id == placed.TransferId && _chunks.Complete(placed.Rest.Memory) is { } entry)
         {
             _chunks = null;
             OnReplicate(new(placed.Epoch, placed.Previous, [entry], placed.Commit) { For = default(Incarnation) });

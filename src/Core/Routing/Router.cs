@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Routing;
 
@@ -25,7 +25,7 @@ internal sealed class Router(
 )
 {
     /// <summary>How often all requests are looked through.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// How soon a request is sent again that a primary-to-be was not ready for: the view that makes it one is on its way
@@ -42,7 +42,7 @@ internal sealed class Router(
 
     /// <summary>The '@' keeps it apart from clients that name themselves.</summary>
     private readonly Bytes _client = $"@{self}-{incarnation}";
-    private readonly Dictionary<long, Errand> _errands = [];
+    private readonly Dictionary<long, PendingRequest> _pendingRequests = [];
     private readonly Queue<long> _oldestWrites = new();
     private FormationState? _state;
     private TimeSpan _lookIn = LookSoonIn;
@@ -56,26 +56,26 @@ internal sealed class Router(
     public Instant? NextDeadline => Instant.Earliest(_lookAt, _lookSoonAt);
 
     /// <summary>All that are not answered yet.</summary>
-    public IReadOnlyCollection<Errand> Errands => _errands.Values;
+    public IReadOnlyCollection<PendingRequest> PendingRequests => _pendingRequests.Values;
 
-    public bool Awaits(long id) => _errands.ContainsKey(id);
+    public bool Awaits(long id) => _pendingRequests.ContainsKey(id);
 
     public void Step(RouterInput input, Instant now, ICollection<RouterEffect> effects)
     {
         switch (input)
         {
             case RouterInput.Submitted submitted:
-                OnSubmitted(submitted.Errand, now, effects);
+                OnSubmitted(submitted.Request, now, effects);
                 break;
             case RouterInput.Answered answered:
                 OnAnswered(answered, now, effects);
                 break;
-            case RouterInput.PartCame part:
+            case RouterInput.PartReceived part:
                 OnPart(part, now, effects);
                 break;
-            case RouterInput.ClientDisconnected { Errand: var errand }:
-                if (Awaits(errand.Id) && TryAbandon(errand))
-                    Send(errand, now, effects);
+            case RouterInput.ClientDisconnected { Request: var request }:
+                if (Awaits(request.Id) && TryAbandon(request))
+                    Send(request, now, effects);
                 break;
             case RouterInput.Learned learned:
                 OnLearned(learned.State, now, effects);
@@ -88,77 +88,77 @@ internal sealed class Router(
         }
     }
 
-    private void OnSubmitted(Errand errand, Instant now, ICollection<RouterEffect> effects)
+    private void OnSubmitted(PendingRequest request, Instant now, ICollection<RouterEffect> effects)
     {
-        errand.Id = ++_ids;
-        errand.Deadline = now + errand.Patience;
-        if (errand is { Kind: ErrandKind.Write, Stamp: null })
+        request.Id = ++_ids;
+        request.Deadline = now + request.Timeout;
+        if (request is { Kind: RequestKind.Write, Stamp: null })
         {
-            _oldestWrites.Enqueue(errand.Id);
-            errand.Stamp = new SessionStamp(_client, errand.Id, OldestWrite(errand.Id));
+            _oldestWrites.Enqueue(request.Id);
+            request.Stamp = new SessionStamp(_client, request.Id, OldestWrite(request.Id));
         }
 
-        _errands.Add(errand.Id, errand);
-        _lookAt ??= now + LookEvery;
-        Send(errand, now, effects);
+        _pendingRequests.Add(request.Id, request);
+        _lookAt ??= now + PollInterval;
+        Send(request, now, effects);
     }
 
     /// <summary>No request of this router below this one waits any more: its answers need not be kept.</summary>
     private long OldestWrite(long newest)
     {
-        while (_oldestWrites.Peek() != newest && !_errands.ContainsKey(_oldestWrites.Peek()))
+        while (_oldestWrites.Peek() != newest && !_pendingRequests.ContainsKey(_oldestWrites.Peek()))
             _oldestWrites.Dequeue();
         return _oldestWrites.Peek();
     }
 
-    private void Send(Errand errand, Instant now, ICollection<RouterEffect> effects)
+    private void Send(PendingRequest request, Instant now, ICollection<RouterEffect> effects)
     {
-        errand.Waits = true;
-        var view = _state?.ViewOf(errand.Partition);
-        var node = errand.Kind == ErrandKind.Switchover ? view?.Primary.Node : errand.Node ?? view?.Primary.Node;
-        TryAbandon(errand);
-        if (errand is { IsAbandoned: true, NeedsClient: true } && !MayBeQueued(errand, view))
+        request.Waits = true;
+        var view = _state?.ViewOf(request.Partition);
+        var node = request.Kind == RequestKind.Switchover ? view?.Primary.Node : request.Node ?? view?.Primary.Node;
+        TryAbandon(request);
+        if (request is { IsAbandoned: true, NeedsClient: true } && !MayBeQueued(request, view))
         {
-            End(errand, new RoutedAnswer.TimedOut("the client has disconnected"), effects);
+            End(request, new RoutingResult.TimedOut("the client has disconnected"), effects);
             return;
         }
 
         if (node is not { } to || !isMet(to))
             return;
-        if (errand.Asked is not null)
-            Renumber(errand);
-        else if (!SaysSince(errand, now))
+        if (request.Asked is not null)
+            Renumber(request);
+        else if (!SaysSince(request, now))
             return;
-        errand.Waits = false;
-        errand.Asked = (to, now, view?.Epoch ?? default);
-        errand.HasOverlappingAttempts = errand.Unanswered > 0 || errand.Failure is not null;
-        errand.Unanswered++;
-        errand.AttemptDeadline =
-            to == self ? new RequestDeadline(incarnation, errand.Deadline) : Clocks.Translate(to, errand.Deadline, now);
-        effects.Add(new RouterEffect.Ask(to, errand));
+        request.Waits = false;
+        request.Asked = (to, now, view?.Epoch ?? default);
+        request.HasOverlappingAttempts = request.Unanswered > 0 || request.Failure is not null;
+        request.Unanswered++;
+        request.AttemptDeadline =
+            to == self ? new RequestDeadline(incarnation, request.Deadline) : Clocks.Translate(to, request.Deadline, now);
+        effects.Add(new RouterEffect.Ask(to, request));
     }
 
     /// <returns>Whether the client has left since the last call. The primary learns that from the next attempt.</returns>
-    private static bool TryAbandon(Errand errand) =>
-        !errand.IsAbandoned && (errand.IsAbandoned = errand.HasClientLeft());
+    private static bool TryAbandon(PendingRequest request) =>
+        !request.IsAbandoned && (request.IsAbandoned = request.HasClientLeft());
 
     /// <summary>Whether the current primary may still execute an earlier attempt.</summary>
-    private static bool MayBeQueued(Errand errand, View? view) =>
-        errand is { Kind: ErrandKind.Write, Asked: { } asked } && asked.Epoch == view?.Epoch && errand.Unanswered > 0;
+    private static bool MayBeQueued(PendingRequest request, View? view) =>
+        request is { Kind: RequestKind.Write, Asked: { } asked } && asked.Epoch == view?.Epoch && request.Unanswered > 0;
 
     /// <summary>
     /// A write carries how far the log had come before it was sent for the first time. A node that has just started waits for
     /// the first word of that: with nothing to say, it would be taken for the retry of a request that is forgotten.
     /// </summary>
     /// <returns>False while it is better to wait.</returns>
-    private bool SaysSince(Errand errand, Instant now)
+    private bool SaysSince(PendingRequest request, Instant now)
     {
-        if (errand.Stamp is not { Since: null } stamp)
+        if (request.Stamp is not { Since: null } stamp)
             return true;
-        var since = reached(errand.Partition);
-        if (since is null && now < errand.Deadline - errand.Patience + SendAgainAfter)
+        var since = reached(request.Partition);
+        if (since is null && now < request.Deadline - request.Timeout + SendAgainAfter)
             return false;
-        errand.Stamp = stamp with { Since = since ?? Position.Zero };
+        request.Stamp = stamp with { Since = since ?? Position.Zero };
         return true;
     }
 
@@ -166,46 +166,46 @@ internal sealed class Router(
     /// A map is asked for anew under a number of its own: parts for an earlier attempt may still be under way, and are
     /// of another instant.
     /// </summary>
-    private void Renumber(Errand errand)
+    private void Renumber(PendingRequest request)
     {
-        if (errand.Kind != ErrandKind.Map && !errand.IsLarge)
+        if (request.Kind != RequestKind.Map && !request.IsLarge)
             return;
-        _errands.Remove(errand.Id);
-        errand.Id = ++_ids;
-        errand.Parts.Clear();
-        _errands.Add(errand.Id, errand);
+        _pendingRequests.Remove(request.Id);
+        request.Id = ++_ids;
+        request.Parts.Clear();
+        _pendingRequests.Add(request.Id, request);
     }
 
-    private void OnPart(RouterInput.PartCame part, Instant now, ICollection<RouterEffect> effects)
+    private void OnPart(RouterInput.PartReceived part, Instant now, ICollection<RouterEffect> effects)
     {
-        if (!_errands.TryGetValue(part.Id, out var errand) || errand.Asked is not { } asked)
+        if (!_pendingRequests.TryGetValue(part.Id, out var request) || request.Asked is not { } asked)
             return;
 
         // Earlier attempts at a read share its ID, so their parts could mix. It starts over under a new one.
-        if (errand is { Kind: ErrandKind.Read, IsLarge: false })
+        if (request is { Kind: RequestKind.Read, IsLarge: false })
         {
-            errand.IsLarge = true;
-            Send(errand, now, effects);
+            request.IsLarge = true;
+            Send(request, now, effects);
             return;
         }
 
-        errand.Asked = asked with { At = now };
-        errand.Parts.Add(part);
+        request.Asked = asked with { At = now };
+        request.Parts.Add(part);
         if (!part.IsLast)
             return;
-        var map = new RoutedAnswer.Map([.. errand.Parts.Select(p => p.Entries)])
+        var map = new RoutingResult.Map([.. request.Parts.Select(p => p.Entries)])
         {
-            Chunks = [.. errand.Parts.Select(p => p.Chunk)],
+            Chunks = [.. request.Parts.Select(p => p.Chunk)],
         };
-        errand.Parts.Clear();
-        End(errand, map, effects);
+        request.Parts.Clear();
+        End(request, map, effects);
     }
 
     private void OnAnswered(RouterInput.Answered answered, Instant now, ICollection<RouterEffect> effects)
     {
-        if (!_errands.TryGetValue(answered.Id, out var errand))
+        if (!_pendingRequests.TryGetValue(answered.Id, out var request))
             return;
-        errand.Unanswered = Math.Max(0, errand.Unanswered - 1);
+        request.Unanswered = Math.Max(0, request.Unanswered - 1);
         if (answered.Outcome is RequestOutcome.Expired expired)
         {
             // The deadline was translated with a margin, or for another process. The next attempt uses this reading.
@@ -213,19 +213,19 @@ internal sealed class Router(
         }
         else if (answered.Outcome is not RequestOutcome.NotPrimary)
         {
-            if (MayOvertake(errand, answered.Outcome))
-                errand.Failure = answered.Outcome;
+            if (MayOvertake(request, answered.Outcome))
+                request.Failure = answered.Outcome;
             else
-                End(errand, Conclude(errand, answered.Outcome), effects);
+                End(request, Conclude(request, answered.Outcome), effects);
             return;
         }
         else
         {
-            errand.MayBeLogged = true;
+            request.MayBeLogged = true;
         }
 
         // Held until the view changes or the next look: the node that was asked does not lead, or not yet.
-        errand.Waits = true;
+        request.Waits = true;
         if (_lookSoonAt is not null)
             return;
         _lookSoonAt = now + _lookIn;
@@ -236,39 +236,39 @@ internal sealed class Router(
     /// A retry can fail while the first attempt succeeds: the queue may be full by now, or the reply too large for the session
     /// table. So a write fails only when all its attempts are answered, or when its deadline has passed.
     /// </summary>
-    private static bool MayOvertake(Errand errand, RequestOutcome outcome) =>
-        errand is { Kind: ErrandKind.Write, Unanswered: > 0 }
+    private static bool MayOvertake(PendingRequest request, RequestOutcome outcome) =>
+        request is { Kind: RequestKind.Write, Unanswered: > 0 }
         && outcome is RequestOutcome.Refused or RequestOutcome.Written { Result: CommandResult.SessionExpired }
         && !Mutant.RetryOvertakes;
 
     /// <summary>A refusal tells the caller that nothing happened, so it is passed on only if that holds for every attempt.</summary>
-    private RoutedAnswer Conclude(Errand errand, RequestOutcome outcome) =>
-        errand.Kind == ErrandKind.Write
+    private RoutingResult Conclude(PendingRequest request, RequestOutcome outcome) =>
+        request.Kind == RequestKind.Write
         && outcome is RequestOutcome.Refused refused
-        && !CoversAllAttempts(errand, refused.Kind)
+        && !CoversAllAttempts(request, refused.Kind)
         && !Mutant.TrustAnyRefusal
-            ? new RoutedAnswer.TimedOut($"the write may have been applied; one attempt was refused: {refused.Reason}")
-            : new RoutedAnswer.Outcome(outcome);
+            ? new RoutingResult.TimedOut($"the write may have been applied; one attempt was refused: {refused.Reason}")
+            : new RoutingResult.Outcome(outcome);
 
     /// <remarks>
     /// A primary finds a conflict or a full store only after it has searched its sessions, so no
     /// earlier attempt is in its log. A conflict is also permanent. All other refusals precede that search.
     /// </remarks>
-    private bool CoversAllAttempts(Errand errand, RefusalKind kind) =>
-        (errand.Unanswered == 0 && !errand.MayBeLogged)
+    private bool CoversAllAttempts(PendingRequest request, RefusalKind kind) =>
+        (request.Unanswered == 0 && !request.MayBeLogged)
         || kind switch
         {
             RefusalKind.Conflict => true,
-            RefusalKind.Full => errand.Unanswered == 0 && !errand.HasOverlappingAttempts,
+            RefusalKind.Full => request.Unanswered == 0 && !request.HasOverlappingAttempts,
             _ => false,
         };
 
-    private void End(Errand errand, RoutedAnswer answer, ICollection<RouterEffect> effects)
+    private void End(PendingRequest request, RoutingResult answer, ICollection<RouterEffect> effects)
     {
-        _errands.Remove(errand.Id);
-        if (_errands.Count == 0)
+        _pendingRequests.Remove(request.Id);
+        if (_pendingRequests.Count == 0)
             _lookAt = null;
-        effects.Add(new RouterEffect.End(errand, answer));
+        effects.Add(new RouterEffect.End(request, answer));
     }
 
     private void OnLearned(FormationState state, Instant now, ICollection<RouterEffect> effects)
@@ -278,55 +278,55 @@ internal sealed class Router(
         _state = state;
         _lookIn = LookSoonIn;
         _lookSoonAt = null;
-        foreach (var errand in _errands.Values.ToArray())
+        foreach (var request in _pendingRequests.Values.ToArray())
         {
-            if (IsForOneNode(errand) || state.ViewOf(errand.Partition) is not { } view)
+            if (IsForOneNode(request) || state.ViewOf(request.Partition) is not { } view)
                 continue;
-            if (errand.IsDoneIn(view))
+            if (request.IsDoneIn(view))
                 End(
-                    errand,
-                    new RoutedAnswer.Outcome(new RequestOutcome.SwitchedOver(view.Epoch, view.Primary.Node)),
+                    request,
+                    new RoutingResult.Outcome(new RequestOutcome.SwitchedOver(view.Epoch, view.Primary.Node)),
                     effects
                 );
-            else if (errand.Waits || errand.Asked?.Epoch < view.Epoch)
-                Send(errand, now, effects);
+            else if (request.Waits || request.Asked?.Epoch < view.Epoch)
+                Send(request, now, effects);
         }
     }
 
-    private static bool IsForOneNode(Errand errand) => errand is { Kind: not ErrandKind.Switchover, Node: not null };
+    private static bool IsForOneNode(PendingRequest request) => request is { Kind: not RequestKind.Switchover, Node: not null };
 
     private void OnDeadline(Instant now, ICollection<RouterEffect> effects)
     {
         if (NextDeadline > now)
             return;
         _lookSoonAt = null;
-        foreach (var errand in _errands.Values.ToArray())
+        foreach (var request in _pendingRequests.Values.ToArray())
         {
-            if (now >= errand.Deadline)
+            if (now >= request.Deadline)
                 End(
-                    errand,
-                    errand.Failure is { } failure
-                        ? Conclude(errand, failure)
-                        : new RoutedAnswer.TimedOut(WhyNot(errand)),
+                    request,
+                    request.Failure is { } failure
+                        ? Conclude(request, failure)
+                        : new RoutingResult.TimedOut(WhyNot(request)),
                     effects
                 );
             else if (
-                errand.Waits
-                || TryAbandon(errand)
-                || (now - errand.Asked?.At >= SendAgainAfter * (1 + (errand.Size >> 20)) && errand.MayBeRepeated)
+                request.Waits
+                || TryAbandon(request)
+                || (now - request.Asked?.At >= SendAgainAfter * (1 + (request.Size >> 20)) && request.MayBeRepeated)
             )
-                Send(errand, now, effects);
+                Send(request, now, effects);
         }
 
-        _lookAt = _errands.Count > 0 ? now + LookEvery : null;
+        _lookAt = _pendingRequests.Count > 0 ? now + PollInterval : null;
     }
 
-    private string WhyNot(Errand errand)
+    private string WhyNot(PendingRequest request)
     {
-        if (IsForOneNode(errand))
-            return $"{errand.Node} did not respond in time";
-        return _state?.ViewOf(errand.Partition) is { } view
-            ? $"the primary of partition {errand.Partition}, {view.Primary.Node} in epoch {view.Epoch}, did not respond in time"
+        if (IsForOneNode(request))
+            return $"{request.Node} did not respond in time";
+        return _state?.ViewOf(request.Partition) is { } view
+            ? $"the primary of partition {request.Partition}, {view.Primary.Node} in epoch {view.Epoch}, did not respond in time"
             : "the formation state could not be read in time";
     }
 }

@@ -1,6 +1,6 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Routing;
 
@@ -9,19 +9,19 @@ internal abstract record RouterInput
 {
     private RouterInput() { }
 
-    public sealed record Submitted(Errand Errand) : RouterInput;
+    public sealed record Submitted(PendingRequest Request) : RouterInput;
 
     public sealed record Answered(long Id, RequestOutcome Outcome) : RouterInput;
 
-    public sealed record PartCame(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool IsLast)
+    public sealed record PartReceived(long Id, ImmutableArray<KeyValuePair<Bytes, StoredValue>> Entries, bool IsLast)
         : RouterInput
     {
         /// <summary>Replaces the entries: see <see cref="MapCodec"/>.</summary>
         internal Bytes Chunk { get; init; }
     }
 
-    /// <summary>Makes the router ask <see cref="Errand.HasClientLeft"/> at once.</summary>
-    internal sealed record ClientDisconnected(Errand Errand) : RouterInput;
+    /// <summary>Makes the router ask <see cref="PendingRequest.HasClientLeft"/> at once.</summary>
+    internal sealed record ClientDisconnected(PendingRequest Request) : RouterInput;
 
     public sealed record Learned(FormationState State) : RouterInput;
 
@@ -37,8 +37,8 @@ internal abstract record RouterEffect
     private RouterEffect() { }
 
     /// <summary>Ask the replica of the errand's partition on that node; answer with <see cref="RouterInput.Answered"/>.</summary>
-    public sealed record Ask(NodeId Node, Errand Errand) : RouterEffect;
+    public sealed record Ask(NodeId Node, PendingRequest Request) : RouterEffect;
 
     /// <summary>The errand is over. It comes once for each.</summary>
-    public sealed record End(Errand Errand, RoutedAnswer Answer) : RouterEffect;
+    public sealed record End(PendingRequest Request, RoutingResult Answer) : RouterEffect;
 }

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Sites;
 
@@ -12,14 +12,14 @@ internal sealed record WitnessRecord(long Number, long Term, string Holder)
     internal Guid? Witness { get; init; }
 
     /// <summary>None if an older release wrote it.</summary>
-    internal SiteHolds Holds { get; init; } = SiteHolds.None;
+    internal SiteLeases Holds { get; init; } = SiteLeases.None;
 
     public bool Equals(WitnessRecord? other) => (Number, Term, Holder) == (other?.Number, other?.Term, other?.Holder);
 
     public override int GetHashCode() => HashCode.Combine(Number, Term, Holder);
 }
 
-/// <summary>What happened, as a <see cref="SiteKeeper"/> is told.</summary>
+/// <summary>What happened, as a <see cref="SiteCoordinator"/> is told.</summary>
 internal abstract record SiteInput
 {
     private SiteInput() { }
@@ -48,12 +48,12 @@ internal abstract record SiteInput
         /// <summary>Even without the pair's witness: the operator vouches that the other site is down.</summary>
         internal bool IsForced { get; init; }
 
-        /// <inheritdoc cref="Views.Change.By"/>
+        /// <inheritdoc cref="Consensus.Change.By"/>
         internal string? By { get; init; }
     }
 }
 
-/// <summary>A task that a <see cref="SiteKeeper"/> gives its host. A failed request is left unanswered.</summary>
+/// <summary>A task that a <see cref="SiteCoordinator"/> gives its host. A failed request is left unanswered.</summary>
 internal abstract record SiteEffect
 {
     private SiteEffect() { }

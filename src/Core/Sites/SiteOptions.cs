@@ -21,7 +21,7 @@ internal sealed record SiteOptions
     public TimeSpan TakeoverAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>For how long the active site relies on one grant, from when it asked. Shorter by the tolerated difference of clock rates.</summary>
-    public TimeSpan Reliance => TakeoverAfter / LeaseOptions.Margin;
+    public TimeSpan ValidFor => TakeoverAfter / LeaseOptions.Margin;
 
-    public TimeSpan AskEvery => TakeoverAfter / 8;
+    public TimeSpan PollInterval => TakeoverAfter / 8;
 }

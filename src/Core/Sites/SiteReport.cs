@@ -1,6 +1,6 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Sites;
@@ -20,7 +20,7 @@ internal sealed record SiteReport(string Name, SiteState? State, ImmutableArray<
     internal Guid? Witness { get; init; }
 
     /// <summary>Null while its formation is not known.</summary>
-    internal Level? Level { get; init; }
+    internal ProtocolLevel? Level { get; init; }
 
     /// <summary>A new term must exceed this, or its epochs would be lower than those that a restore has asked for.</summary>
     internal long TermFloor { get; init; }

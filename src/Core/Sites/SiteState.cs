@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Sites;
 
@@ -14,7 +14,7 @@ internal sealed record SiteState(string Name, long Term, string Active, Formatio
     public bool IsCeded { get; init; }
 
     /// <summary>The time that this formation has granted the other site.</summary>
-    internal SiteHolds Holds { get; init; } = SiteHolds.None;
+    internal SiteLeases Holds { get; init; } = SiteLeases.None;
 
     /// <summary>How long the other site's services may run after it has stopped acknowledging.</summary>
     internal TimeSpan OtherStopsWithin { get; init; }

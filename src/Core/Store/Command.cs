@@ -37,15 +37,15 @@ internal abstract record Command
     /// <summary>Counts UTF-16, as the first release did: answers that it has remembered are found again.</summary>
     private static uint Mark(uint mark, Bytes text)
     {
-        var room = ArrayPool<char>.Shared.Rent(text.Length);
-        var characters = room.AsSpan(0, Encoding.UTF8.GetChars(text.Span, room));
+        var available = ArrayPool<char>.Shared.Rent(text.Length);
+        var characters = available.AsSpan(0, Encoding.UTF8.GetChars(text.Span, available));
         var bytes = MemoryMarshal.AsBytes(characters);
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);
         foreach (var word in words)
             mark = BitOperations.Crc32C(mark, word);
         foreach (var rest in bytes[(words.Length * sizeof(ulong))..])
             mark = BitOperations.Crc32C(mark, rest);
-        ArrayPool<char>.Shared.Return(room);
+        ArrayPool<char>.Shared.Return(available);
         return BitOperations.Crc32C(mark, (uint)characters.Length);
     }
 

@@ -4,11 +4,11 @@ namespace Failover.Core.Store;
 /// <param name="Bits">Bit N stands for database N.</param>
 internal readonly record struct DatabaseSet(long Bits)
 {
-    public static DatabaseSet All { get; } = new((1L << KeyList.Databases) - 1);
+    public static DatabaseSet All { get; } = new((1L << Databases.Count) - 1);
 
-    public IEnumerable<int> Numbers => Enumerable.Range(0, KeyList.Databases).Where(Contains);
+    public IEnumerable<int> Numbers => Enumerable.Range(0, Databases.Count).Where(Contains);
 
     public static DatabaseSet Of(int database) => new(1L << database);
 
-    public bool Contains(int table) => table < KeyList.Databases && (Bits & (1L << table)) != 0;
+    public bool Contains(int table) => table < Databases.Count && (Bits & (1L << table)) != 0;
 }

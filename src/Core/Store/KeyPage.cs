@@ -12,8 +12,8 @@ internal sealed record KeyPage(long Count, long Expiring, uint Next, Bytes[] Key
         if (keys.Committed.Database(list.Database) is not { } table)
             return new KeyPage(0, 0, 0, []);
         var items = new List<Item>();
-        var next = list.Count <= 0 ? 0 : table.Scan(list.Cursor, Math.Min(list.Count, KeyList.LargestPage), items);
-        var prefix = KeyList.PrefixOf(list.Database).Length;
+        var next = list.Count <= 0 ? 0 : table.Scan(list.Cursor, Math.Min(list.Count, Databases.MaxPage), items);
+        var prefix = Databases.PrefixOf(list.Database).Length;
         return new KeyPage(
             table.Count,
             table.Expiring,

@@ -17,7 +17,7 @@ internal sealed class Keyspace
     public readonly record struct Savepoint(
         int Changes,
         int EffectBytes,
-        Growth Growth,
+        MemoryDelta Growth,
         long Allocated,
         ImmutableDictionary<Bytes, Bytes> Scripts,
         StoreSettings Settings
@@ -44,7 +44,7 @@ internal sealed class Keyspace
     public bool IsAbandoned { get; set; }
 
     /// <summary>The growth of the batch's finished entries.</summary>
-    public Growth BatchGrowth { get; private set; }
+    public MemoryDelta BatchGrowth { get; private set; }
 
     /// <summary>The memory that is free for the current entry.</summary>
     public Capacity Remaining => Capacity.After(BatchGrowth.Total);
@@ -56,7 +56,7 @@ internal sealed class Keyspace
         Remaining.IsFull ? Remaining.Reason : $"the write would add {Growth.Total >> 10} KiB, and {Remaining.Reason}";
 
     /// <summary>The current entry's.</summary>
-    public Growth Growth { get; set; }
+    public MemoryDelta Growth { get; set; }
 
     /// <summary>Bytes of the values that the current entry's edits have created.</summary>
     public long Allocated { get; private set; }
@@ -277,7 +277,7 @@ internal sealed class Keyspace
             Edit(key, value.Type, operation, arguments);
     }
 
-    private void Grow(long bytes) => Growth += new Growth(bytes, UsesReserve ? 0 : bytes);
+    private void Grow(long bytes) => Growth += new MemoryDelta(bytes, UsesReserve ? 0 : bytes);
 
     /// <summary>
     /// The size of the item that an effect replaces. A plain <c>SET</c> has not read it, and the cache misses of that lookup

@@ -93,10 +93,10 @@ internal static class MapCommands
     private static void Set(Keyspace keys, Bytes key, Bytes json, TimeSpan ttl)
     {
         var now = Mutant.ExpireEarly ? 0 : keys.Now;
-        if (keys.Reclaim(key).Deadline != 0 && TimeToLive.GoesOn(ttl))
+        if (keys.Reclaim(key).Deadline != 0 && TimeToLive.KeepsTtl(ttl))
             keys.Replace(key, JsonValues.Parse(json));
         else
-            keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(now, TimeToLive.Anew(ttl)));
+            keys.Set(key, JsonValues.Parse(json), StoredMap.DeadlineAfter(now, TimeToLive.Reset(ttl)));
         keys.Notify(KeyEvents.String, "set", key);
     }
 }

@@ -11,7 +11,7 @@ namespace Failover.Core.Store;
 internal static class ReservedKeys
 {
     /// <summary>The table of the handlers' in-sync list and the gates' records, which clients can read by name.</summary>
-    public const int StateTable = KeyList.Databases;
+    public const int StateTable = Databases.Count;
 
     /// <summary>The table of values that an import has not finished. Clients never see them.</summary>
     public const int StagingTable = StateTable + 1;
@@ -47,7 +47,7 @@ internal static class ReservedKeys
     public static int TableOf(ReadOnlySpan<byte> key) =>
         IsState(key) ? StateTable
         : IsStaging(key) ? StagingTable
-        : KeyList.DatabaseOf(key);
+        : Databases.DatabaseOf(key);
 
     private static bool IsState(ReadOnlySpan<byte> key) =>
         key.SequenceEqual("application-in-sync"u8) || IsGateRecord(key);

@@ -20,7 +20,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     public long Size => _scriptBytes + Sum(table => table.Size);
 
     /// <summary>The number of expiring keys.</summary>
-    public int Mortals => (int)Sum(table => table.Expiring);
+    public int ExpiringKeys => (int)Sum(table => table.Expiring);
 
     public IEnumerable<Bytes> Keys => LiveItems.Select(item => item.Key);
 

@@ -12,11 +12,11 @@ internal static class TimeToLive
 
     /// <summary>The time goes on.</summary>
     /// <param name="left">The rest of it; zero: the key stays until it is deleted.</param>
-    public static TimeSpan GoingOn(TimeSpan left) =>
+    public static TimeSpan KeepTtl(TimeSpan left) =>
         left <= TimeSpan.Zero ? left : new TimeSpan((left.Ticks / Unit * Unit) + Unit - 1);
 
-    public static bool GoesOn(TimeSpan ttl) => ttl.Ticks % Unit == Unit - 1;
+    public static bool KeepsTtl(TimeSpan ttl) => ttl.Ticks % Unit == Unit - 1;
 
     /// <summary>The time begins with the change. A time that was calculated may end like the mark by chance, and goes through here.</summary>
-    public static TimeSpan Anew(TimeSpan ttl) => GoesOn(ttl) ? new TimeSpan(ttl.Ticks + 1) : ttl;
+    public static TimeSpan Reset(TimeSpan ttl) => KeepsTtl(ttl) ? new TimeSpan(ttl.Ticks + 1) : ttl;
 }

@@ -1,5 +1,5 @@
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 

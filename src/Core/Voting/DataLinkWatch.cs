@@ -1,5 +1,5 @@
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -9,7 +9,7 @@ namespace Failover.Core.Voting;
 /// </summary>
 /// <remarks>Nothing is sent while no check is requested. Safety never depends on the result.</remarks>
 /// <param name="livePeers">The reports of the other nodes that are alive.</param>
-internal sealed class DataLinkWatch(NodeId self, StatusBoard board, Func<NodeReport[]> livePeers)
+internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<NodeReport[]> livePeers)
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LanTimeout = TimeSpan.FromMilliseconds(500);
@@ -29,7 +29,7 @@ internal sealed class DataLinkWatch(NodeId self, StatusBoard board, Func<NodeRep
     /// <inheritdoc cref="NodeReport.WorkingLinks"/>
     public ImmutableArray<NodeId> Working { get; private set; } = [];
 
-    private TimeSpan Timeout => LanTimeout + (board.Allowance * 2);
+    private TimeSpan Timeout => LanTimeout + (board.LatencyMargin * 2);
 
     public void OnHeartbeat(NodeReport report, Instant now)
     {
@@ -70,7 +70,7 @@ internal sealed class DataLinkWatch(NodeId self, StatusBoard board, Func<NodeRep
     private static bool MayLead(NodeReport peer, PartitionId partition, FormationState state) =>
         !peer.IsStopping
         && !state.Maintenance.Contains(peer.Node)
-        && peer.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false, Trouble: null } replica
+        && peer.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false, Fault: null } replica
         && state.Views[partition].Contains(replica.Replica);
 
     private void UpdateWorking(Instant now)
@@ -99,8 +99,8 @@ internal sealed class DataLinkWatch(NodeId self, StatusBoard board, Func<NodeRep
     )
     {
         var (isDecided, isolation) = Judge(status.Partition, state, peers, now);
-        var isNews = isolation is not null || (isDecided && status.LinkCheck == LinkCheck.Awaited);
-        if (!isNews || ReferenceEquals(_answered.GetValueOrDefault(status.Partition), status))
+        var isNew = isolation is not null || (isDecided && status.LinkCheck == LinkCheck.Awaited);
+        if (!isNew || ReferenceEquals(_answered.GetValueOrDefault(status.Partition), status))
             return;
         _answered[status.Partition] = status;
         effects.Add(

@@ -16,7 +16,7 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Longer intervals cost little already, and stretching them would let measurements expire.</summary>
-    private static readonly TimeSpan LongestStretchedInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxStretchedInterval = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan BusyEchoEvery = TimeSpan.FromMilliseconds(90);
     private static readonly TimeSpan IdleEchoEvery = TimeSpan.FromMilliseconds(390);
@@ -30,11 +30,11 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     public Instant Next { get; private set; } = start;
 
     /// <summary>The longest time between two heartbeats.</summary>
-    public TimeSpan LongestGap => Interval * 2.5;
+    public TimeSpan MaxGap => Interval * 2.5;
 
     private TimeSpan Interval => options.Lease.Interval;
 
-    public bool IsIdle(Instant now) => now - _activeAt >= IdleAfter && Interval <= LongestStretchedInterval;
+    public bool IsIdle(Instant now) => now - _activeAt >= IdleAfter && Interval <= MaxStretchedInterval;
 
     /// <summary>How often a peer's heartbeat without claims gets a reply, so that the peer can measure the round trip.</summary>
     /// <remarks>One late reply returns the peer to the full rate of heartbeats, which restores the full rate of replies.</remarks>
@@ -91,17 +91,17 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     }
 
     /// <summary>Records that a heartbeat is sent, and schedules the next.</summary>
-    /// <param name="reliance">Of the lease that it claims; null if it claims none.</param>
+    /// <param name="validFor">Of the lease that it claims; null if it claims none.</param>
     /// <returns>Its send time. No two are equal, because peers would take the second for a replay.</returns>
-    public Instant Advance(TimeSpan? reliance, Instant now)
+    public Instant Advance(TimeSpan? validFor, Instant now)
     {
         var isIdle = IsIdle(now);
         (_hasUnsentChange, _followsClaimFrom) = (false, null);
         // The register may permit less than the configured reliance.
-        if (reliance is { } claimed)
+        if (validFor is { } claimed)
             Next = now + (isIdle ? Interval.AtMost(claimed * 0.75) : options.Lease.ClaimEvery.AtMost(claimed / 2));
-        else if (isIdle && LongestGap * 3 <= options.Detection.SilenceAllowed)
-            (_followsClaimFrom, Next) = (now + LongestGap - Interval, now + LongestGap);
+        else if (isIdle && MaxGap * 3 <= options.Detection.SilenceAllowed)
+            (_followsClaimFrom, Next) = (now + MaxGap - Interval, now + MaxGap);
         else
             Next = now + Interval;
         return _lastSentAt = now > _lastSentAt ? now : _lastSentAt + TimeSpan.FromTicks(1);

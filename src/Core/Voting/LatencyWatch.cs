@@ -3,7 +3,7 @@ using Failover.Core.Detection;
 namespace Failover.Core.Voting;
 
 /// <summary>A voter's part in finding slow nodes: it reports this node's latencies, and judges everyone's reports.</summary>
-internal sealed class LatencyWatch(VoterOptions options, StatusBoard board, Instant start)
+internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board, Instant start)
 {
     private readonly PauseMeter _pauses = new(start);
     private Instant _reportAt = start + SlowNodeDetector.ReportEvery;

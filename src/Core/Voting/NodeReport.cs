@@ -19,7 +19,7 @@ internal sealed record NodeReport(
 )
 {
     /// <summary>The protocol levels that its program speaks.</summary>
-    public LevelRange Speaks { get; init; }
+    public ProtocolLevelRange SupportedLevels { get; init; }
 
     /// <summary>It signs what it says.</summary>
     public bool Signs { get; init; }
@@ -31,13 +31,13 @@ internal sealed record NodeReport(
     public bool WasStopped { get; init; }
 
     /// <summary>Null until the node has counted.</summary>
-    public NodeFigures? Figures { get; init; }
+    public NodeCounters? Figures { get; init; }
 
     /// <summary>The settings by which its peers judge it; null from a release that does not send them.</summary>
     internal NodeTiming? Timing { get; init; }
 
     /// <summary>Null from a release that does not send it.</summary>
-    internal Views.NodeProfile? Profile { get; init; }
+    internal Consensus.NodeProfile? Profile { get; init; }
 
     /// <summary>It has joined an Akka.NET cluster, or is the first seed and about to start one. Its peers must not start another.</summary>
     internal bool HasCluster { get; init; }
@@ -88,8 +88,8 @@ internal sealed record NodeReport(
     public bool DiffersFrom(NodeReport told)
     {
         if (
-            (Incarnation, Formation, Monitoring, Speaks, Signs, IsStopping)
-                != (told.Incarnation, told.Formation, told.Monitoring, told.Speaks, told.Signs, told.IsStopping)
+            (Incarnation, Formation, Monitoring, SupportedLevels, Signs, IsStopping)
+                != (told.Incarnation, told.Formation, told.Monitoring, told.SupportedLevels, told.Signs, told.IsStopping)
             || Replicas.Length != told.Replicas.Length
         )
             return true;
@@ -109,7 +109,7 @@ internal sealed record NodeReport(
 internal sealed record NodeTiming(TimeSpan Interval, int Misses, TimeSpan HungAfter);
 
 /// <summary>Why a primary fails some or all requests.</summary>
-internal enum Obstacle
+internal enum UnavailabilityCause
 {
     None,
 
@@ -134,7 +134,7 @@ internal enum Obstacle
 /// <param name="WriteTime">How long they took, added up.</param>
 /// <param name="Data">Bytes of memory that its data takes. Releases up to 0.3.0 report their fullest partition.</param>
 /// <param name="MaxData">How many it may take; 0: the node holds no data.</param>
-internal sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, long MaxData)
+internal sealed record NodeCounters(long Writes, TimeSpan WriteTime, long Data, long MaxData)
 {
     /// <summary>Its memory budget; null from a release that has none.</summary>
     internal IReadOnlyList<MemoryShare>? Memory { get; init; }
@@ -145,7 +145,7 @@ internal sealed record NodeFigures(long Writes, TimeSpan WriteTime, long Data, l
 /// <param name="Commit">Sequence up to which it knows entries to be committed.</param>
 /// <param name="Released">It has given its lease back and serves no more in this epoch.</param>
 /// <param name="Idle">For how long the replica's own work has stood still. Heartbeats carry zero until it counts as hung.</param>
-/// <param name="Trouble">Why it cannot take part; null when all is well.</param>
+/// <param name="Fault">Why it cannot take part; null when all is well.</param>
 internal sealed record ReplicaReport(
     PartitionId Partition,
     ReplicaId Replica,
@@ -155,13 +155,13 @@ internal sealed record ReplicaReport(
     long Commit,
     bool Released,
     TimeSpan Idle,
-    string? Trouble
+    string? Fault
 )
 {
     /// <inheritdoc cref="Replication.Replica.IsUnconfirmed"/>
     internal bool IsUnconfirmed { get; init; }
 
-    internal Obstacle Obstacle { get; init; }
+    internal UnavailabilityCause Unavailability { get; init; }
 
     /// <summary>The memory that its data takes, in bytes. Zero from a release that does not send it.</summary>
     internal long Size { get; init; }
@@ -175,6 +175,6 @@ internal sealed record ReplicaReport(
 
     /// <inheritdoc cref="NodeReport.DiffersFrom"/>
     public bool DiffersFrom(ReplicaReport told) =>
-        (Replica, Role, Epoch, Released, Trouble) != (told.Replica, told.Role, told.Epoch, told.Released, told.Trouble)
+        (Replica, Role, Epoch, Released, Fault) != (told.Replica, told.Role, told.Epoch, told.Released, told.Fault)
         || (Partition, IsUnconfirmed) != (told.Partition, told.IsUnconfirmed);
 }

@@ -5,18 +5,18 @@ namespace Failover.Core.Voting;
 /// list, so that later stages skip idle partitions by comparing references.
 /// </summary>
 /// <param name="amend">Applied to each report of each heartbeat.</param>
-internal sealed class ReportCache(StatusBoard board, TimeSpan hungAfter, Func<ReplicaReport, ReplicaReport> amend)
+internal sealed class ReportCache(SharedNodeStatus board, TimeSpan hungAfter, Func<ReplicaReport, ReplicaReport> amend)
 {
     private readonly List<ReplicaReport> _next = [];
     private (ReplicaStatus Status, ReplicaReport Report)[] _built = [];
     private ImmutableArray<ReplicaReport> _last = [];
-    private string? _ailment;
+    private string? _fault;
 
     public ImmutableArray<ReplicaReport> At(Instant now)
     {
-        var (count, ailment) = (board.Count, board.Ailment);
-        if (_built.Length != count || _ailment != ailment)
-            (_built, _ailment) = (new (ReplicaStatus, ReplicaReport)[count], ailment);
+        var (count, fault) = (board.Count, board.Fault);
+        if (_built.Length != count || _fault != fault)
+            (_built, _fault) = (new (ReplicaStatus, ReplicaReport)[count], fault);
 
         _next.Clear();
         var isSame = true;
@@ -42,10 +42,10 @@ internal sealed class ReportCache(StatusBoard board, TimeSpan hungAfter, Func<Re
     )
     {
         if (status.IdleAt(now) >= hungAfter)
-            return status.ToReport(now, _ailment);
+            return status.ToReport(now, _fault);
         if (!ReferenceEquals(built.Status, status) || now >= status.StallsAt)
         {
-            var report = status.ToReport(now, _ailment) with { Idle = TimeSpan.Zero };
+            var report = status.ToReport(now, _fault) with { Idle = TimeSpan.Zero };
             built = (status, report == built.Report ? built.Report : report);
         }
 

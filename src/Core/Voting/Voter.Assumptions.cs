@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -7,16 +7,16 @@ internal sealed partial class Voter
 {
     private ImmutableArray<string> _warnings = [];
 
-    private void CheckClock(Peer peer, Votes votes)
+    private void CheckClock(Peer peer, LeaseResponses responses)
     {
-        if (votes.AnsweredAt is not { } answeredAt || votes.Run != peer.Incarnation)
+        if (responses.AnsweredAt is not { } answeredAt || responses.Run != peer.Incarnation)
             return;
-        peer.Clock.Replied(votes.SentAt, answeredAt, _now);
+        peer.Clock.Replied(responses.SentAt, answeredAt, _now);
         if (!peer.Clock.Disagrees && _warnings.IsEmpty)
             return;
 
         var warning =
-            $"the clock rates of {_options.Self} and {votes.Voter} differ by more than 5%, or a machine was suspended: reads may be stale";
+            $"the clock rates of {_options.Self} and {responses.Voter} differ by more than 5%, or a machine was suspended: reads may be stale";
         if (peer.Clock.Disagrees)
             Warn(warning);
         else
@@ -45,6 +45,6 @@ internal sealed partial class Voter
         if (_warnings.Contains(warning))
             return;
         _warnings = _warnings.Add(warning);
-        _effects.Add(new VoterEffect.Noted("health", warning));
+        _effects.Add(new VoterEffect.LogMessage("health", warning));
     }
 }

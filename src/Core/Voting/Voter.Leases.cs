@@ -1,7 +1,7 @@
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -11,9 +11,9 @@ internal sealed partial class Voter
     /// <summary>A shorter lapse only delays requests, and is not reported as an obstacle.</summary>
     private static readonly TimeSpan ReportLapseAfter = TimeSpan.FromMilliseconds(500);
 
-    private readonly Dictionary<PartitionId, LeaseHold> _leases = [];
+    private readonly Dictionary<PartitionId, PrimaryLease> _leases = [];
 
-    private readonly Successions _successions;
+    private readonly LeaseWaits _leaseWaits;
 
     /// <summary>Since when each primary on this node has had no lease.</summary>
     private readonly Dictionary<PartitionId, Instant> _lapses = [];
@@ -21,8 +21,8 @@ internal sealed partial class Voter
     /// <summary>Most partitions of a node get equal leases, and share the object.</summary>
     private Lease _published = Lease.None;
 
-    private LeaseHold LeaseOf(PartitionId partition) =>
-        _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new LeaseHold(_options.Lease);
+    private PrimaryLease LeaseOf(PartitionId partition) =>
+        _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new PrimaryLease(_options.Lease);
 
     /// <summary>
     /// A lease that bears no fruit is given back for a while. The end of a lease is published before any voter hears that
@@ -40,10 +40,10 @@ internal sealed partial class Voter
             replica = replica with { Released = true };
         if (replica.Released)
             Publish(replica.Partition, lease);
-        return HasLapsed(replica, lease) ? replica with { Obstacle = Obstacle.NoLease } : replica;
+        return HasLapsed(replica, lease) ? replica with { Unavailability = UnavailabilityCause.NoLease } : replica;
     }
 
-    private bool HasLapsed(ReplicaReport replica, LeaseHold lease)
+    private bool HasLapsed(ReplicaReport replica, PrimaryLease lease)
     {
         if (replica.Role != ReplicaRole.Primary || lease.HeldUntil(_voters) > _now)
         {
@@ -52,10 +52,10 @@ internal sealed partial class Voter
         }
 
         _lapses.TryAdd(replica.Partition, _now);
-        return _now - _lapses[replica.Partition] >= ReportLapseAfter + _board.Allowance;
+        return _now - _lapses[replica.Partition] >= ReportLapseAfter + _board.LatencyMargin;
     }
 
-    private void Publish(PartitionId partition, LeaseHold lease)
+    private void Publish(PartitionId partition, PrimaryLease lease)
     {
         var until = lease.HeldUntil(_voters);
         var bySite = _board.SiteHeldUntil;
@@ -82,7 +82,7 @@ internal sealed partial class Voter
     private bool MayVote =>
         _state is null
         || _voters.All.Contains(_options.Self)
-        || (_acceptor.State.State is { } accepted && accepted.Electorate.All.Contains(_options.Self));
+        || (_acceptor.State.State is { } accepted && accepted.VoterConfiguration.All.Contains(_options.Self));
 
     private LeaseClaim[] ClaimsOf(Peer peer, NodeReport report)
     {
@@ -120,16 +120,16 @@ internal sealed partial class Voter
     /// <summary>An instant means nothing to another process: the answer goes to the one that asked, or nowhere.</summary>
     private void AnswerClaims(AcceptorEffect.AnswerClaims answer)
     {
-        var votes = new Votes(_options.Self, answer.SentAt, answer.Answers)
+        var responses = new LeaseResponses(_options.Self, answer.SentAt, answer.Answers)
         {
-            Reliance = answer.Reliance,
+            ValidFor = answer.ValidFor,
             AnsweredAt = _now,
             Wall = WallReading?.Wall,
             Run = _options.Incarnation,
         };
         if (answer.To == _options.Self)
         {
-            OnVotes(votes);
+            OnVotes(responses);
         }
         else if (
             _peers.TryGetValue(answer.To, out var peer)
@@ -138,29 +138,29 @@ internal sealed partial class Voter
         )
         {
             peer.AnsweredAt = _now;
-            _effects.Add(new VoterEffect.Vote(link, ProcessId.Of(answer.To, answer.Incarnation), votes));
+            _effects.Add(new VoterEffect.Vote(link, ProcessId.Of(answer.To, answer.Incarnation), responses));
         }
     }
 
-    private void OnVotes(Votes votes)
+    private void OnVotes(LeaseResponses responses)
     {
-        foreach (var answer in votes.Answers)
+        foreach (var answer in responses.Answers)
         {
             if (!answer.Granted || !_leases.TryGetValue(answer.Partition, out var lease))
                 continue;
-            lease.Granted(votes.Voter, answer.Epoch, votes.SentAt, votes.Reliance);
-            _successions.OnGranted(votes.Voter, answer, _voters, _now);
+            lease.Granted(responses.Voter, answer.Epoch, responses.SentAt, responses.ValidFor);
+            _leaseWaits.OnGranted(responses.Voter, answer, _voters, _now);
             Publish(answer.Partition, lease);
         }
 
-        EndSuccessions();
+        EndLeaseWaits();
     }
 
-    private void EndSuccessions()
+    private void EndLeaseWaits()
     {
-        if (!(_successions.NextDeadline <= _now))
+        if (!(_leaseWaits.NextDeadline <= _now))
             return;
-        foreach (var partition in _successions.TakeEnded(_now))
+        foreach (var partition in _leaseWaits.TakeEnded(_now))
         {
             Publish(partition, LeaseOf(partition));
             TellReplica(partition, ReplicaInput.Flush.Instance);

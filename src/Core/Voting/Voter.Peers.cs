@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
 /// <summary>A voter's newest picture of another node.</summary>
 /// <param name="LastHeartbeat">On this node's clock.</param>
-internal sealed record PeerSight(
+internal sealed record PeerStatus(
     NodeReport? Report,
     Instant? LastHeartbeat,
     double Phi,
@@ -73,24 +73,24 @@ internal sealed partial class Voter
     }
 
     /// <summary>All nodes as this one sees them now, itself among them, for people who look.</summary>
-    public ImmutableDictionary<NodeId, PeerSight> Sights(Instant now) => CopySights(now).ToImmutableDictionary();
+    public ImmutableDictionary<NodeId, PeerStatus> PeerStatuses(Instant now) => CopySights(now).ToImmutableDictionary();
 
     /// <summary>The same in a collection that is cheaper to build, for the snapshot after each heartbeat.</summary>
-    internal Dictionary<NodeId, PeerSight> CopySights(Instant now)
+    internal Dictionary<NodeId, PeerStatus> CopySights(Instant now)
     {
-        var sights = new Dictionary<NodeId, PeerSight>(_peers.Count + 1);
+        var peerStatuses = new Dictionary<NodeId, PeerStatus>(_peers.Count + 1);
         foreach (var node in _peers.Keys)
-            sights[node] = SightOf(node, now)!;
-        sights[_options.Self] = new PeerSight(_itself.Report, now, 0, ProbeState.Connected, Verdict.Alive)
+            peerStatuses[node] = StatusOf(node, now)!;
+        peerStatuses[_options.Self] = new PeerStatus(_itself.Report, now, 0, ProbeState.Connected, Verdict.Alive)
         {
             Slowness = SlownessOf(_options.Self),
         };
-        return sights;
+        return peerStatuses;
     }
 
-    public PeerSight? SightOf(NodeId node, Instant now) =>
+    public PeerStatus? StatusOf(NodeId node, Instant now) =>
         _peers.TryGetValue(node, out var peer)
-            ? new PeerSight(
+            ? new PeerStatus(
                 peer.Report,
                 peer.Health.LastHeartbeat,
                 peer.Health.Phi(now),
@@ -176,11 +176,11 @@ internal sealed partial class Voter
     private void OnLinkChanged(VoterInput.LinkChanged changed)
     {
         var peer = PeerOf(changed.Node);
-        var isNews = peer.Health.Probe != changed.State;
+        var isNew = peer.Health.Probe != changed.State;
         peer.Health.ProbeChanged(changed.State, _now);
         if (changed.State != ProbeState.Connected)
             ForgetGrants(changed.Node);
-        if (changed.State == ProbeState.Refused && isNews)
+        if (changed.State == ProbeState.Refused && isNew)
         {
             StepAcceptor(new AcceptorInput.ProcessGone(changed.Node, changed.Incarnation));
             TellThatGone(changed.Node);
@@ -192,7 +192,7 @@ internal sealed partial class Voter
     /// <summary>Peers are judged with each heartbeat, so an idle node would suspect one later than a busy node.</summary>
     private bool IsVerdictImminent()
     {
-        var latest = _now + _schedule.LongestGap;
+        var latest = _now + _schedule.MaxGap;
         foreach (var peer in _peers.Values)
         {
             if (peer.Health.VerdictAt(latest) != peer.ToldVerdict)
@@ -246,13 +246,13 @@ internal sealed partial class Voter
             if (always)
                 Tell(peer, peer.Health.Assess(_now));
             else if (verdict != Verdict.Unknown)
-                TellIfNews(peer, peer.Health.Assess(_now));
+                NotifyIfChanged(peer, peer.Health.Assess(_now));
             return;
         }
 
         var assessment = peer.Health.Assess(_now);
         // A process that was gone and has been replaced is not heard yet, which is no news.
-        var isNews =
+        var isNew =
             peer.ToldVerdict == Verdict.Unknown
                 ? assessment.IsDown
                 : !(peer.ToldVerdict == Verdict.Dead && assessment.IsDown);
@@ -260,7 +260,7 @@ internal sealed partial class Voter
             TellOfTheOthers(peer);
         Tell(peer, assessment);
         // Last, so that a command given in response to the event finds the deciders informed.
-        if (isNews)
+        if (isNew)
             Announce(peer, assessment);
     }
 
@@ -286,10 +286,10 @@ internal sealed partial class Voter
         if (_now < _tellsPositionsUntil && _itself.Report?.Replicas != _itself.Told?.Report?.Replicas)
             Tell(_itself, alive);
         else
-            TellIfNews(_itself, alive);
+            NotifyIfChanged(_itself, alive);
     }
 
-    private void TellIfNews(Peer peer, Assessment assessment)
+    private void NotifyIfChanged(Peer peer, Assessment assessment)
     {
         if (peer.Report is { } report && (peer.Told?.Report is not { } told || report.DiffersFrom(told)))
             Tell(peer, assessment);
@@ -312,7 +312,7 @@ internal sealed partial class Voter
             if (SlownessOf(node)?.Evidence is var evidence && evidence != before.GetValueOrDefault(node)?.Evidence)
             {
                 var state = evidence is null ? "no longer slow" : $"slow: {evidence}";
-                _effects.Add(new VoterEffect.Noted("heartbeat", $"{node} is {state}"));
+                _effects.Add(new VoterEffect.LogMessage("heartbeat", $"{node} is {state}"));
             }
 
             if (node == _options.Self)
@@ -331,6 +331,6 @@ internal sealed partial class Voter
             _ => "is reachable again",
         };
         var why = assessment.Evidence.IsEmpty ? "" : $": {string.Join("; ", assessment.Evidence)}";
-        _effects.Add(new VoterEffect.Noted("heartbeat", $"{peer.Health.Node} {what}{why}"));
+        _effects.Add(new VoterEffect.LogMessage("heartbeat", $"{peer.Health.Node} {what}{why}"));
     }
 }

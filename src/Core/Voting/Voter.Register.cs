@@ -1,12 +1,12 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
 /// <summary>The register of the formation's state: votes, proposals, and what this node knows to be committed.</summary>
 internal sealed partial class Voter
 {
-    private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(100);
 
@@ -49,7 +49,7 @@ internal sealed partial class Voter
     /// <summary>A peer that was removed from the formation is forgotten soon after it exits.</summary>
     private bool HasFailed(NodeId proposer) =>
         _peers.TryGetValue(proposer, out var peer)
-            ? peer.Told is { Assessment.IsDown: true } && !(_now - peer.Health.LastHeartbeat < ReadPatience / 2)
+            ? peer.Told is { Assessment.IsDown: true } && !(_now - peer.Health.LastHeartbeat < ReadTimeout / 2)
             : proposer != _options.Self;
 
     private void Send(NodeId to, RegisterMessage message)
@@ -63,10 +63,10 @@ internal sealed partial class Voter
     /// <summary>Not for every heartbeat: each reply is a whole state, and would put a busy node further behind.</summary>
     private void AskForState(NodeId peer)
     {
-        if (_now - _askedForStateAt < AskAgainAfter + (_board.Allowance * 2))
+        if (_now - _askedForStateAt < AskAgainAfter + (_board.LatencyMargin * 2))
             return;
         _askedForStateAt = _now;
-        Send(peer, RegisterMessage.Wanted.Instance);
+        Send(peer, RegisterMessage.StateRequest.Instance);
     }
 
     private void OnReceived(NodeId from, RegisterMessage message)
@@ -79,7 +79,7 @@ internal sealed partial class Voter
             case RegisterMessage.Committed committed:
                 Learn(committed.State);
                 break;
-            case RegisterMessage.Wanted:
+            case RegisterMessage.StateRequest:
                 if (_state is not null)
                     Send(from, new RegisterMessage.Committed(_state));
                 break;
@@ -87,7 +87,7 @@ internal sealed partial class Voter
                 // An acceptor without memory asks the others, too. Each side knows its own ballots.
                 if (message is RegisterMessage.Promise { Forgetful: false, State: { } state })
                     StepAcceptor(new AcceptorInput.Remembered(state));
-                StepAcceptor(new AcceptorInput.Told(from, message));
+                StepAcceptor(new AcceptorInput.RecoveryResponse(from, message));
                 StepProposer(new ProposerInput.Answered(from, message));
                 break;
         }
@@ -115,9 +115,9 @@ internal sealed partial class Voter
                 _owed.Enqueue(effect);
         }
 
-        if (wasForgetful && !_acceptor.State.Forgetful && input is AcceptorInput.Told)
+        if (wasForgetful && !_acceptor.State.Forgetful && input is AcceptorInput.RecoveryResponse)
             _effects.Add(
-                new VoterEffect.Noted(
+                new VoterEffect.LogMessage(
                     "membership",
                     $"{_options.Self} is voting again: it recovered its possible promises and accepted values from the other voters"
                 )
@@ -137,10 +137,10 @@ internal sealed partial class Voter
                         _writes.Begin(persist.State, _now);
                     _effects.Add(new VoterEffect.SaveVotes(persist.State));
                     break;
-                case AcceptorEffect.Answer { Message: RegisterMessage.Promise promise } answer when haveWaited:
+                case AcceptorEffect.Response { Message: RegisterMessage.Promise promise } answer when haveWaited:
                     Send(answer.To, promise with { Leases = _acceptor.LeasesAt(_now) });
                     break;
-                case AcceptorEffect.Answer answer:
+                case AcceptorEffect.Response answer:
                     Send(answer.To, answer.Message);
                     break;
                 case AcceptorEffect.Ask ask:
@@ -164,38 +164,38 @@ internal sealed partial class Voter
         _votesLost = true;
         _owed.Clear();
         _writes.Fail();
-        _effects.Add(new VoterEffect.Noted("membership", $"{_options.Self} has stopped voting: {reason}"));
+        _effects.Add(new VoterEffect.LogMessage("membership", $"{_options.Self} has stopped voting: {reason}"));
     }
 
     private void ReadFromMajority()
     {
         _reading = true;
-        Propose(Reading, new Change.Confirm(), default, ReadPatience);
+        Propose(Reading, new Change.Confirm(), default, ReadTimeout);
     }
 
     private void OnPropose(VoterInput.Propose propose)
     {
         var id = new ProposalId(++_lastProposal);
         _proposals.Add(id, (propose, _now));
-        Propose(id, propose.Change, propose.At, propose.Patience);
+        Propose(id, propose.Change, propose.At, propose.Timeout);
     }
 
     private void OnWithdraw(VoterInput.Withdraw withdraw)
     {
         foreach (var (id, (proposal, _)) in _proposals.ToArray())
         {
-            if (proposal.Asker.Equals(withdraw.Asker) && proposal.Change.Equals(withdraw.Change))
+            if (proposal.ReplyTo.Equals(withdraw.ReplyTo) && proposal.Change.Equals(withdraw.Change))
                 StepProposer(new ProposerInput.Withdraw(id));
         }
     }
 
-    private void Propose(ProposalId id, Change change, WallTime at, TimeSpan patience) =>
+    private void Propose(ProposalId id, Change change, WallTime at, TimeSpan timeout) =>
         StepProposer(
             new ProposerInput.Propose(
                 id,
                 change,
-                new Signature(at, _options.Self) { Earliest = _board.Wall?.EarliestAt(_now) },
-                patience
+                new ChangeAuthor(at, _options.Self) { Earliest = _board.Wall?.EarliestAt(_now) },
+                timeout
             )
         );
 
@@ -225,9 +225,9 @@ internal sealed partial class Voter
                     _mustRead |= finished.Outcome is ProposalOutcome.Unknown;
                     _proposals.Remove(finished.Id, out var ended);
                     var (proposal, since) = ended;
-                    TellOfViewIfNewer(proposal.Asker, finished.Outcome);
+                    TellOfViewIfNewer(proposal.ReplyTo, finished.Outcome);
                     _effects.Add(
-                        new VoterEffect.ProposalEnded(proposal.Asker, proposal.Change, finished.Outcome, _now - since)
+                        new VoterEffect.ProposalEnded(proposal.ReplyTo, proposal.Change, finished.Outcome, _now - since)
                     );
                     break;
             }
@@ -238,7 +238,7 @@ internal sealed partial class Voter
     private void NoteUnread(string? why)
     {
         if (why is not null && why != _unread)
-            _effects.Add(new VoterEffect.Noted("membership", $"the formation's state cannot be read yet: {why}"));
+            _effects.Add(new VoterEffect.LogMessage("membership", $"the formation's state cannot be read yet: {why}"));
         _unread = why;
     }
 
@@ -252,7 +252,7 @@ internal sealed partial class Voter
 
     private void OnCommitted(FormationState? state)
     {
-        if (state is not null && IsNews(state))
+        if (state is not null && IsNew(state))
         {
             // The others first: a client that hears of it here sends its requests to the new primary at once.
             foreach (var node in _peers.Keys)
@@ -270,7 +270,7 @@ internal sealed partial class Voter
         FollowPlacement();
     }
 
-    private bool IsNews(FormationState state) =>
+    private bool IsNew(FormationState state) =>
         (_formation is not { } mine || mine == state.Formation) && !(_state?.Version >= state.Version);
 
     private void Learn(FormationState state)
@@ -278,7 +278,7 @@ internal sealed partial class Voter
         if (_formation is { } mine && mine != state.Formation)
             Refuse(mine, state.Formation);
         CheckHistory(state);
-        if (!IsNews(state))
+        if (!IsNew(state))
             return;
         if (_formation is null)
         {
@@ -289,10 +289,10 @@ internal sealed partial class Voter
         var before = _state;
         _state = state;
         _askedForStateAt = null;
-        _voters = state.Electorate;
+        _voters = state.VoterConfiguration;
         if (_limits is null)
             _board.LimitsArePending = _options.Application != default;
-        _successions.OnLearned(before, state, _now);
+        _leaseWaits.OnLearned(before, state, _now);
         // The next heartbeat says that this node counts by these voters: no replica may rely on others then.
         PublishAll();
         StepProposer(new ProposerInput.Learned(state));
@@ -310,7 +310,7 @@ internal sealed partial class Voter
             return;
         _refused = other;
         _effects.Add(
-            new VoterEffect.Noted(
+            new VoterEffect.LogMessage(
                 "membership",
                 $"the data of {_options.Self} belongs to formation {mine}, but other nodes report formation {other}, "
                     + "so it does not participate. To add it as a new node, remove it from that formation's voters and "

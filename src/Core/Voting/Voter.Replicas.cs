@@ -1,6 +1,6 @@
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -10,12 +10,12 @@ internal sealed partial class Voter
     private void TellReplica(PartitionId partition, ReplicaInput input) =>
         _effects.Add(new VoterEffect.TellReplica(partition, input));
 
-    /// <param name="news">What concerns the replica of a partition; null: nothing.</param>
-    private void TellReplicas(Func<PartitionId, ReplicaInput?> news)
+    /// <param name="update">What concerns the replica of a partition; null: nothing.</param>
+    private void TellReplicas(Func<PartitionId, ReplicaInput?> update)
     {
         foreach (var partition in _board.Partitions)
         {
-            if (news(partition) is { } input)
+            if (update(partition) is { } input)
                 TellReplica(partition, input);
         }
     }
@@ -50,10 +50,10 @@ internal sealed partial class Voter
     /// A replica adopts the view in its proposal's outcome if that version is newer than the last it was told of. It is not told of
     /// every version, so an outdated outcome could otherwise replace the current view.
     /// </summary>
-    private void TellOfViewIfNewer(object asker, ProposalOutcome outcome)
+    private void TellOfViewIfNewer(object replyTo, ProposalOutcome outcome)
     {
         if (
-            asker is PartitionId partition
+            replyTo is PartitionId partition
             && outcome is ProposalOutcome.Done { State: { } done }
             && _state?.Version > done.Version
         )

@@ -2,7 +2,7 @@ using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -42,7 +42,7 @@ internal sealed partial class Voter
     private void TellProposerOfDisks()
     {
         var sync = SyncTimes.OfMajority(_voters, SyncTimeOf);
-        _proposer.WriteAllowance = SyncTimes.Allowance(sync) * AcceptorWrites.SyncsPerWrite;
+        _proposer.WriteMargin = SyncTimes.LatencyMargin(sync) * AcceptorWrites.SyncsPerWrite;
         _proposer.SlowDisks = sync >= SyncTimes.Slow ? SyncTimes.Describe(_voters.All, SyncTimeOf) : null;
     }
 
@@ -52,7 +52,7 @@ internal sealed partial class Voter
             return;
         if (!(_now - _diskWasSlowAt < DiskRecoveredAfter))
             _effects.Add(
-                new VoterEffect.Noted(
+                new VoterEffect.LogMessage(
                     "disk",
                     $"the disk of {_options.Self} is slow: a sync takes {SyncTime.TotalMilliseconds:0} ms or more, which delays writes and failovers"
                 )
@@ -71,7 +71,7 @@ internal sealed partial class Voter
             new VoterEffect.Vote(
                 link,
                 sender,
-                new Votes(_options.Self, heartbeat.SentAt, [])
+                new LeaseResponses(_options.Self, heartbeat.SentAt, [])
                 {
                     AnsweredAt = _now,
                     Wall = WallReading?.Wall,
@@ -81,18 +81,18 @@ internal sealed partial class Voter
         );
     }
 
-    private void Measure(Votes votes)
+    private void Measure(LeaseResponses responses)
     {
-        if (!_peers.TryGetValue(votes.Voter, out var peer))
+        if (!_peers.TryGetValue(responses.Voter, out var peer))
             return;
-        peer.Health.RoundTrips.Replied(votes.SentAt, _now);
-        _schedule.OnDelay(_now - votes.SentAt, _now);
-        CheckClock(peer, votes);
-        if (votes.Wall is not { } wall || votes.Run != peer.Incarnation)
+        peer.Health.RoundTrips.Replied(responses.SentAt, _now);
+        _schedule.OnDelay(_now - responses.SentAt, _now);
+        CheckClock(peer, responses);
+        if (responses.Wall is not { } wall || responses.Run != peer.Incarnation)
             return;
 
         // These votes may grant the first lease, and a primary needs the wall time to serve.
-        _wallClocks.Sample(votes.Voter, wall, votes.SentAt, _now);
+        _wallClocks.Sample(responses.Voter, wall, responses.SentAt, _now);
         AgreeOnWallTime();
     }
 
@@ -117,33 +117,33 @@ internal sealed partial class Voter
         {
             if (peer.ToldVerdict != Verdict.Alive)
                 continue;
-            var allowance = peer.Health.RoundTrips.Allowance;
-            toAll = toAll.AtLeast(allowance);
-            if (_voters.Voters.Contains(node) || _voters.Former.Contains(node))
-                toVoters = toVoters.AtLeast(allowance);
+            var latencyMargin = peer.Health.RoundTrips.LatencyMargin;
+            toAll = toAll.AtLeast(latencyMargin);
+            if (_voters.Voters.Contains(node) || _voters.Previous.Contains(node))
+                toVoters = toVoters.AtLeast(latencyMargin);
         }
 
-        _board.Allowance = _proposer.Allowance = toAll;
+        _board.LatencyMargin = _proposer.LatencyMargin = toAll;
         var terms = _options.Lease.TermsAt(Mutant.FixedLease ? TimeSpan.Zero : toVoters);
-        RecordLimits(terms.Reliance);
-        var permitted = (_limits?.Usable.Reliance ?? TimeSpan.Zero).AtLeast(LeaseTerms.UnrecordedReliance);
-        _terms = terms with { Reliance = terms.Reliance.AtMost(permitted) };
+        RecordLimits(terms.ValidFor);
+        var permitted = (_limits?.Usable.ValidFor ?? TimeSpan.Zero).AtLeast(LeaseTerms.UnrecordedValidity);
+        _terms = terms with { ValidFor = terms.ValidFor.AtMost(permitted) };
     }
 
     /// <summary>Standbys record theirs too, so that a failover does not wait for it.</summary>
-    private void RecordLimits(TimeSpan reliance)
+    private void RecordLimits(TimeSpan validFor)
     {
         if (!IsRead || _state is null)
             return;
 
         var current = _state.Limits.GetValueOrDefault(_options.Self);
-        var isLong = reliance > LeaseTerms.UnrecordedReliance && _board.Partitions.Any();
-        var needed = _options.Application with { Reliance = isLong ? reliance : TimeSpan.Zero };
+        var isLong = validFor > LeaseTerms.UnrecordedValidity && _board.Partitions.Any();
+        var needed = _options.Application with { ValidFor = isLong ? validFor : TimeSpan.Zero };
         if (_state.StageOf(_options.Self) == MemberStage.Removed && !Mutant.KeepDeletedLimits)
             needed = default;
         _limits ??= new LimitRecorder(current, _now);
         if (_limits.Review(needed, current, _now) is { } limits)
-            Propose(Recording, new Change.RecordLimits(_options.Self, limits), default, ReadPatience);
+            Propose(Recording, new Change.RecordLimits(_options.Self, limits), default, ReadTimeout);
         _board.LimitsArePending = !_limits.Usable.Covers(_options.Application);
     }
 }

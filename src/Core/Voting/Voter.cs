@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -14,10 +14,10 @@ internal sealed record VoterOptions
     public required Incarnation Incarnation { get; init; }
 
     /// <summary>The configured voters, for a node that has never accepted anything.</summary>
-    public required Electorate Voters { get; init; }
+    public required VoterConfiguration Voters { get; init; }
 
     /// <summary>The protocol levels that this program speaks.</summary>
-    public LevelRange Speaks { get; init; } = LevelRange.Own;
+    public ProtocolLevelRange SupportedLevels { get; init; } = ProtocolLevelRange.Own;
 
     public LeaseOptions Lease { get; init; } = new();
 
@@ -43,13 +43,13 @@ internal sealed record VoterOptions
 /// <remarks>
 /// Reads no clock and does no I/O: the owner passes the current instant in and carries the effects out in the order they
 /// were added. Exactly one owner drives an instance. It puts together <see cref="Acceptor"/>, <see cref="Proposer"/>,
-/// <see cref="PeerHealth"/> and <see cref="LeaseHold"/>.
+/// <see cref="PeerHealth"/> and <see cref="PrimaryLease"/>.
 /// </remarks>
 internal sealed partial class Voter
 {
     private readonly VoterOptions _options;
     private readonly ReportCache _reports;
-    private readonly StatusBoard _board;
+    private readonly SharedNodeStatus _board;
     private readonly LeaseGrants _grants;
     private readonly Acceptor _acceptor;
     private readonly Proposer _proposer;
@@ -57,7 +57,7 @@ internal sealed partial class Voter
     private readonly DataLinkWatch _dataLinks;
     private readonly HeartbeatSchedule _schedule;
     private FormationId? _formation;
-    private Electorate _voters;
+    private VoterConfiguration _voters;
     private FormationState? _state;
     private bool _monitors;
 
@@ -68,15 +68,15 @@ internal sealed partial class Voter
     /// <param name="board">Where this node's replicas post their status, and find their leases.</param>
     /// <param name="recovered">This node's earlier promises and its accepted state, from its disk.</param>
     /// <param name="formation">The formation that this node belongs to; null if it has never heard of one.</param>
-    public Voter(VoterOptions options, StatusBoard board, AcceptorState recovered, FormationId? formation, Instant now)
+    public Voter(VoterOptions options, SharedNodeStatus board, AcceptorState recovered, FormationId? formation, Instant now)
     {
         _options = options;
         _board = board;
         _reports = new ReportCache(board, options.Detection.HungAfter, UnlessItRests);
-        _successions = new Successions(options.Self, board);
+        _leaseWaits = new LeaseWaits(options.Self, board);
         _formation = formation;
         // The configured list founds a formation. Later the voters may be others.
-        _voters = recovered.State?.Electorate ?? options.Voters;
+        _voters = recovered.State?.VoterConfiguration ?? options.Voters;
         _schedule = new HeartbeatSchedule(options, now);
         _latency = new LatencyWatch(options, board, now);
         _dataLinks = new DataLinkWatch(options.Self, board, LivePeerReports);
@@ -91,7 +91,7 @@ internal sealed partial class Voter
             {
                 Self = options.Self,
                 Incarnation = options.Incarnation,
-                Electorate = _voters,
+                VoterConfiguration = _voters,
                 Formation = formation,
             }
         );
@@ -108,7 +108,7 @@ internal sealed partial class Voter
     {
         get
         {
-            var next = Instant.Earliest(_proposer.NextDeadline, _successions.NextDeadline);
+            var next = Instant.Earliest(_proposer.NextDeadline, _leaseWaits.NextDeadline);
             if (!_writes.IsInFlight && !_votesLost)
                 next = Instant.Earliest(next, _acceptor.NextDeadline);
             return next < _schedule.Next ? next.Value : _schedule.Next;
@@ -126,7 +126,7 @@ internal sealed partial class Voter
             case VoterInput.HeartbeatReceived received:
                 OnHeartbeat(received.Heartbeat, received.Link);
                 break;
-            case VoterInput.VotesReceived received:
+            case VoterInput.LeaseResponsesReceived received:
                 Measure(received.Votes);
                 OnVotes(received.Votes);
                 break;
@@ -139,7 +139,7 @@ internal sealed partial class Voter
             case VoterInput.DataLinkReplied reply:
                 _dataLinks.OnReply(reply.Node, reply.SentAt);
                 break;
-            case VoterInput.NodeMet met:
+            case VoterInput.PeerAdmitted met:
                 PeerOf(met.Node).Incarnation = met.Incarnation;
                 PeerOf(met.Node).Clock = new ClockCheck();
                 PeerOf(met.Node).Health.RoundTrips.ResetLowest();
@@ -151,7 +151,7 @@ internal sealed partial class Voter
             case VoterInput.ReplicaDeleted deleted:
                 OnReplicaSettled(deleted.Partition);
                 break;
-            case VoterInput.NodeForgotten forgotten:
+            case VoterInput.PeerRemoved forgotten:
                 _peers.Remove(forgotten.Node);
                 _latency.Detector.Forget(forgotten.Node);
                 break;
@@ -191,7 +191,7 @@ internal sealed partial class Voter
 
     private void OnDeadline()
     {
-        EndSuccessions();
+        EndLeaseWaits();
         if (_proposer.NextDeadline <= _now)
             StepProposer(new ProposerInput.DeadlineReached());
         if (_acceptor.NextDeadline <= _now)
@@ -220,7 +220,7 @@ internal sealed partial class Voter
         var before = _itself.Report;
         if (before?.Replicas != report.Replicas || before.Version != report.Version || IsVerdictImminent())
             _schedule.OnActivity(_now);
-        var sentAt = _schedule.Advance(leads ? _terms.Reliance : null, _now);
+        var sentAt = _schedule.Advance(leads ? _terms.ValidFor : null, _now);
         var reportsLatency = _latency.IsReportDue(_now);
         var latency = reportsLatency
             ? _latency.TakeReport(
@@ -242,7 +242,7 @@ internal sealed partial class Voter
     private NodeReport Report() =>
         new(_options.Self, _options.Incarnation, _formation, _state?.Version ?? 0, _monitors, _reports.At(_now))
         {
-            Speaks = _options.Speaks,
+            SupportedLevels = _options.SupportedLevels,
             Signs = _board.Signs,
             IsStopping = _board.IsStopping,
             WasStopped = _board.WasStopped,

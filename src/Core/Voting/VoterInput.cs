@@ -2,7 +2,7 @@ using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -19,10 +19,10 @@ internal sealed record Heartbeat(NodeReport Report, Instant SentAt)
 
 /// <summary>A voter's answer to the claims of a heartbeat.</summary>
 /// <param name="SentAt">The heartbeat's instant.</param>
-internal sealed record Votes(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
+internal sealed record LeaseResponses(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
 {
-    /// <summary>The claim's <see cref="LeaseTerms.Reliance"/>, which the voter will honour; null from a release that ignores terms.</summary>
-    internal TimeSpan? Reliance { get; init; }
+    /// <summary>The claim's <see cref="LeaseTerms.ValidFor"/>, which the voter will honour; null from a release that ignores terms.</summary>
+    internal TimeSpan? ValidFor { get; init; }
 
     /// <summary>On the voter's clock, to compare clock rates.</summary>
     internal Instant? AnsweredAt { get; init; }
@@ -50,7 +50,7 @@ internal abstract record VoterInput
     /// <param name="Link">The connection it came on: the votes go back there.</param>
     public sealed record HeartbeatReceived(Heartbeat Heartbeat, object Link) : VoterInput;
 
-    public sealed record VotesReceived(Votes Votes) : VoterInput;
+    public sealed record LeaseResponsesReceived(LeaseResponses Votes) : VoterInput;
 
     /// <summary>The connection to another node's heartbeat port changed.</summary>
     /// <param name="Incarnation">The process that it led to.</param>
@@ -60,7 +60,7 @@ internal abstract record VoterInput
     internal sealed record DataLinkReplied(NodeId Node, Instant SentAt) : VoterInput;
 
     /// <summary>There is such a node, and this process is it: no other is heard under its name.</summary>
-    public sealed record NodeMet(NodeId Node, Incarnation Incarnation) : VoterInput;
+    public sealed record PeerAdmitted(NodeId Node, Incarnation Incarnation) : VoterInput;
 
     /// <summary>A replica of this node has started, and waits to hear of the formation.</summary>
     public sealed record ReplicaStarted(PartitionId Partition) : VoterInput;
@@ -68,7 +68,7 @@ internal abstract record VoterInput
     internal sealed record ReplicaDeleted(PartitionId Partition) : VoterInput;
 
     /// <summary>The node was removed from the formation, and its process is gone.</summary>
-    internal sealed record NodeForgotten(NodeId Node) : VoterInput;
+    internal sealed record PeerRemoved(NodeId Node) : VoterInput;
 
     /// <summary>A replica of this node plays another role, or gave its lease back: the others hear of it at once.</summary>
     public sealed record ReplicaChanged : VoterInput
@@ -86,13 +86,13 @@ internal abstract record VoterInput
     public sealed record ActorEnded(NodeId Node) : VoterInput;
 
     /// <summary>Somebody on this node wants the formation's state changed.</summary>
-    /// <param name="Asker">The end comes back with it: a partition for its replica, or whatever tells the host who wants to know.</param>
+    /// <param name="ReplyTo">The end comes back with it: a partition for its replica, or whatever tells the host who wants to know.</param>
     /// <param name="At">The wall clock, for the history.</param>
-    /// <param name="Patience">After how long to give up without a majority.</param>
-    public sealed record Propose(object Asker, Change Change, WallTime At, TimeSpan Patience) : VoterInput;
+    /// <param name="Timeout">After how long to give up without a majority.</param>
+    public sealed record Propose(object ReplyTo, Change Change, WallTime At, TimeSpan Timeout) : VoterInput;
 
     /// <summary>The asker's reason for this proposal is gone.</summary>
-    public sealed record Withdraw(object Asker, Change Change) : VoterInput;
+    public sealed record Withdraw(object ReplyTo, Change Change) : VoterInput;
 
     /// <summary>What <see cref="VoterEffect.SaveVotes"/> asked for is on disk.</summary>
     public sealed record VotesSaved : VoterInput
@@ -122,7 +122,7 @@ internal abstract record VoterEffect
 
     /// <summary>Answer a heartbeat on the connection that it came on.</summary>
     /// <param name="To">The process that asked.</param>
-    public sealed record Vote(object Link, ProcessId To, Votes Votes) : VoterEffect;
+    public sealed record Vote(object Link, ProcessId To, LeaseResponses Votes) : VoterEffect;
 
     /// <summary>Send a ping on the data connection; report its reply with <see cref="VoterInput.DataLinkReplied"/>.</summary>
     internal sealed record ProbeDataLink(NodeId To, Instant SentAt) : VoterEffect;
@@ -141,7 +141,7 @@ internal abstract record VoterEffect
     public sealed record StateLearned(FormationState State) : VoterEffect;
 
     /// <param name="Took">Since it was asked for.</param>
-    public sealed record ProposalEnded(object Asker, Change Change, ProposalOutcome Outcome, TimeSpan Took)
+    public sealed record ProposalEnded(object ReplyTo, Change Change, ProposalOutcome Outcome, TimeSpan Took)
         : VoterEffect;
 
     /// <summary>Tell everybody who watches the nodes.</summary>
@@ -153,5 +153,5 @@ internal abstract record VoterEffect
 
     /// <summary>Something for an operator to read.</summary>
     /// <param name="Kind">Which events it belongs to.</param>
-    public sealed record Noted(string Kind, string Message) : VoterEffect;
+    public sealed record LogMessage(string Kind, string Message) : VoterEffect;
 }

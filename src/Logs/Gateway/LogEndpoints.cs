@@ -9,7 +9,7 @@ namespace Failover.Logs.Gateway;
 /// <summary>On every node: the door for events, and the window onto what is stored.</summary>
 internal static class LogEndpoints
 {
-    private const int MostFound = 10_000;
+    private const int MaxFound = 10_000;
 
     public static void MapLogs(this WebApplication app)
     {
@@ -26,7 +26,7 @@ internal static class LogEndpoints
         ConcurrencyLimiter bytes,
         ISource source,
         SharedInbox inbox,
-        Circuits circuits,
+        CircuitBreakers circuits,
         LogMetrics metrics
     )
     {
@@ -36,7 +36,7 @@ internal static class LogEndpoints
         if (!place.IsAcquired)
             return Problem(429, "overloaded", "too much data is in flight; retry in a moment");
         var events = await EventReader.Read(request, TimeProvider.System.GetUtcNow());
-        if (inbox.Trouble is { } unshared)
+        if (inbox.Fault is { } unshared)
             return Problem(503, "source-unavailable", $"no events were accepted: {unshared.Reason}");
         try
         {
@@ -82,7 +82,7 @@ internal static class LogEndpoints
         int limit = 100
     )
     {
-        var query = new Query(level, source, from, to, after, Math.Clamp(limit, -MostFound, MostFound));
+        var query = new Query(level, source, from, to, after, Math.Clamp(limit, -MaxFound, MaxFound));
         try
         {
             var found = await store.Find(query, cancellation);

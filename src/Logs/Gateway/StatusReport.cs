@@ -7,9 +7,9 @@ namespace Failover.Logs.Gateway;
 internal sealed class StatusReport(
     ISource source,
     Store store,
-    SetAsideFile aside,
+    DeadLetterFile aside,
     LossFile losses,
-    Circuits circuits,
+    CircuitBreakers circuits,
     LogSettings settings,
     SharedInbox? inbox = null
 )
@@ -36,7 +36,7 @@ internal sealed class StatusReport(
             circuits.All.ToDictionary(each => each.Name, each => each.Circuit.State),
             partitions ?? [],
             problem,
-            [.. circuits.Troubles.Append(inbox?.Trouble).Append(losses.Trouble).OfType<Trouble>()],
+            [.. circuits.Faults.Append(inbox?.Fault).Append(losses.Fault).OfType<PersistentError>()],
             aside.Count,
             aside.Path
         )

@@ -9,18 +9,18 @@ namespace Failover.Logs.Sources;
 /// <remarks>There is no consumer group: who consumes is decided by the formation, and how far it came stands in the store.</remarks>
 internal sealed class KafkaSource : ISource, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan DescribeEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>What librdkafka allows if it is not told otherwise.</summary>
-    private const int LargestMessage = 1_000_000;
+    private const int MaxMessage = 1_000_000;
 
     /// <summary>The bytes that librdkafka adds to key and value before it compares a message with its limit.</summary>
     private const int Framing = 36;
 
     private readonly string _topic;
-    private readonly int _largest;
+    private readonly int _max;
     private readonly ConsumerConfig _reading;
     private readonly ProducerConfig _writing;
     private readonly Lock _gate = new();
@@ -38,9 +38,9 @@ internal sealed class KafkaSource : ISource, IDisposable
         client.TryAdd("reconnect.backoff.max.ms", "1000");
         // A broker whose machine is gone does not say so. By default it is waited for a minute.
         client.TryAdd("socket.timeout.ms", "5000");
-        _largest = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var largest)
-            ? largest
-            : LargestMessage;
+        _max = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max)
+            ? max
+            : MaxMessage;
         _reading = new ConsumerConfig(new ClientConfig(new Dictionary<string, string>(client)))
         {
             GroupId = "failover-logs",
@@ -86,7 +86,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             if (report.Error.Code == ErrorCode.MsgSizeTooLarge)
                 written.TrySetException(
                     new EventTooLargeException(
-                        $"the brokers' message size limit is below {_largest} bytes: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
+                        $"the brokers' message size limit is below {_max} bytes: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
                     )
                 );
             else if (report.Error.IsError)
@@ -108,7 +108,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         var reader = new KafkaReader(
             consumer,
             topic.Partitions.ToDictionary(each => each, each => topic.PositionOf(each, positions)),
-            partition => _observer.Value.QueryWatermarkOffsets(partition, Patience).Low
+            partition => _observer.Value.QueryWatermarkOffsets(partition, Timeout).Low
         );
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var changed = UntilChanged(topic, reading.Token);
@@ -146,7 +146,7 @@ internal sealed class KafkaSource : ISource, IDisposable
 
         PartitionStatus Measure(TopicPartition partition)
         {
-            var kept = _observer.Value.QueryWatermarkOffsets(partition, Patience);
+            var kept = _observer.Value.QueryWatermarkOffsets(partition, Timeout);
             var read = Math.Max(kept.Low, topic.PositionOf(partition, positions) ?? 0);
             return new(KafkaTopic.Number(partition), read, kept.High - read);
         }
@@ -169,10 +169,10 @@ internal sealed class KafkaSource : ISource, IDisposable
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(one, LogDocuments.Relaxed.LogEvent);
         var size = Framing + json.Length + Encoding.UTF8.GetByteCount(one.Source);
-        return size <= _largest
+        return size <= _max
             ? new() { Key = one.Source, Value = json }
             : throw new EventTooLargeException(
-                $"event {index + 1} is {size} bytes, but the limit is {_largest} (message.max.bytes in failover.logs.kafka.client); no events were accepted"
+                $"event {index + 1} is {size} bytes, but the limit is {_max} (message.max.bytes in failover.logs.kafka.client); no events were accepted"
             );
     }
 
@@ -267,11 +267,11 @@ internal sealed class KafkaSource : ISource, IDisposable
     private async Task<KafkaTopic> Describe(CancellationToken cancellation)
     {
         // Only this request creates a missing topic, and only the next one returns its ID.
-        var topic = await Task.Run(() => _admin.Value.GetMetadata(_topic, Patience).Topics.Single(), cancellation);
+        var topic = await Task.Run(() => _admin.Value.GetMetadata(_topic, Timeout).Topics.Single(), cancellation);
         if (topic.Partitions.Count == 0 || topic.Error.IsError)
             throw new KafkaException(topic.Error);
         var described = await _admin
-            .Value.DescribeTopicsAsync(TopicCollection.OfTopicNames([_topic]), new() { RequestTimeout = Patience })
+            .Value.DescribeTopicsAsync(TopicCollection.OfTopicNames([_topic]), new() { RequestTimeout = Timeout })
             .WaitAsync(cancellation);
         return new(_topic, topic.Partitions.Count, KafkaTopic.IdentityOf(described.TopicDescriptions.Single().TopicId));
     }

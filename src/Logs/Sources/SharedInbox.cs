@@ -15,7 +15,7 @@ internal sealed class SharedInbox(string? directory, string self, Func<string[]>
     private long _confirmedAt;
 
     /// <summary>Why this node must not accept events; null if it may.</summary>
-    public Trouble? Trouble
+    public PersistentError? Fault
     {
         get
         {

@@ -16,7 +16,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
     protected override async Task<DbConnection> OpenToWrite(CancellationToken cancellation) =>
         await _writer.OpenConnectionAsync(cancellation);
 
-    protected override void StartAnew() => _writer.Clear();
+    protected override void Restart() => _writer.Clear();
 
     protected override bool IsMissing(DbException refused) => refused.SqlState == PostgresErrorCodes.UndefinedTable;
 

@@ -34,7 +34,7 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
             .OpenConnectionAsync(cancellation)
             .AsTask();
 
-    protected override void StartAnew() => SqliteConnection.ClearAllPools();
+    protected override void Restart() => SqliteConnection.ClearAllPools();
 
     protected override bool IsMissing(DbException refused) => refused is SqliteException { SqliteErrorCode: SqlError };
 

@@ -167,7 +167,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
             // The database is new.
         }
 
-        StartAnew();
+        Restart();
         return false;
     }
 
@@ -218,7 +218,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
         data.OpenConnectionAsync(cancellation).AsTask();
 
     /// <summary>Closes all connections on which something was written. One that was opened to a read-only database stays read-only.</summary>
-    protected abstract void StartAnew();
+    protected abstract void Restart();
 
     /// <summary>Whether it was refused because there are no tables.</summary>
     protected abstract bool IsMissing(DbException refused);
@@ -250,7 +250,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
         }
         catch (DbException)
         {
-            StartAnew();
+            Restart();
             throw;
         }
     }

@@ -48,7 +48,7 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, string? Json =
             : Encoding.UTF8.GetBytes(key);
 }
 
-internal sealed record ApiAnswer(int Status, Uri Endpoint, ReadOnlyMemory<byte> Body)
+internal sealed record ApiResponse(int Status, Uri Endpoint, ReadOnlyMemory<byte> Body)
 {
     public bool IsSuccess => Status is >= 200 and < 300;
 

@@ -3,7 +3,7 @@ namespace Failover.Client.Api;
 internal sealed partial class FormationClient
 {
     /// <summary>Like <see cref="AskAsync"/>, but also returns why there was no response.</summary>
-    public async Task<(ApiAnswer? Answer, string? Failure)> CheckAsync(
+    public async Task<(ApiResponse? Answer, string? Failure)> CheckAsync(
         Uri endpoint,
         string path,
         TimeSpan limit,

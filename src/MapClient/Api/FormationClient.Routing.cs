@@ -38,7 +38,7 @@ internal sealed partial class FormationClient
     }
 
     /// <summary>Only the configured endpoints are trusted to say where the token may go.</summary>
-    private async Task<ApiAnswer?> FetchRoutesAsync()
+    private async Task<ApiResponse?> FetchRoutesAsync()
     {
         foreach (var endpoint in _endpoints)
         {
@@ -62,7 +62,7 @@ internal sealed partial class FormationClient
         return await InBackground(message, route, DiscoveryTimeout).ConfigureAwait(false) is { IsSuccess: true };
     }
 
-    private async Task<ApiAnswer?> InBackground(HttpRequestMessage message, Route? route, TimeSpan limit)
+    private async Task<ApiResponse?> InBackground(HttpRequestMessage message, Route? route, TimeSpan limit)
     {
         // The client may be disposed meanwhile, and the application's own handler may throw anything.
         var attempt = TryAsync(message, route, limit, CancellationToken.None);

@@ -13,9 +13,9 @@ namespace Failover.Client.Api;
 internal sealed partial class FormationClient : IDisposable
 {
     /// <summary>After all nodes were asked; doubles with each round. Their <c>Retry-After</c> is a second, and a failover takes less.</summary>
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private readonly FailoverClientOptions _options;
     private readonly TimeProvider _time;
@@ -80,7 +80,7 @@ internal sealed partial class FormationClient : IDisposable
 
     /// <summary>The first answer that is not 503 or 429, or the last such when nothing better came in time.</summary>
     /// <exception cref="MapException">No node answered; or whatever <see cref="FailoverClientOptions.Failure"/> makes of it.</exception>
-    public async Task<ApiAnswer> SendAsync(ApiRequest request, CancellationToken cancel)
+    public async Task<ApiResponse> SendAsync(ApiRequest request, CancellationToken cancel)
     {
         var start = _time.GetTimestamp();
         // Every answer says how far the log has come, and this one costs little.
@@ -103,8 +103,8 @@ internal sealed partial class FormationClient : IDisposable
                 .ConfigureAwait(false);
         var stamp = StampOf(request);
         var failures = new Dictionary<Uri, string>();
-        ApiAnswer? unavailable = null;
-        var (isUncertain, isInFlight, pause) = (false, false, ShortestPause);
+        ApiResponse? unavailable = null;
+        var (isUncertain, isInFlight, pause) = (false, false, MinPause);
         // Nodes that refuse at once are asked many times.
         for (var round = 0; ; round++)
         {
@@ -148,7 +148,7 @@ internal sealed partial class FormationClient : IDisposable
 
                 unavailable = attempt.Answer ?? unavailable;
                 // The last attempt may have had no time left to find out why it fails.
-                if (_time.GetElapsedTime(start) < _options.Timeout - ShortestPause || !failures.ContainsKey(endpoint))
+                if (_time.GetElapsedTime(start) < _options.Timeout - MinPause || !failures.ContainsKey(endpoint))
                     failures[endpoint] = attempt.Failure ?? "";
                 isUncertain |= attempt.MayHaveHappened && attempt.Answer?.Problem?.Reason is null or "no-primary";
                 isInFlight |= attempt.MayHaveHappened && attempt.Answer?.Problem is null;
@@ -168,13 +168,13 @@ internal sealed partial class FormationClient : IDisposable
                 && haveAllStalled
                 && _options.Timeout - _time.GetElapsedTime(start) > _options.AttemptTimeout;
             await (sweeps ? SweepAsync(cancel) : Task.Delay(pause, _time, cancel)).ConfigureAwait(false);
-            pause = pause < LongestPause ? pause * 2 : pause;
+            pause = pause < MaxPause ? pause * 2 : pause;
         }
     }
 
     /// <summary>Asks one particular node, once.</summary>
     /// <returns>Null when it did not answer in time.</returns>
-    public async Task<ApiAnswer?> AskAsync(Uri endpoint, string path, TimeSpan limit, CancellationToken cancel) =>
+    public async Task<ApiResponse?> AskAsync(Uri endpoint, string path, TimeSpan limit, CancellationToken cancel) =>
         (
             await TryAsync(Message(new(HttpMethod.Get, path), endpoint, null, limit), null, limit, cancel)
                 .ConfigureAwait(false)
@@ -222,8 +222,8 @@ internal sealed partial class FormationClient : IDisposable
         message.Headers.Add("Failover-Position-Scope", "partition");
         if (route is not null)
             message.Headers.Add(FormationHeader, route.Formation);
-        using var patience = new CancellationTokenSource(limit, _time);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
+        using var maxWait = new CancellationTokenSource(limit, _time);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, maxWait.Token);
         try
         {
             using var response = await _http.SendAsync(message, timeout.Token).ConfigureAwait(false);
@@ -232,13 +232,13 @@ internal sealed partial class FormationClient : IDisposable
                 return new(null, $"it is not {route.Node} of this formation", true);
             if (HeaderOf(response, "Failover-Position") is { } position)
                 _positions.Learn(position);
-            var answer = new ApiAnswer((int)response.StatusCode, message.RequestUri!, body);
+            var answer = new ApiResponse((int)response.StatusCode, message.RequestUri!, body);
             return new(answer, null, true, HeaderOf(response, "Failover-Primary"));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             // If our patience was not what ended it, there was no connection in time, and nothing was sent.
-            return new(null, "timed out", patience.IsCancellationRequested);
+            return new(null, "timed out", maxWait.IsCancellationRequested);
         }
         catch (HttpRequestException e)
         {
@@ -271,7 +271,7 @@ internal sealed partial class FormationClient : IDisposable
     }
 
     /// <summary>Whether another node, or the same one a moment later, may do better.</summary>
-    public static bool IsPassing(ApiAnswer answer, ApiRequest request) =>
+    public static bool IsPassing(ApiResponse answer, ApiRequest request) =>
         // So a proxy says that it has lost its node.
         answer.Status
             is 429
@@ -281,7 +281,7 @@ internal sealed partial class FormationClient : IDisposable
     /// <summary>Whether an error that means "nothing happened" holds only for the last attempt of a write.</summary>
     /// <param name="isUncertain">An earlier attempt may have been applied. A node checks tokens and limits before it deduplicates.</param>
     /// <param name="isInFlight">No node has answered an earlier attempt, so it may still be applied once there is room.</param>
-    private static bool LeavesOutcomeOpen(ApiAnswer answer, bool isUncertain, bool isInFlight) =>
+    private static bool LeavesOutcomeOpen(ApiResponse answer, bool isUncertain, bool isInFlight) =>
         answer.Status == 507 ? isInFlight : isUncertain && answer.Status is 401 or 403 or 413;
 
     private Stamp? StampOf(ApiRequest request) =>
@@ -332,5 +332,5 @@ internal sealed partial class FormationClient : IDisposable
     /// <summary>The mark of one write, the same on every attempt but for what is not known at first.</summary>
     private sealed record Stamp(string Client, string Request, string? Since, bool IsRepeated = false);
 
-    private sealed record Attempt(ApiAnswer? Answer, string? Failure, bool MayHaveHappened, string? Primary = null);
+    private sealed record Attempt(ApiResponse? Answer, string? Failure, bool MayHaveHappened, string? Primary = null);
 }

@@ -11,7 +11,7 @@ internal sealed record Route(string Formation, string Node, Uri Address);
 /// <param name="fetch">Asks the configured endpoints for <c>/routes</c>.</param>
 /// <param name="probe">Whether a route leads to its node. It sends no token.</param>
 internal sealed class Routes(
-    Func<Task<ApiAnswer?>> fetch,
+    Func<Task<ApiResponse?>> fetch,
     Func<Route, Task<bool>> probe,
     bool requiresTls,
     TimeProvider time
@@ -19,7 +19,7 @@ internal sealed class Routes(
 {
     private static readonly TimeSpan RefreshAtMostEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly long _created = time.GetTimestamp();
@@ -77,7 +77,7 @@ internal sealed class Routes(
     }
 
     private static TimeSpan Doubled(TimeSpan pause) =>
-        TimeSpan.FromTicks(Math.Clamp(pause.Ticks * 2, FirstRetry.Ticks, LongestRetry.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(pause.Ticks * 2, FirstRetry.Ticks, MaxRetry.Ticks));
 
     private Route? PrimaryOf(int slot) =>
         _primaries.Length == 0 ? null : _primaries[SlotHash.PartitionOf(slot, _primaries.Length)];
@@ -119,7 +119,7 @@ internal sealed class Routes(
     }
 
     /// <returns>Null if it is not a node's answer.</returns>
-    private static Route?[]? Parse(ApiAnswer? answer)
+    private static Route?[]? Parse(ApiResponse? answer)
     {
         try
         {

@@ -107,7 +107,7 @@ internal sealed class Watch(FormationClient client, WatchTarget target, TimeProv
             using var response = await client.OpenEventsAsync(node, path, _position, stop.Token).ConfigureAwait(false);
             var status = (int)response.StatusCode;
             if (status is 400 or 401 or 403 or 413 or 414 || (status == 404 && target.IsPrefix && IsLastNotFound(node)))
-                throw new ApiAnswer(
+                throw new ApiResponse(
                     status,
                     node,
                     await response.Content.ReadAsByteArrayAsync(stop.Token).ConfigureAwait(false)

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -33,6 +33,6 @@ internal static class FailoverAlarms
         group one.Partition by one.Count into same
         select string.Create(
             CultureInfo.InvariantCulture,
-            $"{Phrases.Partitions(same)} failed over {same.Key} times by {(same.Count() == 1 ? "itself" : "themselves")} within an hour"
+            $"{ListFormatting.Partitions(same)} failed over {same.Key} times by {(same.Count() == 1 ? "itself" : "themselves")} within an hour"
         );
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -22,7 +22,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     private readonly HashSet<PartitionId> _flapping = [];
 
     /// <summary>The same failovers, under the back-off for failed primaries and that for unhealthy ones.</summary>
-    private sealed record Trails(FailoverTrail Failovers, FailoverTrail Moves);
+    private sealed record Trails(RecentFailovers Failovers, RecentFailovers Moves);
 
     /// <param name="before">Null if this is the first state, whose failovers happened before this instance started.</param>
     public void OnState(FormationState? before, FormationState state, WallTime? wallNow, Instant now)
@@ -43,9 +43,9 @@ internal sealed class FailoverDamping(PolicyContext context)
         if (before is null)
             return;
         AddFolded(before, state, now);
-        foreach (var (partition, former) in before.Views)
+        foreach (var (partition, previous) in before.Views)
         {
-            if (state.ViewOf(partition)?.Primary.Node != former.Primary.Node)
+            if (state.ViewOf(partition)?.Primary.Node != previous.Primary.Node)
                 _promotedAt[partition] = now;
         }
     }
@@ -87,7 +87,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     /// <summary>Raises an alarm when a partition begins to fail over too often. Stand-ins do not, or each would raise it.</summary>
     public void RaiseFlapping(Instant now, ICollection<PolicyEffect> effects)
     {
-        if (_options.Mandate != Mandate.Monitor)
+        if (_options.PolicyRole != PolicyRole.Monitor)
             return;
         List<(PartitionId, int)> raised = [];
         foreach (var (partition, trails) in _trails)
@@ -122,12 +122,12 @@ internal sealed class FailoverDamping(PolicyContext context)
             .ToHashSet();
         if (counted.Count == 0)
             return;
-        foreach (var (partition, former) in before.Views)
+        foreach (var (partition, previous) in before.Views)
         {
             if (
                 state.ViewOf(partition) is { } view
-                && view.Epoch > former.Epoch
-                && counted.Contains((former.Primary.Node, view.Primary.Node))
+                && view.Epoch > previous.Epoch
+                && counted.Contains((previous.Primary.Node, view.Primary.Node))
             )
                 Add(partition, view.Epoch, now);
         }
@@ -143,7 +143,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     }
 
     /// <summary>Whether the primary that the last failover promoted failed at once; null if this instance did not observe it.</summary>
-    private bool? FailedAtOnce(PartitionId partition, FailoverTrail trail) =>
+    private bool? FailedAtOnce(PartitionId partition, RecentFailovers trail) =>
         trail.At is { } promoted && _downSince.TryGetValue(partition, out var down) && down.Epoch == trail.Newest
             ? down.At - promoted < _options.BackOffMin
             : null;
@@ -160,8 +160,8 @@ internal sealed class FailoverDamping(PolicyContext context)
     {
         if (!_trails.TryGetValue(partition, out var trails))
             _trails[partition] = trails = new Trails(
-                new FailoverTrail(_options.BackOffMin, _options.BackOffMax),
-                new FailoverTrail(_options.HealthBackOff, _options.BackOffMax)
+                new RecentFailovers(_options.BackOffMin, _options.BackOffMax),
+                new RecentFailovers(_options.HealthBackOff, _options.BackOffMax)
             );
         return trails;
     }

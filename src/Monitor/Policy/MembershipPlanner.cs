@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using Failover.Core;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
-using Failover.Core.Nodes;
-using Failover.Core.Views;
+using Failover.Core.Drivers;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -36,7 +36,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
         }
 
         _planned = (now, state.Version, IdlePlanEvery);
-        _proposed = NextRecord(state) ?? NextStep(new Roster(state, context.ReportOf), now, effects);
+        _proposed = NextRecord(state) ?? NextStep(new MemberDirectory(state, context.ReportOf), now, effects);
         if (_proposed is not null)
             effects.Add(new PolicyEffect.Propose(_proposed));
     }
@@ -87,7 +87,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
     private bool MayPlan(FormationState state, Instant now) =>
         !context.DefersToMonitor
         && (
-            context.Options.Mandate == Mandate.Monitor
+            context.Options.PolicyRole == PolicyRole.Monitor
             || context
                 .Nodes.Keys.Where(n =>
                     context.ReportOf(n)?.Profile is { HasData: true } && state.StageOf(n) != MemberStage.Removed
@@ -132,18 +132,18 @@ internal sealed class MembershipPlanner(PolicyContext context)
             ? only
             : null;
 
-    private Change? NextStep(Roster roster, Instant now, ICollection<PolicyEffect> effects)
+    private Change? NextStep(MemberDirectory memberDirectory, Instant now, ICollection<PolicyEffect> effects)
     {
-        var state = roster.State;
+        var state = memberDirectory.State;
         var changing = state.Members.Where(m => m.Value.IsChanging).ToArray();
         if (changing is [] && PlacementPlan.IsEmptyFor(state))
             return null;
-        if (changing is not [] && !state.Former.IsEmpty)
+        if (changing is not [] && !state.Previous.IsEmpty)
             return new Change.SettleVoters();
-        if (changing is not [] && roster.NextVoterChange() is { } voters)
+        if (changing is not [] && memberDirectory.NextVoterChange() is { } voters)
             return voters;
 
-        var plan = new PlacementPlan(roster, node => IsLost(node, now), context.Options.ConcurrentMoves);
+        var plan = new PlacementPlan(memberDirectory, node => IsLost(node, now), context.Options.ConcurrentMoves);
         foreach (var move in plan.HandOvers.Take(context.Options.ConcurrentMoves))
             HandOver(move, now, effects);
         if (plan.Moving.Count > 0)
@@ -160,7 +160,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
                 member.Stage == MemberStage.Joining
                 && context.IsUp(node)
                 && !plan.IsReceiving(node)
-                && !roster.IsJoiningWithoutVotes(node)
+                && !memberDirectory.IsJoiningWithoutVotes(node)
             )
                 return new Change.FinishJoin(node);
         }
@@ -172,9 +172,9 @@ internal sealed class MembershipPlanner(PolicyContext context)
     private bool HasStopped(FormationState state, NodeId node, Instant now)
     {
         var limits = state.Limits.GetValueOrDefault(node);
-        var overlap = limits == default ? TimeSpan.Zero : Overlap.EndsWithin;
+        var overlap = limits == default ? TimeSpan.Zero : LeaseOverlap.EndsWithin;
         return now - _ledAt.GetValueOrDefault(node, context.StartedAt)
-                >= ((limits.Reliance + limits.StopsWithin) * LeaseOptions.Margin) + overlap
+                >= ((limits.ValidFor + limits.StopsWithin) * LeaseOptions.Margin) + overlap
             || Mutant.RemoveWhileStopping;
     }
 

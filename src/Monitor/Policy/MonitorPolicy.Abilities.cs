@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -11,14 +11,14 @@ internal sealed partial class MonitorPolicy
 
     private void Agree(FormationState state, ICollection<PolicyEffect> effects)
     {
-        if (_agreeing || _options.Mandate != Mandate.Monitor)
+        if (_agreeing || _options.PolicyRole != PolicyRole.Monitor)
             return;
-        if (state.Level >= Level.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
+        if (state.Level >= ProtocolLevel.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
             return;
-        var all = Abilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
+        var all = CommonCapabilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
         // Below the minimum, only nodes of this release are admitted. A lost one must not hold the others back.
         Change? change =
-            state.Level < Level.Minimum ? new Change.RaiseLevel(Level.Minimum)
+            state.Level < ProtocolLevel.Minimum ? new Change.RaiseLevel(ProtocolLevel.Minimum)
             : all.Level > state.Level && _options.UpgradesItself
                 ? new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince }
             : all.Sign && !state.IsSigned ? new Change.RequireSignatures()

@@ -1,6 +1,6 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -17,11 +17,11 @@ internal sealed partial class MonitorPolicy
 
     private NodeId[] MissingVoters => [.. _options.Voters.Where(voter => _context.ReportOf(voter) is null)];
 
-    private void Found(Instant now, ICollection<PolicyEffect> effects)
+    private void Bootstrap(Instant now, ICollection<PolicyEffect> effects)
     {
         if (
-            _options.Mandate != Mandate.Monitor
-            || _founding
+            _options.PolicyRole != PolicyRole.Monitor
+            || _bootstrap
             || _options.Voters.IsEmpty
             || NodeWithFormation is not null
         )
@@ -33,7 +33,7 @@ internal sealed partial class MonitorPolicy
             return;
 
         // Data nodes take longer to start with many partitions, and one that misses the bootstrap leads none of them.
-        var givesUpWaitingAt = since + (_options.FoundingPatience * (1 + (_options.Partitions / 256)));
+        var givesUpWaitingAt = since + (_options.BootstrapTimeout * (1 + (_options.Partitions / 256)));
         if (SomeReplicaStarts() && now < givesUpWaitingAt)
         {
             _context.WakeAt(givesUpWaitingAt);
@@ -42,11 +42,11 @@ internal sealed partial class MonitorPolicy
 
         if (FirstState() is not { } create)
         {
-            _context.WakeAt(now + _options.FoundingPatience);
+            _context.WakeAt(now + _options.BootstrapTimeout);
             return;
         }
 
-        _founding = true;
+        _bootstrap = true;
         effects.Add(new PolicyEffect.Propose(create));
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class MonitorPolicy
             return "this node has no failover.voters, because it joins an existing formation";
         var missing = MissingVoters;
         return _options.Voters.Length - missing.Length < FormationState.MajorityOf(_options.Voters.Length)
-            ? $"a bootstrap needs a majority of the voters: start {Phrases.List(missing, "or")}"
+            ? $"a bootstrap needs a majority of the voters: start {ListFormatting.List(missing, "or")}"
             : null;
     }
 
@@ -99,7 +99,7 @@ internal sealed partial class MonitorPolicy
             views.Add(partition, new View(new Epoch(1), empty[i % empty.Length], empty));
         }
 
-        var all = Abilities.Of(_options.Voters, _context.ReportOf);
+        var all = CommonCapabilities.Of(_options.Voters, _context.ReportOf);
         return _members.WithMembers(
             new Change.Create(_options.NewFormation, _options.Voters, views.ToImmutable())
             {

@@ -1,5 +1,5 @@
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -8,7 +8,7 @@ internal sealed partial class MonitorPolicy
 {
     /// <summary>After how long a primary that could not hand over, or did not answer, is asked again.</summary>
     private static readonly TimeSpan MoveAgainAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MoveTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Dictionary<PartitionId, Move> _moves = [];
 
@@ -23,16 +23,16 @@ internal sealed partial class MonitorPolicy
         ICollection<PolicyEffect> effects
     )
     {
-        if (TroubleOfPrimary(partition, view) is not { } trouble)
+        if (FaultOfPrimary(partition, view) is not { } fault)
         {
             _alarms.Clear(partition);
             return;
         }
 
-        var (primary, isSlow) = (view.Primary.Node, ReportOf(partition, view.Primary) is { Trouble: null });
+        var (primary, isSlow) = (view.Primary.Node, ReportOf(partition, view.Primary) is { Fault: null });
         if (!MayRelieve(primary, now) || state.Paused || !MayMove(partition, view, isSlow, now))
             return;
-        var down = new Down(trouble, [], null, ProcessIsGone: true);
+        var down = new Down(fault, [], null, ProcessIsGone: true);
         ReplicaId[] candidates =
         [
             .. view.InSync.Where(r =>
@@ -43,7 +43,7 @@ internal sealed partial class MonitorPolicy
         if (candidates is [] && !isSlow)
             _alarms.Raise(
                 partition,
-                $"{primary} is unhealthy ({trouble}), and no healthy in-sync replica can take over"
+                $"{primary} is unhealthy ({fault}), and no healthy in-sync replica can take over"
             );
         if (isSlow ? fast is [] : candidates is [])
             return;
@@ -52,8 +52,8 @@ internal sealed partial class MonitorPolicy
         var target = isSlow
             ? fast[partition.Value % fast.Length]
             : (fast is [] ? candidates : fast).MaxBy(r => ReportOf(partition, r)?.Last);
-        _moves[partition] = new Move(view.Epoch, now + MovePatience);
-        _context.WakeAt(now + MovePatience);
+        _moves[partition] = new Move(view.Epoch, now + MoveTimeout);
+        _context.WakeAt(now + MoveTimeout);
         effects.Add(
             new PolicyEffect.MoveAway(
                 partition,
@@ -61,20 +61,20 @@ internal sealed partial class MonitorPolicy
                 primary,
                 target.Node,
                 $"{primary} is {(isSlow ? "slow" : "unhealthy")}",
-                [trouble]
+                [fault]
             )
         );
     }
 
     /// <summary>Without a Monitor, only the primary's own stand-in decides, so that no two choose different targets.</summary>
     private bool MayRelieve(NodeId primary, Instant now) =>
-        (_options.Mandate != Mandate.StandIn || primary == _options.Self) && _context.MayDecide(now);
+        (_options.PolicyRole != PolicyRole.StandIn || primary == _options.Self) && _context.MayDecide(now);
 
     /// <summary>Why a primary that serves should hand over; null if it need not. One that does not serve is replaced by a failover.</summary>
-    private string? TroubleOfPrimary(PartitionId partition, View view) =>
+    private string? FaultOfPrimary(PartitionId partition, View view) =>
         ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
         && report.Epoch == view.Epoch
-            ? report.Trouble ?? (_context.IsRecovering(view.Primary.Node) ? null : _context.WhySlow(view.Primary.Node))
+            ? report.Fault ?? (_context.IsRecovering(view.Primary.Node) ? null : _context.WhySlow(view.Primary.Node))
             : null;
 
     /// <summary>

@@ -1,5 +1,5 @@
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -67,7 +67,7 @@ internal sealed partial class MonitorPolicy
                 && ReportOf(partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
             )
             .OrderBy(r => view.Contains(r) ? MayHaveMore(partition, view, r).Length : 0)
-            .ThenBy(r => _state.Maintenance.Contains(r.Node) || ReportOf(partition, r)!.Trouble is not null)
+            .ThenBy(r => _state.Maintenance.Contains(r.Node) || ReportOf(partition, r)!.Fault is not null)
             .ThenByDescending(r => ReportOf(partition, r)!.Last)
             .Select(r => (ReplicaId?)r)
             .FirstOrDefault();

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Failover.Core;
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -16,7 +16,7 @@ internal sealed partial class MonitorPolicy
     private IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
         replicas
             .OrderBy(r => ReportOf(partition, r)!.IsUnconfirmed)
-            .ThenBy(r => ReportOf(partition, r)!.Obstacle == Obstacle.Isolated)
+            .ThenBy(r => ReportOf(partition, r)!.Unavailability == UnavailabilityCause.Isolated)
             .ThenBy(r => ReportOf(partition, r) is { IsUnconfirmed: false } && _context.WhySlow(r.Node) is not null)
             .ThenByDescending(r => Mutant.AnyLogWins ? default : ReportOf(partition, r)!.Last);
 

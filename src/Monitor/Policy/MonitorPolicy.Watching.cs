@@ -1,6 +1,6 @@
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -56,7 +56,7 @@ internal sealed partial class MonitorPolicy
             reasons is null
             && pending is null
             && _context.IsUp(view.Primary.Node)
-            && TroubleOfPrimary(partition, view) is null
+            && FaultOfPrimary(partition, view) is null
         )
             _unsettled.Remove(partition);
         else
@@ -139,7 +139,7 @@ internal sealed partial class MonitorPolicy
                 assessment.Since,
                 true
             );
-        if (replica.Epoch == view.Epoch && replica is { Role: ReplicaRole.Candidate, Obstacle: Obstacle.Isolated })
+        if (replica.Epoch == view.Epoch && replica is { Role: ReplicaRole.Candidate, Unavailability: UnavailabilityCause.Isolated })
             return new Down(
                 $"the data connections of {node} are broken",
                 [$"{node} has stepped down: it reaches no other replica, while the other nodes reach each other"],
@@ -157,7 +157,7 @@ internal sealed partial class MonitorPolicy
         if (replica.Role == ReplicaRole.Failed)
             return new Down(
                 $"{node} gave up its role",
-                [replica.Trouble ?? "no reason was reported"],
+                [replica.Fault ?? "no reason was reported"],
                 assessment.Since,
                 true
             );
@@ -166,7 +166,7 @@ internal sealed partial class MonitorPolicy
                 $"{node} hangs",
                 [
                     $"its replica has made no progress for {replica.Idle.TotalSeconds:0.0} s, although its heartbeats continue",
-                    .. replica.Trouble is { } trouble ? [trouble] : Array.Empty<string>(),
+                    .. replica.Fault is { } fault ? [fault] : Array.Empty<string>(),
                 ],
                 assessment.Since,
                 false
@@ -215,10 +215,10 @@ internal sealed partial class MonitorPolicy
 
         if (WaitsForRecovery(partition, view, target, now))
             return;
-        if (_options.Mandate == Mandate.StandIn && target.Node != _options.Self)
+        if (_options.PolicyRole == PolicyRole.StandIn && target.Node != _options.Self)
             return;
         var evidence = down.Evidence;
-        if (_options.Mandate == Mandate.StandIn)
+        if (_options.PolicyRole == PolicyRole.StandIn)
             evidence = evidence.Add(
                 _context.MonitorThatIsDown is { } node
                     ? $"{node}, which ran the Monitor, is also down"
@@ -251,7 +251,7 @@ internal sealed partial class MonitorPolicy
         )
             return false;
         return ReportOf(partition, replica)
-                is { Trouble: null, Role: not (ReplicaRole.Starting or ReplicaRole.Failed) } report
+                is { Fault: null, Role: not (ReplicaRole.Starting or ReplicaRole.Failed) } report
             && report.Idle < HungAfter(replica.Node);
     }
 
@@ -275,6 +275,6 @@ internal sealed partial class MonitorPolicy
 
     private bool IsCandidate(PartitionId partition, ReplicaId replica, View view) =>
         _context.IsUp(replica.Node)
-        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate, Obstacle: not Obstacle.Isolated } report
+        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate, Unavailability: not UnavailabilityCause.Isolated } report
         && report.Epoch == view.Epoch;
 }

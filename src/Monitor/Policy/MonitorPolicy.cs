@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -12,7 +12,7 @@ namespace Failover.Monitor.Policy;
 /// any number of instances may run, late or wrong, without harm.
 /// </summary>
 /// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
-internal sealed partial class MonitorPolicy : IDecider
+internal sealed partial class MonitorPolicy : IFailoverPolicy
 {
     private readonly PolicyOptions _options;
     private readonly PolicyContext _context;
@@ -34,7 +34,7 @@ internal sealed partial class MonitorPolicy : IDecider
     /// <summary>The state's views, which are slow to enumerate.</summary>
     private KeyValuePair<PartitionId, View>[] _views = [];
     private bool _read;
-    private bool _founding;
+    private bool _bootstrap;
 
     public MonitorPolicy(PolicyOptions options)
     {
@@ -117,7 +117,7 @@ internal sealed partial class MonitorPolicy : IDecider
                 _slowNodes.Review(_state, observed, now, effects);
         }
         else if (_read)
-            Found(now, effects);
+            Bootstrap(now, effects);
     }
 
     private static PartitionId? OnlyPartitionOf(PolicyInput input) =>
@@ -155,7 +155,7 @@ internal sealed partial class MonitorPolicy : IDecider
         _members.OnProposalEnded(ended.Change);
         _slowNodes.OnProposalEnded(ended.Change);
         if (ended.Change is Change.Create)
-            _founding = false;
+            _bootstrap = false;
         if (ended.Change is not Change.Promote promote)
             return;
         if (!TryEnd(_pending, promote, out var pending) && !TryEnd(_forced, promote, out pending))
@@ -167,7 +167,7 @@ internal sealed partial class MonitorPolicy : IDecider
             return;
         // Of many promotions only some get a history entry, and the times are recorded there.
         if (
-            _state is { Views.Count: > HistoryFolding.MostAlike }
+            _state is { Views.Count: > HistoryFolding.MaxSimilar }
             && !_state.History.Any(e => e.Partition == promote.Partition && e.Epoch > promote.Epoch)
         )
             return;

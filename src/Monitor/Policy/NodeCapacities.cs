@@ -1,9 +1,9 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
 /// <summary>How much data a placement puts on each node, against the memory that the node reports.</summary>
-internal sealed class NodeCapacities(Roster roster)
+internal sealed class NodeCapacities(MemberDirectory memberDirectory)
 {
     /// <summary>A move must leave room for writes.</summary>
     private const double MaxFill = 0.9;
@@ -17,7 +17,7 @@ internal sealed class NodeCapacities(Roster roster)
     public long SizeOf(PartitionId partition)
     {
         if (!_sizes.TryGetValue(partition, out var size))
-            _sizes[partition] = size = roster.SizeOf(partition);
+            _sizes[partition] = size = memberDirectory.SizeOf(partition);
         return size;
     }
 
@@ -25,13 +25,13 @@ internal sealed class NodeCapacities(Roster roster)
     public void Place(PartitionId partition, NodeId node) =>
         _bytes[node] = _bytes.GetValueOrDefault(node) + SizeOf(partition);
 
-    public bool Fits(PartitionId partition, NodeId node) => SizeOf(partition) == 0 || SizeOf(partition) <= RoomOn(node);
+    public bool Fits(PartitionId partition, NodeId node) => SizeOf(partition) == 0 || SizeOf(partition) <= CapacityOn(node);
 
     /// <returns>Negative if too much is placed on it. A release that reports no limit has room for anything.</returns>
-    public long RoomOn(NodeId node)
+    public long CapacityOn(NodeId node)
     {
-        var fill = roster.State.StageOf(node) == MemberStage.Joining ? MaxFillOfNewNode : MaxFill;
-        return roster.DataLimitOf(node) is > 0 and var limit
+        var fill = memberDirectory.State.StageOf(node) == MemberStage.Joining ? MaxFillOfNewNode : MaxFill;
+        return memberDirectory.DataLimitOf(node) is > 0 and var limit
             ? (long)(limit * fill) - _bytes.GetValueOrDefault(node)
             : long.MaxValue;
     }

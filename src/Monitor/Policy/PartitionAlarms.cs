@@ -21,7 +21,7 @@ internal sealed class PartitionAlarms
         if (_raised.Count == 0)
             return;
         foreach (var same in _raised.GroupBy(alarm => alarm.Message, alarm => alarm.Partition))
-            effects.Add(new PolicyEffect.Alarm($"{Phrases.Partitions(same)}: {same.Key}"));
+            effects.Add(new PolicyEffect.Alarm($"{ListFormatting.Partitions(same)}: {same.Key}"));
         _raised.Clear();
     }
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Failover.Core;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -11,9 +11,9 @@ namespace Failover.Monitor.Policy;
 /// </remarks>
 internal sealed class PlacementPlan
 {
-    private const string HowToMakeRoom = "add a data node, give the nodes more memory, or delete data";
+    private const string HowToFreeMemory = "add a data node, give the nodes more memory, or delete data";
 
-    private readonly Roster _roster;
+    private readonly MemberDirectory _memberDirectory;
     private readonly FormationState _state;
     private readonly Func<NodeId, bool> _isLost;
     private readonly int _concurrentMoves;
@@ -32,11 +32,11 @@ internal sealed class PlacementPlan
 
     /// <param name="isLost">Whether a node has been down for so long that its copies are rebuilt elsewhere.</param>
     /// <param name="concurrentMoves">How many replicas one node may be receiving at a time.</param>
-    public PlacementPlan(Roster roster, Func<NodeId, bool> isLost, int concurrentMoves)
+    public PlacementPlan(MemberDirectory memberDirectory, Func<NodeId, bool> isLost, int concurrentMoves)
     {
-        (_roster, _state, _isLost, _concurrentMoves) = (roster, roster.State, isLost, concurrentMoves);
-        (_fewest, _capacities) = (roster.FewestCopies, new NodeCapacities(roster));
-        _targets = [.. roster.DataNodes.Where(roster.CanReceive)];
+        (_memberDirectory, _state, _isLost, _concurrentMoves) = (memberDirectory, memberDirectory.State, isLost, concurrentMoves);
+        (_fewest, _capacities) = (memberDirectory.FewestCopies, new NodeCapacities(memberDirectory));
+        _targets = [.. memberDirectory.DataNodes.Where(memberDirectory.CanReceive)];
         _leads = _state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
 
         var isFullAndSettled = IsFullAndSettled(_state);
@@ -50,7 +50,7 @@ internal sealed class PlacementPlan
             ChooseKept(row);
 
         // Without a primary nothing can be copied, and a stale replica may be the last one.
-        var served = rows.Where(row => roster.IsSound(row.Partition, row.View.Primary)).OrderBy(row => row.Kept.Count);
+        var served = rows.Where(row => memberDirectory.IsSound(row.Partition, row.View.Primary)).OrderBy(row => row.Kept.Count);
         foreach (var row in served)
         {
             if (!TryShrink(row) && !TryGrow(row) && isFullAndSettled && _targets.All(row.Nodes.Contains))
@@ -78,10 +78,10 @@ internal sealed class PlacementPlan
     /// <summary>Describes the memory that unplaced copies need; null if all copies fit.</summary>
     public string? Shortage =>
         _unplaced is [_, ..]
-            ? $"no node has room for {_unplaced.Count} {(_unplaced.Count == 1 ? "copy" : "copies")} of partitions, with {Mebibytes(_unplaced.Sum())} MiB of data; {HowToMakeRoom}"
-        : _targets.Where(n => _state.StageOf(n) == MemberStage.Joining && _capacities.RoomOn(n) < 0).ToArray()
+            ? $"no node has room for {_unplaced.Count} {(_unplaced.Count == 1 ? "copy" : "copies")} of partitions, with {Mebibytes(_unplaced.Sum())} MiB of data; {HowToFreeMemory}"
+        : _targets.Where(n => _state.StageOf(n) == MemberStage.Joining && _capacities.CapacityOn(n) < 0).ToArray()
             is [var small, ..]
-            ? $"{small} has room for {_roster.DataLimitOf(small) >> 20} MiB of data, which is {Mebibytes(-_capacities.RoomOn(small))} MiB too little; give it as much memory as the other data nodes"
+            ? $"{small} has room for {_memberDirectory.DataLimitOf(small) >> 20} MiB of data, which is {Mebibytes(-_capacities.CapacityOn(small))} MiB too little; give it as much memory as the other data nodes"
         : null;
 
     public bool IsReceiving(NodeId node) => _incoming.ContainsKey(node);
@@ -134,11 +134,11 @@ internal sealed class PlacementPlan
     private int LoadOf(NodeId node) => _load.GetValueOrDefault(node);
 
     private bool IsSound(Row row, NodeId node) =>
-        row.View.On(node) is { } replica && _roster.IsSound(row.Partition, replica);
+        row.View.On(node) is { } replica && _memberDirectory.IsSound(row.Partition, replica);
 
     /// <summary>How many of the other nodes share this node's zone.</summary>
     private int Neighbors(IEnumerable<NodeId> nodes, NodeId node) =>
-        Mutant.IgnoreZones ? 0 : nodes.Count(other => other != node && _roster.ZoneOf(other) == _roster.ZoneOf(node));
+        Mutant.IgnoreZones ? 0 : nodes.Count(other => other != node && _memberDirectory.ZoneOf(other) == _memberDirectory.ZoneOf(node));
 
     private void Count(Row row)
     {
@@ -146,20 +146,20 @@ internal sealed class PlacementPlan
         {
             Add(_load, node, 1);
             _capacities.Place(row.Partition, node);
-            if (row.View.On(node) is not null || !_roster.IsUp(node) || !_roster.Stays(node))
+            if (row.View.On(node) is not null || !_memberDirectory.IsUp(node) || !_memberDirectory.Stays(node))
                 continue;
             Moving.Add(row.Partition);
-            if (_roster.IsUp(row.View.Primary.Node))
+            if (_memberDirectory.IsUp(row.View.Primary.Node))
                 Add(_incoming, node, 1);
         }
     }
 
     private void ChooseKept(Row row)
     {
-        row.Kept.AddRange(row.Nodes.Where(node => _roster.Stays(node) && !_isLost(node)));
+        row.Kept.AddRange(row.Nodes.Where(node => _memberDirectory.Stays(node) && !_isLost(node)));
         while (_state.Copies > 0 && row.Kept.Count > _state.Copies)
         {
-            var surplus = row.Kept.MaxBy(n => (!_roster.IsUp(n), Neighbors(row.Kept, n), LoadOf(n), IsSound(row, n)));
+            var surplus = row.Kept.MaxBy(n => (!_memberDirectory.IsUp(n), Neighbors(row.Kept, n), LoadOf(n), IsSound(row, n)));
             row.Kept.Remove(surplus);
             Add(_load, surplus, -1);
             Add(_surplus, surplus, 1);
@@ -170,7 +170,7 @@ internal sealed class PlacementPlan
     {
         // A lost node keeps its place until there is a replacement: if it returns, it catches up from its log.
         var isReplaced = _state.Copies > 0 && row.Kept.Count == _state.Copies;
-        var surplus = row.Nodes.Except(row.Kept).Where(node => isReplaced || !_roster.Stays(node)).ToArray();
+        var surplus = row.Nodes.Except(row.Kept).Where(node => isReplaced || !_memberDirectory.Stays(node)).ToArray();
         if (surplus is [])
             return false;
         Moving.Add(row.Partition);

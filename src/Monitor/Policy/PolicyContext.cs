@@ -25,7 +25,7 @@ internal sealed class PolicyContext(PolicyOptions options)
 
     /// <summary>Whether this is a stand-in, and a Monitor is alive.</summary>
     public bool DefersToMonitor =>
-        options.Mandate == Mandate.StandIn
+        options.PolicyRole == PolicyRole.StandIn
         && _nodes.Values.Any(n => n is { Report.Monitoring: true, Assessment.Verdict: Verdict.Alive });
 
     public void BeginStep(Instant now) => _startedAt ??= _monitorSeenAt = now;
@@ -57,8 +57,8 @@ internal sealed class PolicyContext(PolicyOptions options)
     /// <summary>A stand-in decides only while there is no Monitor.</summary>
     public bool MayDecide(Instant now)
     {
-        if (options.Mandate != Mandate.StandIn)
-            return options.Mandate == Mandate.Monitor;
+        if (options.PolicyRole != PolicyRole.StandIn)
+            return options.PolicyRole == PolicyRole.Monitor;
         if (DefersToMonitor)
             return false;
         var actsFrom = _monitorSeenAt + options.AbsenceTimeout;

@@ -16,7 +16,7 @@ internal sealed record PolicyOptions
     public required FormationId NewFormation { get; init; }
 
     /// <summary>The decisions that this instance may take.</summary>
-    public Mandate Mandate { get; init; } = Mandate.Operator;
+    public PolicyRole PolicyRole { get; init; } = PolicyRole.Operator;
 
     public required DetectionOptions Detection { get; init; }
 
@@ -25,7 +25,7 @@ internal sealed record PolicyOptions
 
     /// <summary>How long a bootstrap waits for replicas that are still starting, once all voters are up.</summary>
     /// <value>Default 2 s.</value>
-    public TimeSpan FoundingPatience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan BootstrapTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>After how long without a Monitor the best standby may propose itself (<c>failover.monitor.absence-timeout</c>).</summary>
     /// <value>Default 2 s.</value>
@@ -64,7 +64,7 @@ internal sealed record PolicyOptions
     public TimeSpan BackOffMax { get; init; } = TimeSpan.FromSeconds(60);
 }
 
-internal enum Mandate
+internal enum PolicyRole
 {
     /// <summary>The Monitor: founds the formation and decides every failover.</summary>
     Monitor,

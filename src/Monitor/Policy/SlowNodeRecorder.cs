@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -19,7 +19,7 @@ internal sealed class SlowNodeRecorder(PolicyContext context)
     )
     {
         var (node, evidence) = (observed.Node, observed.Slowness?.Evidence);
-        if (context.Options.Mandate != Mandate.Monitor || !context.IsUp(node))
+        if (context.Options.PolicyRole != PolicyRole.Monitor || !context.IsUp(node))
             return;
         if (evidence is null && now - context.StartedAt < VerdictsAfter)
             return;

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
@@ -15,7 +15,7 @@ internal sealed class VoterChangeFinisher(PolicyContext context)
 
     public void Review(FormationState state, Instant now, ICollection<PolicyEffect> effects)
     {
-        if (state.Former.IsEmpty)
+        if (state.Previous.IsEmpty)
         {
             _step = null;
             return;

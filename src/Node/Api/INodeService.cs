@@ -33,7 +33,7 @@ internal interface INodeService
     /// </summary>
     /// <param name="command">The write to execute.</param>
     /// <param name="session">The client's own mark; null lets the node make one.</param>
-    Task<ServiceAnswer<WriteDone>> Write(
+    Task<ServiceResult<WriteDone>> Write(
         Command command,
         ClientStamp? session,
         TimeSpan timeout,
@@ -41,7 +41,7 @@ internal interface INodeService
     );
 
     /// <summary>The formation's partition count. A node that has never joined waits until it learns it.</summary>
-    Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation);
+    Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>0 until the node has joined.</summary>
     int KnownPartitions { get; }
@@ -61,20 +61,20 @@ internal interface INodeService
         PartitionId partition,
         Command command,
         TimeSpan timeout,
-        Action<ServiceAnswer<Bytes>> done,
+        Action<ServiceResult<Bytes>> done,
         Failover.Redis.Routing.Requester? requester = null
     );
 
-    Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout);
+    Task<ServiceResult<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout);
 
     /// <inheritdoc cref="Failover.Redis.Routing.IFormation.CountLocal"/>
     Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions);
 
     /// <summary>Reads one key: at the primary, or with <paramref name="stale"/> from the nearest replica.</summary>
-    Task<ServiceAnswer<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
+    Task<ServiceResult<StoredValue?>> Read(Bytes key, bool stale, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Like <see cref="Read"/>, but a large collection is not rendered: it is returned as a map with one key.</summary>
-    Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+    Task<ServiceResult<(StoredValue? Value, StoredMap? Large)>> Find(
         Bytes key,
         bool stale,
         TimeSpan timeout,
@@ -83,11 +83,11 @@ internal interface INodeService
 
     /// <summary>The whole map as one replica holds it.</summary>
     /// <param name="replica"><c>primary</c>, <c>standby</c> or a node's name.</param>
-    Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
+    Task<ServiceResult<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Like <see cref="ReadAll"/>, but unmerged, so that each map keeps its types and its clock.</summary>
     /// <param name="partitions">Null reads all.</param>
-    Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+    Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
         CancellationToken cancellation,
@@ -98,20 +98,20 @@ internal interface INodeService
     IReadOnlyList<SnapshotGroup> SnapshotGroups { get; }
 
     /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
-    Task<ServiceAnswer<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
+    Task<ServiceResult<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Prepares a watch.</summary>
-    Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
+    Task<ServiceResult<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
-    ServiceAnswer<MembersDocument> Members { get; }
+    ServiceResult<MembersDocument> Members { get; }
 
-    ServiceAnswer<RecoveryPlan> Recovery { get; }
+    ServiceResult<RecoveryPlan> Recovery { get; }
 
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;
 
     /// <summary>The other nodes hear of these figures with the next heartbeat.</summary>
-    void Tell(Core.Voting.NodeFigures figures);
+    void Tell(Core.Voting.NodeCounters figures);
 
     /// <summary>Calls <paramref name="observer"/> with every event from now on, until the result is disposed.</summary>
     IDisposable Observe(Action<NodeEvent> observer);

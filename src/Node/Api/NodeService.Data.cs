@@ -1,7 +1,7 @@
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -12,7 +12,7 @@ internal sealed partial class NodeService
     /// <summary>A client that numbers its requests itself may have this many of them under way.</summary>
     private const int ClientWindow = 128;
 
-    public async Task<ServiceAnswer<WriteDone>> Write(
+    public async Task<ServiceResult<WriteDone>> Write(
         Command command,
         ClientStamp? session,
         TimeSpan timeout,
@@ -23,7 +23,7 @@ internal sealed partial class NodeService
         if (unroutable is not null)
             return unroutable;
         if (PartitionOf(command) is not { } partition)
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 "the update's keys span multiple partitions; keys that share a {tag} share a partition"
             );
@@ -41,7 +41,7 @@ internal sealed partial class NodeService
                 ? new Epoch(own.Epoch)
                 : (Epoch?)null;
         var answer = await Submit(
-                new Submission(ErrandKind.Write, partition, timeout, e => new Request.Write(
+                new Submission(RequestKind.Write, partition, timeout, e => new Request.Write(
                     e.Id,
                     partition,
                     command,
@@ -62,15 +62,15 @@ internal sealed partial class NodeService
         {
             // A request of the node's own session: nobody can have asked for it before, but that cannot be proved.
             { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } when session is null =>
-                new Refusal(
+                new RequestError(
                     RefusalReason.NoPrimary,
                     "the client session was evicted by other writers while this write was in flight: it may or may not have been executed"
                 ),
-            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } => new Refusal(
+            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } => new RequestError(
                 RefusalReason.SessionExpired,
                 $"the result of request {session!.Request} of client '{session.Client}' is no longer stored: it was not executed now, but may have been executed earlier"
             ),
-            { Value: RequestOutcome.Written { Result: CommandResult.RequestReused } } => new Refusal(
+            { Value: RequestOutcome.Written { Result: CommandResult.RequestReused } } => new RequestError(
                 RefusalReason.RequestReused,
                 $"request number {session?.Request} of client '{session?.Client}' was already used for a different request: nothing was executed; give each request a unique number"
             ),
@@ -80,7 +80,7 @@ internal sealed partial class NodeService
         };
     }
 
-    public async Task<ServiceAnswer<StoredValue?>> Read(
+    public async Task<ServiceResult<StoredValue?>> Read(
         Bytes key,
         bool stale,
         TimeSpan timeout,
@@ -91,7 +91,7 @@ internal sealed partial class NodeService
         return new(large?.Find(key) ?? value, refusal);
     }
 
-    public async Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+    public async Task<ServiceResult<(StoredValue? Value, StoredMap? Large)>> Find(
         Bytes key,
         bool stale,
         TimeSpan timeout,
@@ -109,8 +109,8 @@ internal sealed partial class NodeService
         var end = parts.Clock.Now + timeout;
         if (Sources.Of(partition.Value).Take(1).ToArray() is [var nearest])
         {
-            var patience = timeout < parts.ReplicaPatience ? timeout : parts.ReplicaPatience;
-            var read = await ReadFrom(nearest, partition, key, patience, cancellation).ConfigureAwait(false);
+            var maxWait = timeout < parts.ReplicaTimeout ? timeout : parts.ReplicaTimeout;
+            var read = await ReadFrom(nearest, partition, key, maxWait, cancellation).ConfigureAwait(false);
             if (read.Refusal is null)
                 return read;
         }
@@ -120,7 +120,7 @@ internal sealed partial class NodeService
     }
 
     /// <param name="node">Null: the primary, linearizably.</param>
-    private async Task<ServiceAnswer<(StoredValue?, StoredMap?)>> ReadFrom(
+    private async Task<ServiceResult<(StoredValue?, StoredMap?)>> ReadFrom(
         NodeId? node,
         PartitionId partition,
         Bytes key,
@@ -128,7 +128,7 @@ internal sealed partial class NodeService
         CancellationToken cancellation
     )
     {
-        var asked = new Submission(ErrandKind.Read, partition, timeout, e =>
+        var asked = new Submission(RequestKind.Read, partition, timeout, e =>
             node is null ? new Request.Read(e.Id, partition, key) : new Request.Peek(e.Id, partition, key)
         )
         {
@@ -137,11 +137,11 @@ internal sealed partial class NodeService
         var answer = await Submit(asked, cancellation).ConfigureAwait(false);
         return answer switch
         {
-            { Value: RequestOutcome.ReadOne one } => new ServiceAnswer<(StoredValue?, StoredMap?)>(
+            { Value: RequestOutcome.ReadOne one } => new ServiceResult<(StoredValue?, StoredMap?)>(
                 (one.Value, null),
                 null
             ),
-            { Value: RequestOutcome.ReadMany large } => new ServiceAnswer<(StoredValue?, StoredMap?)>(
+            { Value: RequestOutcome.ReadMany large } => new ServiceResult<(StoredValue?, StoredMap?)>(
                 (null, large.Entries.LiveItems.Any() ? large.Entries : null),
                 null
             ),
@@ -150,7 +150,7 @@ internal sealed partial class NodeService
         };
     }
 
-    public async Task<ServiceAnswer<StoredMap>> ReadAll(
+    public async Task<ServiceResult<StoredMap>> ReadAll(
         string replica,
         TimeSpan timeout,
         CancellationToken cancellation
@@ -162,7 +162,7 @@ internal sealed partial class NodeService
 
     public IReadOnlyList<SnapshotGroup> SnapshotGroups => MemoryWatch.SnapshotGroups(parts);
 
-    public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+    public async Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
         CancellationToken cancellation,
@@ -201,7 +201,7 @@ internal sealed partial class NodeService
     /// <returns>Null unless there is enough data on this node to be worth a round to the voters.</returns>
     private async Task<LocalCopies?> FindLocalCopies(TimeSpan timeout) =>
         parts.Memory.UsedBy(Core.Memory.MemoryUse.Data) > 1 << 20
-        && await ProposeChange(new Change.Confirm(), timeout.AtMost(parts.ReplicaPatience)).ConfigureAwait(false)
+        && await ProposeChange(new Change.Confirm(), timeout.AtMost(parts.ReplicaTimeout)).ConfigureAwait(false)
             is { Outcome: ProposalOutcome.Done { State: { } state } }
             ? new LocalCopies(parts, state)
             : null;
@@ -241,7 +241,7 @@ internal sealed partial class NodeService
         };
     }
 
-    private async Task<ServiceAnswer<StoredMap>> ReadAll(
+    private async Task<ServiceResult<StoredMap>> ReadAll(
         PartitionId partition,
         string replica,
         TimeSpan timeout,
@@ -252,7 +252,7 @@ internal sealed partial class NodeService
         {
             case "primary":
                 var answer = await Submit(
-                        new Submission(ErrandKind.Map, partition, timeout, e => new Request.ReadMap(e.Id, partition)),
+                        new Submission(RequestKind.Map, partition, timeout, e => new Request.ReadMap(e.Id, partition)),
                         cancellation
                     )
                     .ConfigureAwait(false);
@@ -265,21 +265,21 @@ internal sealed partial class NodeService
             case "standby":
                 return StandbyOf(partition) is { } standby
                     ? await CopyMap(partition, standby, timeout, cancellation).ConfigureAwait(false)
-                    : new Refusal(RefusalReason.Unreachable, $"partition {partition} has no in-sync standby");
+                    : new RequestError(RefusalReason.Unreachable, $"partition {partition} has no in-sync standby");
             default:
                 var node = new NodeId(replica);
                 return IsKnown(node)
                     ? await CopyMap(partition, node, timeout, cancellation).ConfigureAwait(false)
-                    : new Refusal(RefusalReason.UnknownNode, $"there is no node {replica} in the formation");
+                    : new RequestError(RefusalReason.UnknownNode, $"there is no node {replica} in the formation");
         }
     }
 
     private NodeId? StandbyOf(PartitionId partition) =>
-        parts.Knowledge.State?.ViewOf(partition) is { } view
+        parts.StateCache.State?.ViewOf(partition) is { } view
             ? view.InSync.Where(r => r != view.Primary).Select(r => (NodeId?)r.Node).FirstOrDefault()
             : null;
 
-    private async Task<ServiceAnswer<StoredMap>> CopyMap(
+    private async Task<ServiceResult<StoredMap>> CopyMap(
         PartitionId partition,
         NodeId node,
         TimeSpan timeout,
@@ -287,13 +287,13 @@ internal sealed partial class NodeService
     )
     {
         if (parts.Directory.Find(node) is { HasData: false })
-            return new Refusal(RefusalReason.UnknownNode, $"{node} holds no data");
-        if (parts.Knowledge.State?.ViewOf(partition) is { } view && !view.Allows(node) && view.On(node) is null)
+            return new RequestError(RefusalReason.UnknownNode, $"{node} holds no data");
+        if (parts.StateCache.State?.ViewOf(partition) is { } view && !view.Allows(node) && view.On(node) is null)
             return StoredMap.Empty;
         // One replica is asked, and no other can answer in its place: a dead one is not waited for like a failover.
-        var patience = timeout < parts.ReplicaPatience ? timeout : parts.ReplicaPatience;
+        var maxWait = timeout < parts.ReplicaTimeout ? timeout : parts.ReplicaTimeout;
         var answer = await Submit(
-                new Submission(ErrandKind.Map, partition, patience, e => new Request.CopyMap(e.Id, partition))
+                new Submission(RequestKind.Map, partition, maxWait, e => new Request.CopyMap(e.Id, partition))
                 {
                     Node = node,
                 },
@@ -303,7 +303,7 @@ internal sealed partial class NodeService
         return answer switch
         {
             { Value: RequestOutcome.ReadMany many } => many.Entries,
-            { Refusal: { } refusal } => new Refusal(RefusalReason.Unreachable, refusal.Detail),
+            { Refusal: { } refusal } => new RequestError(RefusalReason.Unreachable, refusal.Detail),
             _ => throw new InvalidOperationException($"unexpected response to a read: {answer.Value}"),
         };
     }

@@ -11,11 +11,11 @@ internal sealed partial class NodeService
 {
     private readonly ActorLoop _loop = LoopDispatcher.LoopOf(parts.System, LoopDispatcher.Data);
 
-    public bool HasJoined => parts.Knowledge.State is not null;
+    public bool HasJoined => parts.StateCache.State is not null;
 
-    public Task StateKnown => parts.Knowledge.StateKnown;
+    public Task StateKnown => parts.StateCache.StateKnown;
 
-    public int KnownPartitions => parts.Knowledge.Partitions ?? 0;
+    public int KnownPartitions => parts.StateCache.Partitions ?? 0;
 
     public Bytes? TryRead(PartitionId partition, Command.Execute read)
     {
@@ -24,7 +24,7 @@ internal sealed partial class NodeService
         var outcome = parts.Local.Replicas[partition.Value]?.TryRead(read);
         if (outcome is not RequestOutcome.Written { Result: CommandResult.Reply reply })
             return default(Bytes?);
-        trace?.End(ErrandKind.Read, partition, new RoutedAnswer.Outcome(outcome));
+        trace?.End(RequestKind.Read, partition, new RoutingResult.Outcome(outcome));
         return reply.Bytes;
     }
 
@@ -32,7 +32,7 @@ internal sealed partial class NodeService
         PartitionId partition,
         Command command,
         TimeSpan timeout,
-        Action<ServiceAnswer<Bytes>> done,
+        Action<ServiceResult<Bytes>> done,
         Requester? requester = null
     )
     {
@@ -45,13 +45,13 @@ internal sealed partial class NodeService
         TellRouter(new RouterInput.Submitted(request));
     }
 
-    public async Task<ServiceAnswer<KeyPage>> ListKeys(
+    public async Task<ServiceResult<KeyPage>> ListKeys(
         PartitionId partition,
         Command.ListKeys request,
         TimeSpan timeout
     )
     {
-        var done = new TaskCompletionSource<ServiceAnswer<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<ServiceResult<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
         Execute(partition, request, timeout, done.SetResult);
         var (page, refusal) = await done.Task.ConfigureAwait(false);
         return refusal is null ? KeyPage.Decode(page) : refusal;
@@ -62,7 +62,7 @@ internal sealed partial class NodeService
         var done = new TaskCompletionSource<(long, long)[]>(TaskCreationOptions.RunContinuationsAsynchronously);
         _loop.Post(() =>
         {
-            var counts = new (long Keys, long Expiring)[KeyList.Databases];
+            var counts = new (long Keys, long Expiring)[Databases.Count];
             foreach (var replica in partitions.Select(partition => parts.Local.Replicas[partition]))
             {
                 for (var i = 0; i < counts.Length && replica?.CountKeys(i) is var (keys, expiring); i++)
@@ -86,9 +86,9 @@ internal sealed partial class NodeService
         PartitionId partition,
         Command command,
         TimeSpan timeout,
-        Action<ServiceAnswer<Bytes>> done,
+        Action<ServiceResult<Bytes>> done,
         Requester? requester
-    ) : RoutedRequest(command.IsRead ? ErrandKind.Read : ErrandKind.Write, partition, timeout)
+    ) : RoutedRequest(command.IsRead ? RequestKind.Read : RequestKind.Write, partition, timeout)
     {
         private int _attempts;
         private CancellationTokenRegistration _watch;
@@ -113,7 +113,7 @@ internal sealed partial class NodeService
             };
         }
 
-        public override void End(RoutedAnswer answer)
+        public override void End(RoutingResult answer)
         {
             _watch.Unregister();
             var (outcome, refusal) = node.Translate(answer, Partition);
@@ -125,11 +125,11 @@ internal sealed partial class NodeService
                 && _attempts == 1
                 && command is Command.Execute execute
             )
-                node.Execute(Partition, execute with { IsReadOnly = true }, Patience, done);
+                node.Execute(Partition, execute with { IsReadOnly = true }, Timeout, done);
             else
                 done(
                     refusal
-                        ?? new Refusal(
+                        ?? new RequestError(
                             RefusalReason.SessionExpired,
                             "the reply was lost in a retry: the command may have been executed"
                         )

@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Monitor.Policy;
 using Failover.Node.Routing;
 using Failover.Node.Status;
@@ -9,11 +9,11 @@ namespace Failover.Node.Api;
 /// <summary>Checks and records changes of the members. The Monitor executes them.</summary>
 internal sealed partial class NodeService
 {
-    public ServiceAnswer<MembersDocument> Members => MembersPicture.Of(parts);
+    public ServiceResult<MembersDocument> Members => MembersDocumentBuilder.Of(parts);
 
-    public ServiceAnswer<RecoveryPlan> Recovery => RecoveryPlan.Of(parts);
+    public ServiceResult<RecoveryPlan> Recovery => RecoveryPlan.Of(parts);
 
-    private async Task<ServiceAnswer<OperationDone>> ChangeMembers(Operation.ChangeMembers asked, TimeSpan timeout)
+    private async Task<ServiceResult<OperationDone>> ChangeMembers(Operation.ChangeMembers asked, TimeSpan timeout)
     {
         // The checks must see every removal that another operator has been told of.
         // Without a majority the proposal outlasts its timeout, and the advice below would come too late.
@@ -21,12 +21,12 @@ internal sealed partial class NodeService
         await ((Task)reading).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var read = reading.IsCompleted ? await reading.ConfigureAwait(false) : null;
         if (read?.Outcome is not ProposalOutcome.Done { State: { } state })
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.NoPrimary,
                 "no majority of the voters is reachable; if the majority is permanently lost, use `failover recover`"
             );
         if (asked.Add == asked.Remove)
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 "a node cannot replace itself; restart it with an empty data directory instead"
             );
@@ -36,11 +36,11 @@ internal sealed partial class NodeService
             && !state.Members.ContainsKey(unknown)
             && !state.Views.Values.Any(v => v.On(unknown) is not null)
         )
-            return new Refusal(RefusalReason.UnknownNode, $"there is no node {unknown} in the formation");
+            return new RequestError(RefusalReason.UnknownNode, $"there is no node {unknown} in the formation");
 
         // A repeated command finds the old node leaving already.
         if (!asked.AllowFewVoters && IsMember(asked.Add) && IsMember(asked.Remove))
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 $"{asked.Add} is already a member, so this would only remove {asked.Remove}; use `failover node remove`, or confirm with --yes"
             );
@@ -49,7 +49,7 @@ internal sealed partial class NodeService
         if (asked.Add is { } node && state.Members.GetValueOrDefault(node) is not { Stays: true })
         {
             if (parts.LiveReport(node)?.Profile is not { } profile)
-                return new Refusal(
+                return new RequestError(
                     RefusalReason.UnknownNode,
                     $"{node} is not running, or cannot be reached; start it with failover.node = {node}, the secret, and failover.join = {Akka.Actor.Address.Parse(parts.Directory.Find(Self)!.Address).HostPort().Split('@')[^1]}"
                 );
@@ -57,15 +57,15 @@ internal sealed partial class NodeService
         }
 
         var change = new Change.ChangeMembers(added, asked.Remove) { By = asked.By, Checked = state };
-        if (change.ApplyTo(state, new Signature(default, Self)) is ChangeResult.Next { State: var next })
+        if (change.ApplyTo(state, new ChangeAuthor(default, Self)) is ChangeResult.Next { State: var next })
         {
-            var roster = new Roster(next, parts.LiveReport);
+            var memberDirectory = new MemberDirectory(next, parts.LiveReport);
             var reason =
                 asked.Remove is { } leaving && state.Members.GetValueOrDefault(leaving) is not { Stays: false }
-                    ? roster.WhyNotRemove(leaving, asked.AllowFewVoters)
+                    ? memberDirectory.WhyNotRemove(leaving, asked.AllowFewVoters)
                     : null;
-            if ((reason ?? roster.WhyNoRoom(added?.Item1, asked.Remove)) is { } refusal)
-                return new Refusal(RefusalReason.Conflict, refusal);
+            if ((reason ?? memberDirectory.WhyNoCapacity(added?.Item1, asked.Remove)) is { } refusal)
+                return new RequestError(RefusalReason.Conflict, refusal);
         }
 
         var message = asked switch
@@ -79,13 +79,13 @@ internal sealed partial class NodeService
         bool IsMember(NodeId? name) => name is { } id && state.Members.GetValueOrDefault(id) is { Stays: true };
     }
 
-    private async Task<ServiceAnswer<OperationDone>> Recover(Operation.Recover asked, TimeSpan timeout)
+    private async Task<ServiceResult<OperationDone>> Recover(Operation.Recover asked, TimeSpan timeout)
     {
         var (plan, refusal) = RecoveryPlan.Of(parts);
         if (plan is null)
             return refusal!;
         if (asked.Node != Self)
-            return new Refusal(RefusalReason.Conflict, $"this node is {Self}, not {asked.Node}");
+            return new RequestError(RefusalReason.Conflict, $"this node is {Self}, not {asked.Node}");
 
         // Heartbeats alone could be misleading just after a start.
         var read = await ProposeChange(new Change.Confirm(), (timeout / 2).AtMost(TimeSpan.FromSeconds(3)))

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Routing;
 
@@ -10,7 +10,7 @@ namespace Failover.Node.Api;
 /// <summary>What operators ask for, and what a node does for itself when it stops.</summary>
 internal sealed partial class NodeService
 {
-    public Task<ServiceAnswer<OperationDone>> Operate(
+    public Task<ServiceResult<OperationDone>> Operate(
         Operation operation,
         TimeSpan timeout,
         CancellationToken cancellation
@@ -27,8 +27,8 @@ internal sealed partial class NodeService
             ),
             Operation.ForceFailover m => ForceFailover(m, timeout, cancellation),
             Operation.Bootstrap => Bootstrap(operation.By, timeout, cancellation),
-            Operation.SetMaintenance m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
-                new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
+            Operation.SetMaintenance m when !IsKnown(m.Node) => Task.FromResult<ServiceResult<OperationDone>>(
+                new RequestError(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
             ),
             Operation.SetMaintenance m => Propose(
                 new Change.SetMaintenance(m.Node, m.Enabled) { By = m.By },
@@ -40,8 +40,8 @@ internal sealed partial class NodeService
             Operation.ChangeMembers m => ChangeMembers(m, timeout),
             Operation.Recover m => Recover(m, timeout),
             Operation.Upgrade => Upgrade(operation.By, timeout),
-            Operation.SetVoter m when !IsKnown(m.Node) => Task.FromResult<ServiceAnswer<OperationDone>>(
-                new Refusal(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
+            Operation.SetVoter m when !IsKnown(m.Node) => Task.FromResult<ServiceResult<OperationDone>>(
+                new RequestError(RefusalReason.UnknownNode, $"there is no node {m.Node} in the formation")
             ),
             Operation.SetVoter m => ChangeVoters(m, timeout),
             Operation.SetPaused m => Propose(
@@ -55,7 +55,7 @@ internal sealed partial class NodeService
     /// <summary>Hands every partition that this node leads over to a standby, before it stops. It does not wait for nodes that are gone.</summary>
     public async Task HandOverAll(TimeSpan timeout)
     {
-        if (parts.Knowledge.State is not { } state)
+        if (parts.StateCache.State is not { } state)
             return;
         var switchovers =
             from view in state.Views
@@ -67,14 +67,14 @@ internal sealed partial class NodeService
     /// <summary>The successor when none is named. With null the primary chooses, and it does not know the others' troubles.</summary>
     private NodeId? Choose(PartitionId partition)
     {
-        if (parts.Knowledge.State is not { } state || state.ViewOf(partition) is not { } view)
+        if (parts.StateCache.State is not { } state || state.ViewOf(partition) is not { } view)
             return null;
         var others = view.InSync.Select(r => r.Node).Where(n => n != view.Primary.Node).ToArray();
         var fit = others.Where(n => IsFit(n) && !state.Maintenance.Contains(n)).ToArray();
         return fit.Length > 0 && fit.Length < others.Length ? fit[0] : null;
     }
 
-    private async Task<ServiceAnswer<OperationDone>> SwitchOver(
+    private async Task<ServiceResult<OperationDone>> SwitchOver(
         PartitionId partition,
         NodeId? to,
         string reason,
@@ -84,9 +84,9 @@ internal sealed partial class NodeService
     )
     {
         if (to is { } target && !IsKnown(target))
-            return new Refusal(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
+            return new RequestError(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
         var answer = await Submit(
-                new Submission(ErrandKind.Switchover, partition, timeout, e => new Request.Switchover(
+                new Submission(RequestKind.Switchover, partition, timeout, e => new Request.Switchover(
                     e.Id,
                     partition,
                     e.Node,
@@ -104,7 +104,7 @@ internal sealed partial class NodeService
         return answer switch
         {
             { Value: RequestOutcome.SwitchedOver done } => new OperationDone(
-                parts.Knowledge.State?.Version ?? 0,
+                parts.StateCache.State?.Version ?? 0,
                 done.Epoch,
                 done.Primary,
                 $"{done.Primary} is primary of partition {partition} in epoch {done.Epoch}"
@@ -115,7 +115,7 @@ internal sealed partial class NodeService
     }
 
     /// <summary>Without a partition, it applies to all that wait for recovery, or else to partition 0.</summary>
-    private async Task<ServiceAnswer<OperationDone>> ForceFailover(
+    private async Task<ServiceResult<OperationDone>> ForceFailover(
         Operation.ForceFailover force,
         TimeSpan timeout,
         CancellationToken cancellation
@@ -135,15 +135,15 @@ internal sealed partial class NodeService
 
     private PartitionId[] WaitingForRecovery() =>
         [
-            .. from view in parts.Knowledge.State?.Views ?? ImmutableSortedDictionary<PartitionId, View>.Empty
+            .. from view in parts.StateCache.State?.Views ?? ImmutableSortedDictionary<PartitionId, View>.Empty
             let awaited = RecoveryWait.Awaited(view.Value, node =>
-                IsAlive(node) ? parts.Sights.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
+                IsAlive(node) ? parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
             )
             where !awaited.IsEmpty
             select view.Key,
         ];
 
-    private async Task<ServiceAnswer<OperationDone>> ForceFailover(
+    private async Task<ServiceResult<OperationDone>> ForceFailover(
         PartitionId partition,
         Operation.ForceFailover force,
         TimeSpan timeout,
@@ -156,7 +156,7 @@ internal sealed partial class NodeService
         {
             null => NoDecision(timeout),
             FailoverForced.Done done => DoneWith(done.State, partition),
-            FailoverForced.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
+            FailoverForced.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
             FailoverForced.Healthy => await SwitchOver(
                     partition,
                     null,
@@ -170,7 +170,7 @@ internal sealed partial class NodeService
         };
     }
 
-    private async Task<ServiceAnswer<OperationDone>> Bootstrap(
+    private async Task<ServiceResult<OperationDone>> Bootstrap(
         string? by,
         TimeSpan timeout,
         CancellationToken cancellation
@@ -181,7 +181,7 @@ internal sealed partial class NodeService
             {
                 Message = "a new formation was bootstrapped",
             },
-            FailoverForced.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
+            FailoverForced.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
             _ => NoDecision(timeout),
         };
 
@@ -198,7 +198,7 @@ internal sealed partial class NodeService
         }
     }
 
-    private static Refusal NoDecision(TimeSpan timeout) =>
+    private static RequestError NoDecision(TimeSpan timeout) =>
         new(
             RefusalReason.NoPrimary,
             $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters running?"
@@ -213,18 +213,18 @@ internal sealed partial class NodeService
         return new OperationDone(state?.Version ?? 0, view?.Epoch ?? default, view?.Primary.Node, message);
     }
 
-    private async Task<ServiceAnswer<OperationDone>> Upgrade(string? by, TimeSpan timeout)
+    private async Task<ServiceResult<OperationDone>> Upgrade(string? by, TimeSpan timeout)
     {
-        if (parts.Knowledge.State is not { } state)
-            return new Refusal(RefusalReason.NoPrimary, "the formation's state is not known yet");
-        if (state.Level >= Level.Newest)
+        if (parts.StateCache.State is not { } state)
+            return new RequestError(RefusalReason.NoPrimary, "the formation's state is not known yet");
+        if (state.Level >= ProtocolLevel.Newest)
             return DoneWith(state, new PartitionId(0)) with
             {
                 Message = $"the protocol level is already {state.Level}",
             };
-        var all = NodePicture.AbilitiesOf(parts, state);
+        var all = NodeSnapshotBuilder.CapabilitiesOf(parts, state);
         if (all.Level <= state.Level)
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 $"these nodes run an older release or are unreachable: {string.Join(", ", all.Holding)}"
             );
@@ -240,20 +240,20 @@ internal sealed partial class NodeService
     /// The three steps of one change of the voters. If this node dies in between, both lists go on to count until the
     /// Monitor does the rest.
     /// </summary>
-    private async Task<ServiceAnswer<OperationDone>> ChangeVoters(Operation.SetVoter operation, TimeSpan timeout)
+    private async Task<ServiceResult<OperationDone>> ChangeVoters(Operation.SetVoter operation, TimeSpan timeout)
     {
         Change change = operation.Votes ? new Change.AddVoter(operation.Node) : new Change.RemoveVoter(operation.Node);
         var message = operation.Votes ? $"{operation.Node} is a voter" : $"{operation.Node} is no longer a voter";
         while (true)
         {
             var ended = await ProposeChange(change with { By = operation.By }, timeout).ConfigureAwait(false);
-            if (ended is not { Outcome: ProposalOutcome.Done { State.Former.IsEmpty: false } })
+            if (ended is not { Outcome: ProposalOutcome.Done { State.Previous.IsEmpty: false } })
                 return Answer(ended, message);
             change = new Change.SettleVoters();
         }
     }
 
-    private async Task<ServiceAnswer<OperationDone>> Propose(Change change, string message, TimeSpan timeout) =>
+    private async Task<ServiceResult<OperationDone>> Propose(Change change, string message, TimeSpan timeout) =>
         Answer(await ProposeChange(change, timeout).ConfigureAwait(false), message);
 
     /// <returns>Null if the register did not answer.</returns>
@@ -262,7 +262,7 @@ internal sealed partial class NodeService
         try
         {
             return await parts
-                .Voter.Ask<ChangeEnded>(new ProposeChange(change, timeout), timeout + parts.ReplicaPatience)
+                .Voter.Ask<ChangeEnded>(new ProposeChange(change, timeout), timeout + parts.ReplicaTimeout)
                 .ConfigureAwait(false);
         }
         catch (AskTimeoutException)
@@ -271,17 +271,17 @@ internal sealed partial class NodeService
         }
     }
 
-    private ServiceAnswer<OperationDone> Answer(ChangeEnded? ended, string message) =>
+    private ServiceResult<OperationDone> Answer(ChangeEnded? ended, string message) =>
         ended?.Outcome switch
         {
-            null when new SlowDisks(parts.Sights.Peers).Description is { } slow => new Refusal(
+            null when new SlowDisks(parts.PeerStatuses.Peers).Description is { } slow => new RequestError(
                 RefusalReason.NoPrimary,
                 $"the decision is not stored yet, and may still take effect: {slow}"
             ),
-            null => new Refusal(RefusalReason.NoPrimary, "the register did not respond"),
+            null => new RequestError(RefusalReason.NoPrimary, "the register did not respond"),
             ProposalOutcome.Done done => DoneWith(done.State, new PartitionId(0)) with { Message = message },
-            ProposalOutcome.Refused refused => new Refusal(RefusalReason.Conflict, refused.Reason),
-            ProposalOutcome.Unknown unknown => new Refusal(RefusalReason.NoPrimary, unknown.Reason),
+            ProposalOutcome.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
+            ProposalOutcome.Unknown unknown => new RequestError(RefusalReason.NoPrimary, unknown.Reason),
             var other => throw new System.Diagnostics.UnreachableException($"Unhandled outcome: {other}"),
         };
 }

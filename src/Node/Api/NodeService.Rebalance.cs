@@ -9,14 +9,14 @@ internal sealed partial class NodeService
     /// <summary>A rebalance takes at most so many steps, so only a part of the partitions waits at any time.</summary>
     private const int RebalanceSteps = 8;
 
-    private async Task<ServiceAnswer<OperationDone>> Rebalance(
+    private async Task<ServiceResult<OperationDone>> Rebalance(
         string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        if (parts.Knowledge.State is not { } state)
-            return new Refusal(RefusalReason.NoPrimary, "the formation's state is not known yet");
+        if (parts.StateCache.State is not { } state)
+            return new RequestError(RefusalReason.NoPrimary, "the formation's state is not known yet");
         var plan = Rebalancing.Plan(state, IsFit, partition => parts.HasLease(partition, state.Views.Count));
         if (plan.Moves.IsEmpty)
             return DoneWith(state, new PartitionId(0)) with
@@ -29,9 +29,9 @@ internal sealed partial class NodeService
         foreach (var step in plan.Moves.Chunk((plan.Moves.Length + RebalanceSteps - 1) / RebalanceSteps))
         {
             var left = until - parts.Clock.Now;
-            ServiceAnswer<OperationDone>[] answers =
+            ServiceResult<OperationDone>[] answers =
                 left <= TimeSpan.Zero
-                    ? [new Refusal(RefusalReason.NoPrimary, $"timed out after {timeout.TotalSeconds:0.#} s")]
+                    ? [new RequestError(RefusalReason.NoPrimary, $"timed out after {timeout.TotalSeconds:0.#} s")]
                     : await Task.WhenAll(step.Select(move => Carry(move, by, left, cancellation)))
                         .ConfigureAwait(false);
             if (Collect(answers, done, plan.Moves.Length, "primaries were moved") is { } refusal)
@@ -43,15 +43,15 @@ internal sealed partial class NodeService
 
     /// <summary>Adds the successful answers to <paramref name="done"/>.</summary>
     /// <returns>The first refusal, with how far the whole operation has come.</returns>
-    private static Refusal? Collect(
-        ServiceAnswer<OperationDone>[] answers,
+    private static RequestError? Collect(
+        ServiceResult<OperationDone>[] answers,
         List<OperationDone> done,
         int total,
         string what
     )
     {
         done.AddRange(answers.Select(answer => answer.Value).OfType<OperationDone>());
-        return answers.Select(answer => answer.Refusal).OfType<Refusal>().FirstOrDefault() is { } refusal
+        return answers.Select(answer => answer.Refusal).OfType<RequestError>().FirstOrDefault() is { } refusal
             ? refusal with
             {
                 Detail = $"{done.Count} of {total} {what}: {refusal.Detail}",
@@ -76,16 +76,16 @@ internal sealed partial class NodeService
         };
 
     /// <summary>Refuses if the view has moved on since the plan was made.</summary>
-    private async Task<ServiceAnswer<OperationDone>> Carry(
+    private async Task<ServiceResult<OperationDone>> Carry(
         PrimaryMove move,
         string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     ) =>
-        parts.Knowledge.State?.ViewOf(move.Partition)?.Epoch == move.Epoch
+        parts.StateCache.State?.ViewOf(move.Partition)?.Epoch == move.Epoch
             ? await SwitchOver(move.Partition, move.To, "an operator asked for a rebalance", by, timeout, cancellation)
                 .ConfigureAwait(false)
-            : new Refusal(
+            : new RequestError(
                 RefusalReason.Conflict,
                 $"the primary of partition {move.Partition} changed concurrently; retry"
             );

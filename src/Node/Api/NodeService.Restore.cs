@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -12,7 +12,7 @@ internal sealed partial class NodeService
     private Epoch ClockEpoch => RestoredEpochs.At(parts.Clock.WallNow);
 
     /// <returns>The floor that all partitions have reached.</returns>
-    private async Task<ServiceAnswer<OperationDone>> Restore(
+    private async Task<ServiceResult<OperationDone>> Restore(
         long highestVersion,
         string? by,
         TimeSpan timeout,
@@ -21,10 +21,10 @@ internal sealed partial class NodeService
     {
         var end = parts.Clock.Now + timeout;
         if (!await Until(known => known.Site is not null || Sites is null).ConfigureAwait(false))
-            return new Refusal(RefusalReason.NoPrimary, "the formation has not started yet");
-        var state = parts.Knowledge.State!;
+            return new RequestError(RefusalReason.NoPrimary, "the formation has not started yet");
+        var state = parts.StateCache.State!;
         if (state.Site is { IsActive: false } standby)
-            return new Refusal(RefusalReason.StandbySite, $"site {standby.Active} is active") { Site = standby.Active };
+            return new RequestError(RefusalReason.StandbySite, $"site {standby.Active} is active") { Site = standby.Active };
 
         var floor = ClockEpoch;
         // This formation's own versions may be slightly ahead of the clock.
@@ -32,7 +32,7 @@ internal sealed partial class NodeService
             highestVersion >= floor.Value
             && !state.Views.Keys.Any(p => parts.Positions.Of(p)?.Version >= highestVersion)
         )
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 $"version {highestVersion} in the backup is {((highestVersion - floor.Value) / 1_000_000) + 1} s ahead of the clock of {Self}: correct the clock, or wait"
             );
@@ -42,10 +42,10 @@ internal sealed partial class NodeService
         if (raised.Value is not { } done)
             return raised;
         if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
-            return new Refusal(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
+            return new RequestError(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
         // A site's term begins up to two seconds ahead of the clock. The next restore must find the clock beyond it.
         var ahead = TimeSpan.FromMicroseconds(
-            parts.Knowledge.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
+            parts.StateCache.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
         );
         await Task.Delay(ahead.AtLeast(TimeSpan.Zero).AtMost(TimeSpan.FromSeconds(2)), cancellation)
             .ConfigureAwait(false);
@@ -53,7 +53,7 @@ internal sealed partial class NodeService
 
         async Task<bool> Until(Func<FormationState, bool> holds)
         {
-            while (parts.Knowledge.State is not { } known || !holds(known))
+            while (parts.StateCache.State is not { } known || !holds(known))
             {
                 if (parts.Clock.Now > end)
                     return false;

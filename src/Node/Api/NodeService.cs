@@ -8,7 +8,7 @@ using Failover.Node.Routing;
 namespace Failover.Node.Api;
 
 /// <summary>The requests of the HTTP front, carried out by the node's actors.</summary>
-internal sealed partial class NodeService(NodeParts parts, NodeObserver observer) : INodeService
+internal sealed partial class NodeService(NodeContext parts, NodeObserver observer) : INodeService
 {
     private readonly TopologyCache _topology = new(parts);
 
@@ -18,12 +18,12 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     public ReplicaSources Sources { get; } = new(parts);
 
-    public NodeSnapshot Current => NodePicture.Of(parts);
+    public NodeSnapshot Current => NodeSnapshotBuilder.Of(parts);
 
     public string Reached => parts.Positions.Mark(parts.Board.Count);
 
     public string? ReachedIn(PartitionId partition) =>
-        parts.Board.Count > LogPositions.MostInOneMark && HasJoined
+        parts.Board.Count > LogPositions.MaxInOneMark && HasJoined
             ? parts.Positions.Mark(partition, parts.Board.Count)
             : null;
 
@@ -35,41 +35,41 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
 
     public bool IsIsolated => Isolation.IsIsolated;
 
-    public void Tell(Core.Voting.NodeFigures figures) => parts.Board.Figures = figures;
+    public void Tell(Core.Voting.NodeCounters figures) => parts.Board.Figures = figures;
 
     public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
 
-    public async Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation)
+    public async Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            return await parts.Knowledge.PartitionsKnown.WaitAsync(timeout, cancellation).ConfigureAwait(false);
+            return await parts.StateCache.PartitionsKnown.WaitAsync(timeout, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.NoPrimary,
                 $"{Self} has not joined a formation yet: is a majority of the voters running?"
             );
         }
     }
 
-    public async Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation)
+    public async Task<ServiceResult<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation)
     {
         var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
         if (refusal is not null)
             return refusal;
-        return new Watcher(Sources, parts.Feed.Time, filter, parts.Knowledge.Formation, partitions);
+        return new Watcher(Sources, parts.Feed.Time, filter, parts.StateCache.Formation, partitions);
     }
 
     private int Partitions =>
-        parts.Knowledge.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
+        parts.StateCache.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
 
     /// <summary>Holds a request until its key can be routed.</summary>
     /// <returns>The remaining timeout.</returns>
-    private async ValueTask<ServiceAnswer<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
+    private async ValueTask<ServiceResult<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
     {
-        if (parts.Knowledge.Partitions is not null)
+        if (parts.StateCache.Partitions is not null)
             return timeout;
         var end = parts.Clock.Now + timeout;
         var counted = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
@@ -77,19 +77,19 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
     }
 
     private bool IsKnown(NodeId node) =>
-        parts.Directory.Find(node) is not null || parts.Knowledge.State?.Voters.Contains(node) == true;
+        parts.Directory.Find(node) is not null || parts.StateCache.State?.Voters.Contains(node) == true;
 
     /// <summary>Whether this node was heard just now.</summary>
     private bool IsAlive(NodeId node) =>
-        parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
+        parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
 
     /// <summary>Whether this node should be made primary of something: alive, and nothing ails it.</summary>
     private bool IsFit(NodeId node) =>
         IsAlive(node)
-        && parts.Sights.Peers.GetValueOrDefault(node) is { Report: { } report, Slowness: not { IsOutlier: true } }
-        && report.Replicas.All(r => r.Trouble is null);
+        && parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Report: { } report, Slowness: not { IsOutlier: true } }
+        && report.Replicas.All(r => r.Fault is null);
 
-    private async Task<ServiceAnswer<RequestOutcome>> Submit(Submission submission, CancellationToken cancellation)
+    private async Task<ServiceResult<RequestOutcome>> Submit(Submission submission, CancellationToken cancellation)
     {
         submission.Trace = RequestTrace.Begin();
         parts.Router.Tell(submission, ActorRefs.NoSender);
@@ -99,20 +99,20 @@ internal sealed partial class NodeService(NodeParts parts, NodeObserver observer
         return Translate(answer, submission.Partition);
     }
 
-    private ServiceAnswer<RequestOutcome> Translate(RoutedAnswer answer, PartitionId partition)
+    private ServiceResult<RequestOutcome> Translate(RoutingResult answer, PartitionId partition)
     {
         return answer switch
         {
-            RoutedAnswer.Outcome { Value: RequestOutcome.Refused refused } => new Refusal(
+            RoutingResult.Outcome { Value: RequestOutcome.Refused refused } => new RequestError(
                 ReasonFor(refused.Kind),
                 refused.Reason
             )
             {
-                Site = parts.Knowledge.State?.Site?.Active,
+                Site = parts.StateCache.State?.Site?.Active,
             },
-            RoutedAnswer.Outcome done => done.Value,
-            RoutedAnswer.Map map => new RequestOutcome.ReadMany(map.Join()),
-            RoutedAnswer.TimedOut late => new Refusal(
+            RoutingResult.Outcome done => done.Value,
+            RoutingResult.Map map => new RequestOutcome.ReadMany(map.Join()),
+            RoutingResult.TimedOut late => new RequestError(
                 RefusalReason.NoPrimary,
                 LostData.Of(parts, partition) ?? late.Why
             ),

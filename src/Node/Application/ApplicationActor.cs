@@ -3,7 +3,7 @@ using Akka.Event;
 using Failover.Core.Application;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Heartbeats;
 using Failover.Node.Membership;
@@ -21,15 +21,15 @@ namespace Failover.Node.Application;
 internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 {
     /// <summary>A lease that runs out sends no message, and messages to other nodes may be lost.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ApplicationSetup _setup;
-    private readonly RoleKeeper _keeper;
+    private readonly RoleReconciler _reconciler;
     private readonly ApplicationHealth _health;
-    private readonly List<RoleKeeperEffect> _effects = [];
+    private readonly List<RoleReconcilerEffect> _effects = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private RoleWish? _wish;
-    private RoleWish? _running;
+    private DesiredRole? _desired;
+    private DesiredRole? _running;
     private Instant _runningSince;
     private Action? _abort;
     private (Epoch In, Instant Until) _held;
@@ -41,15 +41,15 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     public ApplicationActor(ApplicationSetup setup)
     {
         _setup = setup;
-        _keeper = new RoleKeeper(setup.Keeper);
+        _reconciler = new RoleReconciler(setup.Reconciler);
         _health = setup.Health;
 
         Receive<Look>(_ => OnLook());
         Receive<StateLearned>(_ => OnLook());
-        Receive<Happening>(_ => OnLook(), m => m.Kind == "role");
-        Receive<Happening>(_ => { });
-        Receive<StepAside>(m => Drive(new RoleKeeperInput.Asked(m.From, m.Epoch)));
-        Receive<SteppedAside>(m => Drive(new RoleKeeperInput.SteppedAside(m.From, m.Epoch)));
+        Receive<OperatorEvent>(_ => OnLook(), m => m.Kind == "role");
+        Receive<OperatorEvent>(_ => { });
+        Receive<Demote>(m => Drive(new RoleReconcilerInput.Asked(m.From, m.Epoch)));
+        Receive<Demoted>(m => Drive(new RoleReconcilerInput.Demoted(m.From, m.Epoch)));
         Receive<Ended>(m => OnEnded(m.Failure));
         Receive<TakeDown>(_ => OnTakeDown());
     }
@@ -79,8 +79,8 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (IsOperators)
             _setup.Board.Application = "changing";
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
-        Context.System.EventStream.Subscribe(Self, typeof(Happening));
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, TimeSpan.Zero, LookEvery);
+        Context.System.EventStream.Subscribe(Self, typeof(OperatorEvent));
+        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, TimeSpan.Zero, PollInterval);
     }
 
     protected override void PostStop()
@@ -101,7 +101,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
     private void TellIfDown(bool failed)
     {
-        if ((failed && !_mayBePrimary) || _keeper.Is is { Role: ApplicationRole.Standby })
+        if ((failed && !_mayBePrimary) || _reconciler.Is is { Role: ApplicationRole.Standby })
             _stopsFor?.Tell(IsDown.Instance);
     }
 
@@ -109,39 +109,39 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     {
         var others = Others();
         Drive(
-            new RoleKeeperInput.Looked(_wish = Wish(), others, others.RemoveAll(n => !IsGone(n)))
+            new RoleReconcilerInput.Observed(_desired = Desired(), others, others.RemoveAll(n => !IsGone(n)))
             {
-                State = _setup.Knowledge.State,
+                State = _setup.StateCache.State,
                 Self = _setup.Self,
                 Partition = _setup.Partition,
             }
         );
         // Who waits for a while to pass does not wait for the next regular look as well.
-        if (_keeper.NextDeadline is { } at && at != _lookAt && at > _setup.Clock.Now)
+        if (_reconciler.NextDeadline is { } at && at != _lookAt && at > _setup.Clock.Now)
             Timers.StartSingleTimer(nameof(_lookAt), Look.Instance, at - _setup.Clock.Now);
-        _lookAt = _keeper.NextDeadline;
+        _lookAt = _reconciler.NextDeadline;
     }
 
-    private RoleWish Wish()
+    private DesiredRole Desired()
     {
-        var state = _setup.Knowledge.State;
+        var state = _setup.StateCache.State;
         var view = state?.ViewOf(_setup.Partition);
         if (state?.Site is { IsActive: false })
         {
             // Nobody there says when its application has ended: once this site is active, it waits as long as that may take.
             _otherSiteHasEnded =
-                _setup.Clock.Now + _setup.Lease + _setup.Keeper.Timeout.AtLeast(state.Site.OtherStopsWithin);
-            return new RoleWish(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, null);
+                _setup.Clock.Now + _setup.Lease + _setup.Reconciler.Timeout.AtLeast(state.Site.OtherStopsWithin);
+            return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, null);
         }
 
         if (_stopsFor is null && _setup.Board.Of(_setup.Partition) is { } line && Leads(line))
-            return new RoleWish(ApplicationRole.Primary, line.Epoch, _setup.Self);
+            return new DesiredRole(ApplicationRole.Primary, line.Epoch, _setup.Self);
         // It is being promoted: another run as a standby would only delay that.
-        if (view?.Primary.Node == _setup.Self && _stopsFor is null && _wish is { Role: ApplicationRole.Standby })
-            return _wish;
+        if (view?.Primary.Node == _setup.Self && _stopsFor is null && _desired is { Role: ApplicationRole.Standby })
+            return _desired;
         // The view may be older than what this node's own replica knows. Then the primary is unknown.
         var primary = view is null || view.Primary.Node == _setup.Self ? (NodeId?)null : view.Primary.Node;
-        return new RoleWish(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, primary);
+        return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, primary);
     }
 
     /// <summary>A pause of the process lets the lease lapse for a moment. Only a lapse as long as the lease takes the application down.</summary>
@@ -162,36 +162,36 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private ImmutableArray<NodeId> Others() =>
         [.. _setup.Directory.Nodes.Values.Where(n => n.HasData && n.Node != _setup.Self).Select(n => n.Node).Order()];
 
-    private bool IsGone(NodeId node) => _setup.Sights.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Dead };
+    private bool IsGone(NodeId node) => _setup.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Dead };
 
-    private void Drive(RoleKeeperInput input)
+    private void Drive(RoleReconcilerInput input)
     {
-        _keeper.Step(input, _setup.Clock.Now, _effects);
+        _reconciler.Step(input, _setup.Clock.Now, _effects);
         // Before the handler runs: it may ask this node for its role.
         if (IsOperators)
-            _setup.Board.Application = _keeper.Is is { } role ? Name(role.Role) : "changing";
+            _setup.Board.Application = _reconciler.Is is { } role ? Name(role.Role) : "changing";
         foreach (var effect in _effects)
             Perform(effect);
         _effects.Clear();
     }
 
-    private void Perform(RoleKeeperEffect effect)
+    private void Perform(RoleReconcilerEffect effect)
     {
         switch (effect)
         {
-            case RoleKeeperEffect.Run run:
-                Start(run.Wish);
+            case RoleReconcilerEffect.Run run:
+                Start(run.Desired);
                 break;
-            case RoleKeeperEffect.Abort:
+            case RoleReconcilerEffect.Abort:
                 _abort?.Invoke();
                 break;
-            case RoleKeeperEffect.AskToStepAside ask:
-                Peer(ask.Node)?.Tell(new StepAside(_setup.Self, ask.Epoch));
+            case RoleReconcilerEffect.RequestDemotion ask:
+                Peer(ask.Node)?.Tell(new Demote(_setup.Self, ask.Epoch));
                 break;
-            case RoleKeeperEffect.StepAside aside:
-                Peer(aside.For)?.Tell(new SteppedAside(_setup.Self, aside.Epoch));
+            case RoleReconcilerEffect.Demote aside:
+                Peer(aside.For)?.Tell(new Demoted(_setup.Self, aside.Epoch));
                 break;
-            case RoleKeeperEffect.WaitsNoLonger waits:
+            case RoleReconcilerEffect.DemotionTimedOut waits:
                 Say(
                     $"promoting the application although {string.Join(", ", waits.For)} did not step down in time",
                     LogLevel.WarningLevel
@@ -204,52 +204,52 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
     private IActorRef? Peer(NodeId node) => _setup.Directory.Actor(node, ActorNames.Following(_setup.Partition));
 
-    private void Start(RoleWish wish)
+    private void Start(DesiredRole desired)
     {
-        if (_keeper.Is is null)
-            Say($"switching the application to {Describe(wish)}");
-        _mayBePrimary |= wish.Role == ApplicationRole.Primary;
+        if (_reconciler.Is is null)
+            Say($"switching the application to {Describe(desired)}");
+        _mayBePrimary |= desired.Role == ApplicationRole.Primary;
         var abort = new CancellationTokenSource();
-        (_running, _runningSince, _abort) = (wish, _setup.Clock.Now, abort.Cancel);
-        _setup.Run(wish, abort.Token).PipeTo(Self, success: f => new Ended(f), failure: e => new Ended(e.Message));
+        (_running, _runningSince, _abort) = (desired, _setup.Clock.Now, abort.Cancel);
+        _setup.Run(desired, abort.Token).PipeTo(Self, success: f => new Ended(f), failure: e => new Ended(e.Message));
     }
 
     private void OnEnded(string? failure)
     {
-        var (wish, before) = (_running!, _keeper.Is);
+        var (desired, before) = (_running!, _reconciler.Is);
         var took = _setup.Clock.Now - _runningSince;
         _running = null;
-        _mayBePrimary &= wish.Role == ApplicationRole.Primary || failure is not null;
-        Drive(new RoleKeeperInput.RunEnded(failure));
+        _mayBePrimary &= desired.Role == ApplicationRole.Primary || failure is not null;
+        Drive(new RoleReconcilerInput.RunEnded(failure));
         if (IsOperators)
         {
-            _setup.Metrics.ApplicationRun(Name(wish.Role), failure is null, took);
-            _setup.Metrics.ApplicationRole(_keeper.Is?.Role);
+            _setup.Metrics.ApplicationRun(Name(desired.Role), failure is null, took);
+            _setup.Metrics.ApplicationRole(_reconciler.Is?.Role);
             // A passive site names no primary to its handlers.
-            if (wish.Primary is not null || _setup.Knowledge.State?.Site is { IsActive: false })
+            if (desired.Primary is not null || _setup.StateCache.State?.Site is { IsActive: false })
                 _setup.Board.ApplicationHasStarted = true;
         }
 
-        if (wish.Role == ApplicationRole.Standby)
+        if (desired.Role == ApplicationRole.Standby)
             TellIfDown(failed: failure is not null);
         if (failure is null)
             _health.Passed();
         else
             _health.Failed(failure);
         if (failure is not null)
-            Say($"failed to switch the application to {Describe(wish)}: {failure}", LogLevel.WarningLevel);
-        else if (before != wish)
-            Say($"the application is {Describe(wish)}, after {took.TotalMilliseconds:0} ms");
-        if (!IsOperators || _health.Trouble == _setup.Board.HandlerAilment)
+            Say($"failed to switch the application to {Describe(desired)}: {failure}", LogLevel.WarningLevel);
+        else if (before != desired)
+            Say($"the application is {Describe(desired)}, after {took.TotalMilliseconds:0} ms");
+        if (!IsOperators || _health.Fault == _setup.Board.HandlerFault)
             return;
-        _setup.Board.HandlerAilment = _health.Trouble;
+        _setup.Board.HandlerFault = _health.Fault;
         // The others learn it now, not with the next heartbeat.
         _setup.Voter.Tell(VoterInput.ReplicaChanged.Instance);
     }
 
-    private static string Describe(RoleWish wish) =>
-        wish.Role == ApplicationRole.Primary ? $"primary in epoch {wish.Epoch}"
-        : wish.Primary is { } primary ? $"standby of {primary}"
+    private static string Describe(DesiredRole desired) =>
+        desired.Role == ApplicationRole.Primary ? $"primary in epoch {desired.Epoch}"
+        : desired.Primary is { } primary ? $"standby of {primary}"
         : "standby without a primary";
 
     private static string Name(ApplicationRole role) => role == ApplicationRole.Primary ? "primary" : "standby";
@@ -259,7 +259,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (!IsOperators)
             what = $"partition {_setup.Partition}: {what}";
         _log.Log(level, null, "{0}", what);
-        Context.System.EventStream.Publish(new Happening("application", $"{_setup.Self}: {what}"));
+        Context.System.EventStream.Publish(new OperatorEvent("application", $"{_setup.Self}: {what}"));
     }
 }
 
@@ -268,14 +268,14 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 /// <param name="Run">Calls the handler: see <see cref="ApplicationHandler.Run"/>.</param>
 internal sealed record ApplicationSetup(
     NodeId Self,
-    RoleKeeperOptions Keeper,
+    RoleReconcilerOptions Reconciler,
     ApplicationHealth Health,
     TimeSpan Lease,
-    Func<RoleWish, CancellationToken, Task<string?>> Run,
+    Func<DesiredRole, CancellationToken, Task<string?>> Run,
     MonotonicClock Clock,
-    StatusBoard Board,
-    Knowledge Knowledge,
-    PeerSights Sights,
+    SharedNodeStatus Board,
+    FormationStateCache StateCache,
+    PeerStatusTable PeerStatuses,
     PeerDirectory Directory,
     IActorRef Voter,
     FailoverMetrics Metrics

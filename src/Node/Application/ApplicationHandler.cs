@@ -6,8 +6,8 @@ namespace Failover.Node.Application;
 /// <summary>The operator's two programs that put an application into its role.</summary>
 internal sealed class ApplicationHandler
 {
-    private readonly OperatorProgram _becomePrimary;
-    private readonly OperatorProgram _becomeStandby;
+    private readonly ExternalCommand _becomePrimary;
+    private readonly ExternalCommand _becomeStandby;
     private readonly NodeId _node;
     private readonly string _token;
     private readonly PeerDirectory _directory;
@@ -26,15 +26,15 @@ internal sealed class ApplicationHandler
     public HandlerCaFile? CaFile { get; init; }
 
     /// <returns>Null if the application is now what it was told to be, else what went wrong.</returns>
-    public Task<string?> Run(RoleWish wish, CancellationToken abort)
+    public Task<string?> Run(DesiredRole desired, CancellationToken abort)
     {
-        var isPrimary = wish.Role == ApplicationRole.Primary;
+        var isPrimary = desired.Role == ApplicationRole.Primary;
         List<(string, string)> environment =
         [
             ("FAILOVER_ROLE", isPrimary ? "primary" : "standby"),
-            ("FAILOVER_EPOCH", wish.Epoch.ToString()),
-            ("FAILOVER_PRIMARY", wish.Primary?.Value ?? ""),
-            ("FAILOVER_PRIMARY_HOST", HostOf(wish.Primary)),
+            ("FAILOVER_EPOCH", desired.Epoch.ToString()),
+            ("FAILOVER_PRIMARY", desired.Primary?.Value ?? ""),
+            ("FAILOVER_PRIMARY_HOST", HostOf(desired.Primary)),
             ("FAILOVER_OTHERS", string.Join(' ', Others())),
             ("FAILOVER_ENDPOINTS", _directory.Find(_node)?.Http ?? ""),
             ("FAILOVER_TOKEN", _token),

@@ -12,19 +12,19 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 {
     private readonly HealthSettings _settings;
     private readonly Func<Task<string?>> _check;
-    private readonly StatusBoard _board;
+    private readonly SharedNodeStatus _board;
     private readonly IActorRef _voter;
     private readonly FailoverMetrics _metrics;
     private readonly ApplicationHealth _health;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <param name="check">Null if all is well, else what is wrong; see <see cref="OperatorProgram.Run"/>.</param>
+    /// <param name="check">Null if all is well, else what is wrong; see <see cref="ExternalCommand.Run"/>.</param>
     /// <param name="hasHandler">A handler starts the application, so checks that fail before it has run do not count.</param>
     public HealthActor(
         HealthSettings settings,
         Func<Task<string?>> check,
         bool hasHandler,
-        StatusBoard board,
+        SharedNodeStatus board,
         IActorRef voter,
         FailoverMetrics metrics
     )
@@ -61,25 +61,25 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private void OnChecked(Checked result)
     {
-        var before = _health.Trouble;
+        var before = _health.Fault;
         if (result.Failure is not { } reason)
             _health.Passed();
         else if (result.Counts)
             _health.Failed(reason);
         _metrics.HealthChecked(result.Failure is null);
-        if (_health.Trouble != before)
-            Tell(_health.Trouble);
+        if (_health.Fault != before)
+            Tell(_health.Fault);
         Timers.StartSingleTimer(nameof(Due), Due.Instance, _settings.Interval);
     }
 
-    private void Tell(string? trouble)
+    private void Tell(string? fault)
     {
-        _board.HealthAilment = trouble;
-        _metrics.Application(trouble is null);
+        _board.HealthFault = fault;
+        _metrics.Application(fault is null);
         // The others learn it now, not with the next heartbeat.
         _voter.Tell(VoterInput.ReplicaChanged.Instance);
-        var message = trouble ?? "the application's health check passes again";
-        _log.Log(trouble is null ? LogLevel.InfoLevel : LogLevel.WarningLevel, null, "{0}", message);
-        Context.System.EventStream.Publish(new Happening("health", message));
+        var message = fault ?? "the application's health check passes again";
+        _log.Log(fault is null ? LogLevel.InfoLevel : LogLevel.WarningLevel, null, "{0}", message);
+        Context.System.EventStream.Publish(new OperatorEvent("health", message));
     }
 }

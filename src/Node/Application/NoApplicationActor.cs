@@ -9,7 +9,7 @@ internal sealed class NoApplicationActor : ReceiveActor
     public NoApplicationActor(NodeId self, PartitionId partition, PeerDirectory directory)
     {
         var name = ActorNames.Following(partition);
-        Receive<StepAside>(m => directory.Actor(m.From, name)?.Tell(new SteppedAside(self, m.Epoch)));
+        Receive<Demote>(m => directory.Actor(m.From, name)?.Tell(new Demoted(self, m.Epoch)));
         Receive<ApplicationActor.TakeDown>(_ => Sender.Tell(ApplicationActor.IsDown.Instance));
     }
 }

@@ -41,12 +41,12 @@ internal sealed partial class SupervisedProcess : IDisposable
         done
         """;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly AnonymousPipeServerStream? _leash;
+    private readonly AnonymousPipeServerStream? _parentPipe;
 
-    private SupervisedProcess(Process process, AnonymousPipeServerStream? leash) =>
-        (Process, _leash) = (process, leash);
+    private SupervisedProcess(Process process, AnonymousPipeServerStream? parentPipe) =>
+        (Process, _parentPipe) = (process, parentPipe);
 
     public Process Process { get; }
 
@@ -55,18 +55,18 @@ internal sealed partial class SupervisedProcess : IDisposable
     {
         if (!OperatingSystem.IsLinux())
             return new SupervisedProcess(Process.Start(start)!, null);
-        var leash = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
-        string[] before = ["sh", "-c", Begin, "sh", leash.GetClientHandleAsString(), Watch, start.FileName];
+        var parentPipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
+        string[] before = ["sh", "-c", Begin, "sh", parentPipe.GetClientHandleAsString(), Watch, start.FileName];
         for (var i = 0; i < before.Length; i++)
             start.ArgumentList.Insert(i, before[i]);
         start.FileName = "setsid";
         try
         {
-            return new SupervisedProcess(Process.Start(start)!, leash);
+            return new SupervisedProcess(Process.Start(start)!, parentPipe);
         }
         finally
         {
-            leash.DisposeLocalCopyOfClientHandle();
+            parentPipe.DisposeLocalCopyOfClientHandle();
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed partial class SupervisedProcess : IDisposable
         {
             if (Stopwatch.GetElapsedTime(began) >= grace)
                 Kill();
-            await Task.Delay(LookEvery);
+            await Task.Delay(PollInterval);
         }
     }
 
@@ -90,11 +90,11 @@ internal sealed partial class SupervisedProcess : IDisposable
     }
 
     /// <summary>Processes that the program has left behind go on, also when this process ends.</summary>
-    public void LetGo() => _leash?.WriteByte((byte)'\n');
+    public void Detach() => _parentPipe?.WriteByte((byte)'\n');
 
     public void Dispose()
     {
-        _leash?.Dispose();
+        _parentPipe?.Dispose();
         Process.Dispose();
     }
 
@@ -102,7 +102,7 @@ internal sealed partial class SupervisedProcess : IDisposable
     private int Send(int signal) => Living().Count(pid => Send(pid, signal) == 0);
 
     private IEnumerable<int> Living() =>
-        _leash is not null
+        _parentPipe is not null
             ? Directory
                 .EnumerateDirectories("/proc")
                 .Select(folder => int.TryParse(Path.GetFileName(folder), out var pid) ? pid : 0)

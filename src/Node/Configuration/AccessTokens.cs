@@ -56,14 +56,14 @@ internal sealed partial class AccessTokens : IDisposable
 
     private void Apply(string text)
     {
-        var former = _issued;
-        _issued = TokenFile.Parse(text).ToDictionary(line => line, line => former.GetValueOrDefault(line) ?? new());
+        var previous = _issued;
+        _issued = TokenFile.Parse(text).ToDictionary(line => line, line => previous.GetValueOrDefault(line) ?? new());
         var credentials = new Dictionary<string, Credential>(_fixed);
         foreach (var (line, source) in _issued)
             credentials[Digest(line.Token)] = new Credential(line.Name, line.Role, source.Token);
         _credentials = credentials.ToFrozenDictionary();
 
-        var revoked = former.Values.Except(_issued.Values).ToList();
+        var revoked = previous.Values.Except(_issued.Values).ToList();
         revoked.ForEach(source => source.Cancel());
         if (revoked is not [])
             Revoked?.Invoke();

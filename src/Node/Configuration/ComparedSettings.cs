@@ -32,7 +32,7 @@ internal static class ComparedSettings
                 values["replication.copies"] = copies == 0 ? "all" : copies;
             values["replication.min-in-sync"] = settings.Replication.MinInSync
                 is var least
-                    and not Core.Views.InSyncMinimum.Auto
+                    and not Core.Consensus.InSyncMinimum.Auto
                 ? least
                 : "auto";
             values["replication.replica-timeout"] = settings.Replication.ReplicaTimeout;

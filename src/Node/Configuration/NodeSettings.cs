@@ -11,7 +11,7 @@ namespace Failover.Node.Configuration;
 /// <remarks><c>hocon/reference.conf</c> says what each setting means.</remarks>
 internal sealed record NodeSettings
 {
-    public const int MostPartitions = 1024;
+    public const int MaxPartitions = 1024;
     private const string OwnMachine = "127.0.0.1";
 
     public required NodeId Node { get; init; }
@@ -21,7 +21,7 @@ internal sealed record NodeSettings
 
     /// <summary>Akka.NET addresses: the seed nodes, and the member to join.</summary>
     public required ImmutableArray<string> Seeds { get; init; }
-    public required Core.Views.NodeProfile Profile { get; init; }
+    public required Core.Consensus.NodeProfile Profile { get; init; }
     public required TimeSpan RebuildAfter { get; init; }
     public required int ConcurrentMoves { get; init; }
     public required string DataDirectory { get; init; }
@@ -116,9 +116,9 @@ internal sealed record NodeSettings
                 AwaitsAdd = join is not null,
             },
             RebuildAfter = failover.Duration("replication.rebuild-after", "1 s", "365 d"),
-            ConcurrentMoves = failover.Int("replication.concurrent-moves", 1, MostPartitions),
+            ConcurrentMoves = failover.Int("replication.concurrent-moves", 1, MaxPartitions),
             Roles = [.. roles],
-            Partitions = failover.Int("partitions", 1, MostPartitions),
+            Partitions = failover.Int("partitions", 1, MaxPartitions),
             DataDirectory = failover.Required("data-dir"),
             Lease = lease,
             Detection = new DetectionOptions
@@ -226,7 +226,7 @@ internal sealed record NodeSettings
 
     private static int ReadMinInSync(SettingsReader failover) =>
         failover.Text("replication.min-in-sync") == "auto"
-            ? Core.Views.InSyncMinimum.Auto
+            ? Core.Consensus.InSyncMinimum.Auto
             : failover.Int("replication.min-in-sync", 1, 9);
 
     private static int? ReadCopies(SettingsReader failover) =>

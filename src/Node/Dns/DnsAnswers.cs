@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using DNS.Protocol;
 using DNS.Protocol.ResourceRecords;
 using Request = DNS.Protocol.Request;
+using Response = DNS.Protocol.Response;
 
 namespace Failover.Node.Dns;
 
@@ -15,7 +16,7 @@ namespace Failover.Node.Dns;
 internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
 {
     /// <summary>What every client takes over UDP.</summary>
-    public const int LargestPacket = 512;
+    public const int MaxPacket = 512;
 
     private const int HeaderBytes = 12;
 
@@ -57,7 +58,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
         var nodes = label.Length > 0 ? Find(label) : [];
         foreach (var record in (nodes ?? []).SelectMany(n => Records(question, n, place)))
         {
-            if (response.Size + record.Size > LargestPacket)
+            if (response.Size + record.Size > MaxPacket)
                 response.Truncated = true;
             else
                 response.AnswerRecords.Add(record);
@@ -140,7 +141,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
     {
         // An answer, another operation than a question, an error.
         const int Others = 0b1111_1000_0000_1111;
-        const int LongestLabel = 63;
+        const int MaxLabel = 63;
         if (
             packet.Length < HeaderBytes
             || (BinaryPrimitives.ReadUInt16BigEndian(packet[2..]) & Others) != 0
@@ -148,7 +149,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
         )
             return null;
         var at = HeaderBytes;
-        while (at < packet.Length && packet[at] is > 0 and <= LongestLabel)
+        while (at < packet.Length && packet[at] is > 0 and <= MaxLabel)
             at += packet[at] + 1;
         var end = at + 1 + 4;
         return end <= packet.Length && packet[at] == 0 ? end : null;

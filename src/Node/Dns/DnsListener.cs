@@ -37,7 +37,7 @@ internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var answers = open();
-        var packet = new byte[DnsAnswers.LargestPacket];
+        var packet = new byte[DnsAnswers.MaxPacket];
         var anybody = new IPEndPoint(
             _socket!.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any,
             0

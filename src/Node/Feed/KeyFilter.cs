@@ -4,7 +4,7 @@ namespace Failover.Node.Feed;
 internal sealed record KeyFilter(Bytes Text, bool IsPrefix)
 {
     public bool Matches(ReadOnlySpan<byte> key) =>
-        IsPrefix ? key.StartsWith(Text.Span) && KeyList.DatabaseOf(key) == 0 : key.SequenceEqual(Text.Span);
+        IsPrefix ? key.StartsWith(Text.Span) && Databases.DatabaseOf(key) == 0 : key.SequenceEqual(Text.Span);
 }
 
 /// <summary>A trie that finds the filters matching a key, in time independent of their number. Not thread-safe.</summary>

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Event;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Gateway;
@@ -13,7 +13,7 @@ internal sealed class GatewayActor : ReceiveActor
 {
     private const string TokenRequired = "the formation requires a valid token; set FAILOVER_TOKEN";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly INodeService _service;
     private readonly Func<Command, Command> _withinLimits;
@@ -26,11 +26,11 @@ internal sealed class GatewayActor : ReceiveActor
     {
         (_service, _withinLimits) = (service, withinLimits);
         _authenticate = tokens is { AreRequired: true } ? tokens.Find : _ => Credential.Anonymous;
-        Receive<Request>(m => Admit(m).PipeTo(Self, Sender, outcome => new Answer(m.Id, outcome), e => Failed(m, e)));
-        Receive<Answer>(OnAnswer);
+        Receive<Request>(m => Admit(m).PipeTo(Self, Sender, outcome => new Response(m.Id, outcome), e => Failed(m, e)));
+        Receive<Response>(OnAnswer);
         // Clients belong to no formation, and sign nothing.
-        Receive<FromOutside>(m => Self.Forward(m.Message));
-        Receive<RegisterEnvelope>(m => OnStateWanted(m.Token), m => m.Message is RegisterMessage.Wanted);
+        Receive<UnauthenticatedMessage>(m => Self.Forward(m.Message));
+        Receive<RegisterEnvelope>(m => OnStateWanted(m.Token), m => m.Message is RegisterMessage.StateRequest);
         Receive<StateLearned>(m => OnState(m.State));
         Receive<FormationRead>(m => OnState(m.State));
         Receive<Terminated>(m => _watching.Remove(m.ActorRef));
@@ -53,7 +53,7 @@ internal sealed class GatewayActor : ReceiveActor
         if (_authenticate(token) is not { } credential)
         {
             // Shows the console that it is connected. Its request IDs start at 1, so this ends none of its requests.
-            Sender.Tell(new Answer(0, new RequestOutcome.Refused(RefusalKind.Conflict, TokenRequired)));
+            Sender.Tell(new Response(0, new RequestOutcome.Refused(RefusalKind.Conflict, TokenRequired)));
             return;
         }
 
@@ -61,7 +61,7 @@ internal sealed class GatewayActor : ReceiveActor
         if (_watching.TryAdd(Sender, credential))
             Context.Watch(Sender);
         if (_state is not null)
-            Sender.Tell(News(_state));
+            Sender.Tell(Update(_state));
     }
 
     private void OnState(FormationState? state)
@@ -70,12 +70,12 @@ internal sealed class GatewayActor : ReceiveActor
             return;
         _state = state;
         foreach (var (client, _) in _watching.Where(watcher => !watcher.Value.Revoked.IsCancellationRequested))
-            client.Tell(News(state));
+            client.Tell(Update(state));
     }
 
-    private RegisterEnvelope News(FormationState state) => new(_service.Self, new RegisterMessage.Committed(state));
+    private RegisterEnvelope Update(FormationState state) => new(_service.Self, new RegisterMessage.Committed(state));
 
-    private void OnAnswer(Answer answer)
+    private void OnAnswer(Response answer)
     {
         if (answer.Outcome is not RequestOutcome.ReadMany map)
         {
@@ -118,23 +118,23 @@ internal sealed class GatewayActor : ReceiveActor
                 new RequestOutcome.Refused(RefusalKind.Conflict, "only nodes send this command"),
             Request.Write m => Outcome(
                 await _service
-                    .Write(_withinLimits(m.Command), Stamp(m.Session), Patience, default)
+                    .Write(_withinLimits(m.Command), Stamp(m.Session), Timeout, default)
                     .ConfigureAwait(false),
                 done => new RequestOutcome.Written(done!.Result, done.Epoch)
             ),
             Request.Read m => Outcome(
-                await _service.Read(m.Key, stale: false, Patience, default).ConfigureAwait(false),
+                await _service.Read(m.Key, stale: false, Timeout, default).ConfigureAwait(false),
                 value => new RequestOutcome.ReadOne(value)
             ),
             Request.Peek m => Outcome(
-                await _service.Read(m.Key, stale: true, Patience, default).ConfigureAwait(false),
+                await _service.Read(m.Key, stale: true, Timeout, default).ConfigureAwait(false),
                 value => new RequestOutcome.ReadOne(value)
             ),
             Request.ReadMap => await ReadAll("primary").ConfigureAwait(false),
             Request.CopyMap m => await ReadAll(m.Replica ?? _service.Self.Value).ConfigureAwait(false),
             Request.Switchover m => Outcome(
                 await _service
-                    .Operate(new Operation.Switchover(null, m.To) { By = caller }, Patience, default)
+                    .Operate(new Operation.Switchover(null, m.To) { By = caller }, Timeout, default)
                     .ConfigureAwait(false),
                 done => new RequestOutcome.SwitchedOver(done!.Epoch, done.Primary!.Value)
             ),
@@ -143,11 +143,11 @@ internal sealed class GatewayActor : ReceiveActor
 
     private async Task<RequestOutcome> ReadAll(string replica) =>
         Outcome(
-            await _service.ReadAll(replica, Patience, default).ConfigureAwait(false),
+            await _service.ReadAll(replica, Timeout, default).ConfigureAwait(false),
             map => new RequestOutcome.ReadMany(map!)
         );
 
-    private static RequestOutcome Outcome<T>(ServiceAnswer<T> answer, Func<T?, RequestOutcome> done) =>
+    private static RequestOutcome Outcome<T>(ServiceResult<T> answer, Func<T?, RequestOutcome> done) =>
         answer.Refusal is { } refusal
             ? new RequestOutcome.Refused(RefusalKind.Conflict, refusal.Detail)
             : done(answer.Value);
@@ -156,6 +156,6 @@ internal sealed class GatewayActor : ReceiveActor
     private static ClientStamp? Stamp(SessionStamp? session) =>
         session is null ? null : new(session.Client.ToString(), session.Request, session.Since is null ? null : []);
 
-    private static Answer Failed(Request request, Exception why) =>
+    private static Response Failed(Request request, Exception why) =>
         new(request.Id, new RequestOutcome.Refused(RefusalKind.Conflict, why.Message));
 }

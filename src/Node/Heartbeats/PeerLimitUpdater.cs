@@ -14,25 +14,25 @@ internal sealed class PeerLimitUpdater(NodeId self, NodeMemory memory)
     private readonly List<NodeReport> _used = [];
     private Instant? _updatedAt;
 
-    public void Update(Dictionary<NodeId, PeerSight> sights, Instant now)
+    public void Update(Dictionary<NodeId, PeerStatus> peerStatuses, Instant now)
     {
-        if (now - _updatedAt < UpdateEvery || sights[self].Report is not { } own || !HaveChanged(sights))
+        if (now - _updatedAt < UpdateEvery || peerStatuses[self].Report is not { } own || !HaveChanged(peerStatuses))
             return;
         _updatedAt = now;
         _used.Clear();
-        _used.AddRange(sights.Values.Select(LiveReport).OfType<NodeReport>());
+        _used.AddRange(peerStatuses.Values.Select(LiveReport).OfType<NodeReport>());
         memory.PeerLimits = PeerLimits.Of(own, _used);
     }
 
-    private static NodeReport? LiveReport(PeerSight sight) => sight.Verdict == Verdict.Alive ? sight.Report : null;
+    private static NodeReport? LiveReport(PeerStatus status) => status.Verdict == Verdict.Alive ? status.Report : null;
 
     /// <summary>An unchanged list of replicas is the same object.</summary>
-    private bool HaveChanged(Dictionary<NodeId, PeerSight> sights)
+    private bool HaveChanged(Dictionary<NodeId, PeerStatus> peerStatuses)
     {
         var count = 0;
-        foreach (var sight in sights.Values)
+        foreach (var status in peerStatuses.Values)
         {
-            if (LiveReport(sight) is not { } report)
+            if (LiveReport(status) is not { } report)
                 continue;
             if (count == _used.Count || !IsSame(report, _used[count++]))
                 return true;

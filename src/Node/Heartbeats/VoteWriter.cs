@@ -1,11 +1,11 @@
 using Akka.Actor;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Heartbeats;
 
 /// <summary>Saves a voter's memory on a thread that exists beforehand, because starting one needs file descriptors.</summary>
 /// <remarks>While no file can be opened, a save is retried and looks like a slow one. Any other error is final.</remarks>
-internal sealed class VoteWriter(VoterMemory memory, IActorRef owner) : IDisposable
+internal sealed class VoteWriter(AcceptorStore memory, IActorRef owner) : IDisposable
 {
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(20);
 

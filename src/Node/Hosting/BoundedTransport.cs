@@ -52,7 +52,7 @@ internal sealed class BoundedTransport(
                 // Taken before the look, so that nobody leaves unseen between the two.
                 var changed = Volatile.Read(ref _changed).Task;
                 var open = Volatile.Read(ref _open);
-                if (open == 0 || open < limit.Most + Refused || _isEnding)
+                if (open == 0 || open < limit.Max + Refused || _isEnding)
                     break;
                 await changed.WaitAsync(cancellationToken);
             }

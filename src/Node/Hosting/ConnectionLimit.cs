@@ -8,43 +8,43 @@ namespace Failover.Node.Hosting;
 /// How many clients may be connected to one port (<c>failover.limits.connections</c>). One more is answered in its own protocol, and
 /// has to leave: each takes one of the files that the process may open, and votes, logs and heartbeats need some.
 /// </summary>
-/// <param name="most">0: as many as leave the node enough files.</param>
+/// <param name="max">0: as many as leave the node enough files.</param>
 /// <param name="name">Of the port, for the log.</param>
-internal sealed partial class ConnectionLimit(int most, string name, string answer, ILogger log)
+internal sealed partial class ConnectionLimit(int max, string name, string answer, ILogger log)
 {
-    private static readonly TimeSpan RequestPatience = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly byte[] _answer = Encoding.UTF8.GetBytes(answer);
 
     // Counted when the first client comes: by then the node has opened what it works with.
-    private readonly Lazy<int> _most = new(() => most > 0 ? most : Spare(), LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<int> _max = new(() => max > 0 ? max : Spare(), LazyThreadSafetyMode.PublicationOnly);
     private int _connected;
     private int _isFull;
 
-    public int Most => _most.Value;
+    public int Max => _max.Value;
 
     public ConnectionDelegate Guard(ConnectionDelegate next) =>
         async connection =>
         {
             try
             {
-                if (Interlocked.Increment(ref _connected) <= Most)
+                if (Interlocked.Increment(ref _connected) <= Max)
                 {
                     await next(connection);
                     return;
                 }
 
                 if (Interlocked.Exchange(ref _isFull, 1) == 0)
-                    LogFull(name, Most);
+                    LogFull(name, Max);
                 await connection.Transport.Output.WriteAsync(_answer, connection.ConnectionClosed);
                 // A connection that is closed with a request unread breaks, and the client may miss the answer.
-                using var soon = new CancellationTokenSource(RequestPatience);
+                using var soon = new CancellationTokenSource(RequestTimeout);
                 var request = connection.Transport.Input.ReadAsync(soon.Token).AsTask();
                 await ((Task)request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             finally
             {
-                if (Interlocked.Decrement(ref _connected) < Most / 2)
+                if (Interlocked.Decrement(ref _connected) < Max / 2)
                     Volatile.Write(ref _isFull, 0);
             }
         };

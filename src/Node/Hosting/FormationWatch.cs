@@ -15,7 +15,7 @@ internal sealed partial class FormationWatch(
     AccessTokens tokens,
     HttpAddress http,
     FailoverMetrics metrics,
-    LastHour hour,
+    MetricsHistory hour,
     IHostApplicationLifetime lifetime,
     ILogger<FormationWatch> log,
     TimeProvider time
@@ -40,7 +40,7 @@ internal sealed partial class FormationWatch(
         await Task.WhenAll(
             Repeat("Detecting outages", () => _detector?.NextStepIn ?? OutageDetector.StepEvery, Detect, stop.Token),
             Repeat("Updating alarms", () => UpdateAlarmsEvery, UpdateAlarms, stop.Token),
-            Repeat("Sampling for the dashboard", () => LastHour.LookEvery, Sample, stop.Token)
+            Repeat("Sampling for the dashboard", () => MetricsHistory.PollInterval, Sample, stop.Token)
         );
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private static Task<bool> Probe(NodeParts parts, PartitionId partition)
+    private static Task<bool> Probe(NodeContext parts, PartitionId partition)
     {
         var read = new ProbeRead(partition);
         parts.Router.Tell(read, ActorRefs.NoSender);
@@ -85,13 +85,13 @@ internal sealed partial class FormationWatch(
     {
         var parts = host.Actors.Parts;
         var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), settings.Partitions);
-        var (state, now) = (parts.Knowledge.State, parts.Clock.Now);
-        var evidence = new Evidence(parts.Self, state, state?.Electorate ?? settings.Voters, parts.Sights.Peers)
+        var (state, now) = (parts.StateCache.State, parts.Clock.Now);
+        var evidence = new PartitionDiagnostics(parts.Self, state, state?.VoterConfiguration ?? settings.Voters, parts.PeerStatuses.Peers)
         {
             HoldsSiteLease = parts.Board.SiteHeldUntil > now,
             RecoveryTimeout = settings.RecoveryWait,
         };
-        detector.Step(evidence, parts.Board.Allowance, now, parts.Clock.WallNow);
+        detector.Step(evidence, parts.Board.LatencyMargin, now, parts.Clock.WallNow);
         // First, so that a client is not refused after a health check has passed.
         UpdateIsolation(evidence, detector.Outages, now);
         parts.Board.Outages = detector.Outages;
@@ -101,7 +101,7 @@ internal sealed partial class FormationWatch(
         {
             _lastOutageAt = now;
             if (_logged.Add(outage.Diagnosis))
-                LogOutage(Wording.Line(outage));
+                LogOutage(HealthMessages.Line(outage));
         }
 
         if (_logged.Count > 0 && now - _lastOutageAt >= RecoveredAfter)
@@ -111,7 +111,7 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private void UpdateIsolation(Evidence evidence, IReadOnlyList<Outage>? outages, Instant now)
+    private void UpdateIsolation(PartitionDiagnostics evidence, IReadOnlyList<Outage>? outages, Instant now)
     {
         var wasIsolated = host.Isolation.IsIsolated;
         host.Isolation.Step(evidence, outages, now);
@@ -121,7 +121,7 @@ internal sealed partial class FormationWatch(
     }
 
     /// <summary>Why this node cannot serve watches, indexed by partition.</summary>
-    private static string?[] WatchFaults(StatusBoard board)
+    private static string?[] WatchFaults(SharedNodeStatus board)
     {
         var faults = new string?[board.Count];
         foreach (var outage in board.Outages?.Where(o => o.Diagnosis.BlocksReads) ?? [])
@@ -170,8 +170,8 @@ internal sealed partial class FormationWatch(
         var (memory, parts) = (host.Actors.Memory, host.Actors.Parts);
         memory.Set(MemoryUse.Watches, parts.Feed.History.Size);
         node.Tell(metrics.Sample(memory));
-        var follows = parts.Knowledge.State?.Site is { IsActive: false };
-        hour.Look(NodePicture.AllAnswer(parts), () => node.Current, follows, time.GetUtcNow());
+        var follows = parts.StateCache.State?.Site is { IsActive: false };
+        hour.Look(NodeSnapshotBuilder.AllAnswer(parts), () => node.Current, follows, time.GetUtcNow());
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Task} failed, and will be retried")]

@@ -18,16 +18,16 @@ internal sealed partial class HostedReplicas(
     NodeSettings settings,
     ActorSystem system,
     ReplicaDisk disk,
-    StatusBoard board,
+    SharedNodeStatus board,
     LocalRoutes local,
-    Knowledge knowledge,
+    FormationStateCache stateCache,
     Func<PartitionId, DataId, DataSetup> setupOf,
     Action<PartitionId> startFollowers,
     ILogger log
 )
 {
     private readonly HashSet<PartitionId> _deleting = [];
-    private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MostPartitions];
+    private readonly IActorRef?[] _replicas = new IActorRef?[NodeSettings.MaxPartitions];
     private IActorRef _voter = ActorRefs.Nobody;
     private long _replicasStarted;
 
@@ -37,14 +37,14 @@ internal sealed partial class HostedReplicas(
     public Lock Changing { get; } = new();
 
     /// <summary>The actor that applies later changes.</summary>
-    public Props Actor => Props.Create(() => new PartitionHost(this, knowledge));
+    public Props Actor => Props.Create(() => new PartitionHost(this, stateCache));
 
     /// <summary>Any thread may call it.</summary>
     public IActorRef? Find(PartitionId partition) =>
         (uint)partition.Value < _replicas.Length ? Volatile.Read(ref _replicas[partition.Value]) : null;
 
     /// <summary>The replicas to open before a majority has confirmed the placement.</summary>
-    private IEnumerable<PartitionId> FirstReplicas(int count, VoterMemory memory)
+    private IEnumerable<PartitionId> FirstReplicas(int count, AcceptorStore memory)
     {
         var all = Enumerable.Range(0, count).Select(i => new PartitionId(i));
         if (!settings.HasData)
@@ -56,10 +56,10 @@ internal sealed partial class HostedReplicas(
         return all.Where(p => stored.Contains(p) || state?.ViewOf(p)?.On(settings.Node) is not null);
     }
 
-    public void HostFirstReplicas(IActorRef voter, VoterMemory memory)
+    public void HostFirstReplicas(IActorRef voter, AcceptorStore memory)
     {
         _voter = voter;
-        SetPartitions(knowledge.Partitions ?? settings.Partitions);
+        SetPartitions(stateCache.Partitions ?? settings.Partitions);
         foreach (var partition in FirstReplicas(board.Count, memory).ToArray())
             Host(partition);
     }
@@ -153,11 +153,11 @@ internal sealed partial class HostedReplicas(
                 Position.Zero,
                 0,
                 Released: false,
-                Trouble: null,
+                Fault: null,
                 setup.Clock.Now
             )
         );
-        var content = new StrongBox<Recovered?>(recovered);
+        var content = new StrongBox<RecoveredReplica?>(recovered);
         var actor = system.ActorOf(
             Props.Create(() => new DataActor(setup, store, content)).WithDispatcher(LoopDispatcher.Data),
             $"replica-{partition}-{++_replicasStarted}"
@@ -199,7 +199,7 @@ internal sealed partial class HostedReplicas(
     {
         private readonly HostedReplicas _node;
 
-        public PartitionHost(HostedReplicas node, Knowledge knowledge)
+        public PartitionHost(HostedReplicas node, FormationStateCache stateCache)
         {
             _node = node;
             Change<int>(node.AdoptPartitions);
@@ -214,7 +214,7 @@ internal sealed partial class HostedReplicas(
                 node._deleting.Remove(m.Partition);
                 node._voter.Tell(new VoterInput.ReplicaDeleted(m.Partition));
             });
-            knowledge.PartitionsKnown.PipeTo(Self);
+            stateCache.PartitionsKnown.PipeTo(Self);
         }
 
         public sealed record Deleted(PartitionId Partition);

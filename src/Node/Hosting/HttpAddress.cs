@@ -56,10 +56,10 @@ internal sealed class HttpAddress
         _isRedisSecure = failover.Bool("redis.tls");
         if (_isRedisSecure && Certificate is null)
             throw new SettingsException($"failover.redis.tls is on, and failover.{key}.path is not set");
-        var most = failover.Int("limits.connections", 0, 1_000_000);
-        _httpClients = new ConnectionLimit(most, "HTTP", TooManyOverHttp(settings), log);
+        var max = failover.Int("limits.connections", 0, 1_000_000);
+        _httpClients = new ConnectionLimit(max, "HTTP", TooManyOverHttp(settings), log);
         // In Redis' own words.
-        _redisClients = new ConnectionLimit(most, "Redis", "-ERR max number of clients reached\r\n", log);
+        _redisClients = new ConnectionLimit(max, "Redis", "-ERR max number of clients reached\r\n", log);
     }
 
     /// <summary>Null if HTTP does not use TLS.</summary>
@@ -88,11 +88,11 @@ internal sealed class HttpAddress
         }
 
         // A key may be all percent escapes, and may have been stored under a higher limit.
-        var longestLine = Math.Max(
+        var maxLine = Math.Max(
             http.KeyBytes * 3 + 1024,
             Math.Min(64 << 10, server.Limits.MaxRequestBufferSize ?? long.MaxValue)
         );
-        server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)longestLine);
+        server.Limits.MaxRequestLineSize = Math.Max(server.Limits.MaxRequestLineSize, (int)maxLine);
         foreach (var url in _urls.Select(BindingAddress.Parse).Where(url => url.Port != http.Port))
             ListenFor(server, url);
         var earlier = ApplicationPorts.EndpointsOf(server).Count;

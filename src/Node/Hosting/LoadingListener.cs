@@ -79,7 +79,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(http.ListenWhileLoading);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.AddSingleton<IHostLifetime, NestedHostLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainFor);
         var server = builder.Build();
         server.Run(Answer);

@@ -15,7 +15,7 @@ internal sealed class NestedNode : IHostedLifecycleService, IDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
         builder
             .Services.AddRoutingCore()
-            .AddSingleton<IHostLifetime, NoSignals>()
+            .AddSingleton<IHostLifetime, NestedHostLifetime>()
             .AddSingleton(new ApplicationServices(application))
             .AddSingleton(application.GetRequiredService<ILoggerFactory>())
             .AddSingleton(application.GetRequiredService<IMeterFactory>())

@@ -3,7 +3,7 @@ using Akka.Hosting;
 using Failover.Core.Application;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Application;
 using Failover.Node.Replication;
 using Failover.Node.Services;
@@ -25,16 +25,16 @@ internal sealed partial class NodeActors
 
     private async Task TakeDown(IActorRef application)
     {
-        var patience = Longer(_settings.Handler?.Timeout, ServicesEnd);
+        var timeout = Longer(_settings.Handler?.Timeout, ServicesEnd);
         try
         {
             await application
-                .Ask<ApplicationActor.IsDown>(ApplicationActor.TakeDown.Instance, patience)
+                .Ask<ApplicationActor.IsDown>(ApplicationActor.TakeDown.Instance, timeout)
                 .ConfigureAwait(false);
         }
         catch (Exception late) when (late is AskTimeoutException or TaskCanceledException)
         {
-            LogNotDown(patience.TotalSeconds);
+            LogNotDown(timeout.TotalSeconds);
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed partial class NodeActors
             _siteSight,
             _board,
             _clock,
-            () => _knowledge.State,
+            () => _stateCache.State,
             _replicas.Find,
             _settings.DataDirectory,
             _log
@@ -87,7 +87,7 @@ internal sealed partial class NodeActors
 
     private void StartHealthChecks(HealthSettings settings)
     {
-        var program = new OperatorProgram(
+        var program = new ExternalCommand(
             "failover.health.command",
             _settings.Node,
             settings.Command,
@@ -152,7 +152,7 @@ internal sealed partial class NodeActors
         );
         var setup = new ApplicationSetup(
             _settings.Node,
-            new RoleKeeperOptions(
+            new RoleReconcilerOptions(
                 Longer(settings?.Wait, ServicesEnd),
                 Settle: Lapse * LeaseOptions.Margin,
                 settings?.Repeat ?? RepeatServices
@@ -162,8 +162,8 @@ internal sealed partial class NodeActors
             Run,
             _clock,
             _board,
-            _knowledge,
-            _sights,
+            _stateCache,
+            _peerStatuses,
             _directory,
             _voter,
             _metrics
@@ -175,21 +175,21 @@ internal sealed partial class NodeActors
 
         // The formation's own number counts. The setting may have been changed since it was founded, and on one node before the others.
         ImmutableArray<PrimaryServiceType> Here() =>
-            services.In(partition, _knowledge.State?.Views.Count ?? _settings.Partitions);
+            services.In(partition, _stateCache.State?.Views.Count ?? _settings.Partitions);
 
         void GiveUp() =>
             services.GiveUp(
                 $"{services.Running(partition)} is still running {_settings.ServiceStopTimeout.TotalSeconds:0.###} s after its term was lost, and the next primary waits no longer: terminating the process"
             );
 
-        async Task<string?> Run(RoleWish wish, CancellationToken abort)
+        async Task<string?> Run(DesiredRole desired, CancellationToken abort)
         {
             // The services may need what the handler makes primary: they start after it, and end before it steps down.
-            if (wish.Role == ApplicationRole.Standby)
+            if (desired.Role == ApplicationRole.Standby)
                 await terms.End();
-            var failure = handler is null ? null : await handler.Run(wish, abort);
-            if (wish.Role == ApplicationRole.Primary && failure is null && !Here().IsEmpty)
-                await terms.Begin(wish.Epoch);
+            var failure = handler is null ? null : await handler.Run(desired, abort);
+            if (desired.Role == ApplicationRole.Primary && failure is null && !Here().IsEmpty)
+                await terms.Begin(desired.Epoch);
             return failure;
         }
     }

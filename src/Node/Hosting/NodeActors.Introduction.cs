@@ -41,8 +41,8 @@ internal sealed partial class NodeActors
             _directory,
             _clock,
             _secrets,
-            node => _sights.Peers.GetValueOrDefault(node),
-            StartAbove,
+            node => _peerStatuses.Peers.GetValueOrDefault(node),
+            RestartWithIncarnation,
             new RememberedPeers(_disk.File("peers")),
             _board
         );
@@ -66,7 +66,7 @@ internal sealed partial class NodeActors
             : _settings.Redis;
 
     /// <summary>The others listen to nothing that this process says: a new run of the node can do better.</summary>
-    private void StartAbove(Incarnation known)
+    private void RestartWithIncarnation(Incarnation known)
     {
         LogOutgrown(known);
         _disk.Outgrow(known);

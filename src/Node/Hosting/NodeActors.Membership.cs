@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Node.Hosting;
@@ -28,20 +28,20 @@ internal sealed partial class NodeActors
         if (file.Load() is not { } content)
             return;
 
-        var former = StateCodec.Decode(content).State!;
+        var previous = StateCodec.Decode(content).State!;
         var votes = Recovery.Rebuild(
-            former,
+            previous,
             new FormationId(Guid.NewGuid()),
             _settings.Profile,
-            new Signature(_clock.WallNow, _settings.Node),
+            new ChangeAuthor(_clock.WallNow, _settings.Node),
             partition => _replicaDisk.Open(partition).Recovered is var found ? (found.Data, found.Tail.Epoch) : default
         );
-        var memory = new Heartbeats.VoterMemory(_disk);
+        var memory = new Heartbeats.AcceptorStore(_disk);
         memory.Save(votes);
         memory.Save(votes.State!.Formation);
         File.Delete(file.Path);
         LocalDisk.Instance.SyncDirectory(_disk.Root);
-        LogRecovered(former.Formation, votes.State.Formation);
+        LogRecovered(previous.Formation, votes.State.Formation);
     }
 
     [LoggerMessage(

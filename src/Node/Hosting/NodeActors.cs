@@ -6,7 +6,7 @@ using Akka.Cluster.Tools.Singleton;
 using Failover.Core.Detection;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Monitor;
 using Failover.Monitor.Policy;
@@ -31,7 +31,7 @@ namespace Failover.Node.Hosting;
 internal sealed partial class NodeActors : IDisposable
 {
     /// <summary>How long one proposal to the register may take.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly PrimaryServices _services;
     private readonly NodeSettings _settings;
@@ -41,25 +41,25 @@ internal sealed partial class NodeActors : IDisposable
     private readonly FailoverMetrics _metrics;
     private readonly ILogger _log;
     private readonly MonotonicClock _clock = new(TimeProvider.System);
-    private readonly StatusBoard _board;
-    private readonly PeerSights _sights = new();
+    private readonly SharedNodeStatus _board;
+    private readonly PeerStatusTable _peerStatuses = new();
     private readonly LogPositions _positions;
     private readonly ChangeFeed _feed;
-    private readonly Knowledge _knowledge = new();
+    private readonly FormationStateCache _stateCache = new();
     private readonly LocalRoutes _local;
     private readonly PeerDirectory _directory;
     private readonly HostedReplicas _replicas;
     private readonly ActorLoop _loop;
     private readonly IActorRef _voter;
-    private readonly ProbeListener _probe;
+    private readonly HeartbeatListener _probe;
     private readonly IActorRef _standIn;
     private readonly IActorRef _router;
     private readonly IActorRef _vital;
     private readonly IActorRef _partitionHost;
     private readonly ConcurrentQueue<IActorRef> _listeners = [];
-    private readonly SiteSight _siteSight = new();
+    private readonly RemoteSiteStatus _siteSight = new();
     private readonly TailFiles _tails;
-    private readonly VoterMemory _memory;
+    private readonly AcceptorStore _memory;
     private readonly SecretSource _secrets;
     private readonly CancellationTokenSource _stopCopying = new();
     private readonly OtherSite? _otherSite;
@@ -90,13 +90,13 @@ internal sealed partial class NodeActors : IDisposable
         _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
         PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };
         _log = loggers.CreateLogger<NodeActors>();
-        _board = new StatusBoard(NodeSettings.MostPartitions)
+        _board = new SharedNodeStatus(NodeSettings.MaxPartitions)
         {
             Count = 0,
             WasStopped = disk.WasStopped,
             DataLimit = settings.Memory[MemoryUse.Data],
         };
-        _positions = new LogPositions(_board, _sights);
+        _positions = new LogPositions(_board, _peerStatuses);
         _directory = new PeerDirectory(system);
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes
@@ -108,9 +108,9 @@ internal sealed partial class NodeActors : IDisposable
         loading ??= new(settings.Memory);
         _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading, _log);
         FinishRecovery();
-        _memory = new VoterMemory(disk);
+        _memory = new AcceptorStore(disk);
         if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
-            _knowledge.LearnPartitions(stored);
+            _stateCache.LearnPartitions(stored);
         _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
         _secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
         _board.Signs = !_secrets.Current.IsEmpty;
@@ -122,8 +122,8 @@ internal sealed partial class NodeActors : IDisposable
             _board.SiteHeldUntil = null;
         Observer = new NodeObserver(settings.Node, TimeProvider.System);
 
-        _vital = system.ActorOf(Props.Create(() => new VitalActors()), "vital");
-        StartVital(Props.Create(() => new ObserverActor(Observer, _knowledge, metrics)), "observer");
+        _vital = system.ActorOf(Props.Create(() => new CriticalActorWatcher()), "vital");
+        StartVital(Props.Create(() => new ObserverActor(Observer, _stateCache, metrics)), "observer");
         _loop = LoopDispatcher.LoopOf(system);
         StartVital(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
         _replicas = new HostedReplicas(
@@ -132,7 +132,7 @@ internal sealed partial class NodeActors : IDisposable
             _replicaDisk,
             _board,
             _local,
-            _knowledge,
+            _stateCache,
             SetupOf,
             StartFollowers,
             _log
@@ -159,7 +159,7 @@ internal sealed partial class NodeActors : IDisposable
                         _directory,
                         _clock,
                         _positions.Of,
-                        _sights.ClockOf,
+                        _peerStatuses.ClockOf,
                         _local
                     )
                 )
@@ -185,22 +185,22 @@ internal sealed partial class NodeActors : IDisposable
 
     public SecretSource Secrets => _secrets;
 
-    public NodeParts Parts =>
+    public NodeContext Parts =>
         new(
             _settings.Node,
             _system,
             _clock,
             _directory,
             _board,
-            _sights,
+            _peerStatuses,
             _positions,
             _feed,
-            _knowledge,
+            _stateCache,
             _voter,
             _router,
             _standIn,
             _replicas.Find,
-            ReplicaPatience: TimeSpan.FromSeconds(2)
+            ReplicaTimeout: TimeSpan.FromSeconds(2)
         )
         {
             HasLease = _services.HasLease,
@@ -224,7 +224,7 @@ internal sealed partial class NodeActors : IDisposable
             _clock,
             _voter,
             () => SiteService.Report(site.Name, parts),
-            _knowledge
+            _stateCache
         );
         var actor = StartVital(Props.Create(() => new SiteActor(setup)), "site");
         return new SiteService(site, _siteSight, _tails, parts, actor);
@@ -243,7 +243,7 @@ internal sealed partial class NodeActors : IDisposable
     private IActorRef StartVital(Props props, string name)
     {
         var actor = _system.ActorOf(props, name);
-        _vital.Tell(new VitalActors.Needed(actor));
+        _vital.Tell(new CriticalActorWatcher.Needed(actor));
         _listeners.Enqueue(actor);
         return actor;
     }
@@ -264,7 +264,7 @@ internal sealed partial class NodeActors : IDisposable
             },
             _memory,
             _board,
-            _sights,
+            _peerStatuses,
             new PeerLimitUpdater(_settings.Node, Memory),
             _directory,
             _clock,
@@ -276,18 +276,18 @@ internal sealed partial class NodeActors : IDisposable
             PartitionHost = _partitionHost,
         };
         return StartVital(
-            Props.Create(() => new VoterActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
+            Props.Create(() => new HeartbeatActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
             ActorNames.Voter
         );
     }
 
-    private ProbeListener ListenForProbes()
+    private HeartbeatListener ListenForProbes()
     {
         if (!IPAddress.TryParse(_settings.ProbeHost, out var address))
             throw new SettingsException($"failover.probe.host must be an IP address, not \"{_settings.ProbeHost}\"");
         try
         {
-            return new ProbeListener(address, _settings.ProbePort, _voter, _loop, Passport.Of(_system));
+            return new HeartbeatListener(address, _settings.ProbePort, _voter, _loop, MessageAuthenticator.Of(_system));
         }
         catch (SocketException failed)
         {
@@ -318,7 +318,7 @@ internal sealed partial class NodeActors : IDisposable
             _board,
             _voter,
             _metrics,
-            Patience,
+            Timeout,
             replication.SnapshotAfter,
             _tails
         )
@@ -355,7 +355,7 @@ internal sealed partial class NodeActors : IDisposable
             _voter,
             _clock,
             (node, partition) => _directory.Actor(node, ActorNames.Data(partition)),
-            Patience
+            Timeout
         );
         StartVital(ClusterCollector.Props(_voter), "cluster-collector");
         StartVital(TerminationCollector.Props(_settings.Node, _voter), "termination-collector");
@@ -363,7 +363,7 @@ internal sealed partial class NodeActors : IDisposable
         if (_settings.MayMonitor)
         {
             var singleton = ClusterSingletonManager.Props(
-                MonitorActor.Props(setup, Mandate.Monitor),
+                MonitorActor.Props(setup, PolicyRole.Monitor),
                 PoisonPill.Instance,
                 ClusterSingletonManagerSettings.Create(_system).WithRole(NodeInfo.MonitorRole)
             );
@@ -371,7 +371,7 @@ internal sealed partial class NodeActors : IDisposable
         }
 
         return StartVital(
-            MonitorActor.Props(setup, _settings.HasData ? Mandate.StandIn : Mandate.Operator),
+            MonitorActor.Props(setup, _settings.HasData ? PolicyRole.StandIn : PolicyRole.Operator),
             ActorNames.StandIn
         );
     }

@@ -32,7 +32,7 @@ internal sealed partial class NodeHost(
 ) : IHostedLifecycleService, IDisposable
 {
     /// <summary>The others may have stopped talking to a node that they took out: then they fail over as soon as it is gone.</summary>
-    private static readonly TimeSpan RemovedPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RemovedTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _log = loggers.CreateLogger<NodeHost>();
     private NodeDirectory? _disk;
@@ -55,13 +55,13 @@ internal sealed partial class NodeHost(
     public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
 
     /// <summary>Why it has ended, or is about to.</summary>
-    public Ending Ending =>
+    public ExitReason Ending =>
         CoordinatedShutdown.Get(_system!).ShutdownReason switch
         {
-            CoordinatedShutdown.ClrExitReason => Ending.Stopped,
-            CoordinatedShutdown.ClusterLeavingReason => Ending.Left,
-            CoordinatedShutdown.ClusterDowningReason => Ending.Removed,
-            _ => Ending.Broken,
+            CoordinatedShutdown.ClrExitReason => ExitReason.Stopped,
+            CoordinatedShutdown.ClusterLeavingReason => ExitReason.Left,
+            CoordinatedShutdown.ClusterDowningReason => ExitReason.Removed,
+            _ => ExitReason.Broken,
         };
 
     /// <summary>The application's actors may need a primary actor's proxy, and may have been added before the node.</summary>
@@ -78,7 +78,7 @@ internal sealed partial class NodeHost(
     private async Task Start(CancellationToken cancellationToken)
     {
         _disk = NodeDirectory.Open(settings.DataDirectory, settings.Node, TimeProvider.System);
-        EndGuard.Extension = ShutdownLimits.Extension(settings);
+        ShutdownWatchdog.Extension = ShutdownLimits.Extension(settings);
         if (settings.Upgrade is not ("automatic" or "manual"))
             LogUnknownUpgrade(settings.Upgrade);
         if (settings.HugePages)
@@ -128,7 +128,7 @@ internal sealed partial class NodeHost(
         var cluster = Akka.Cluster.Cluster.Get(_system);
         (_system.Scheduler as TimerThread)?.IsClusterSettled = new SettledCluster(
             () => cluster.State,
-            _actors.Parts.Sights
+            _actors.Parts.PeerStatuses
         ).IsSettled;
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
@@ -157,9 +157,9 @@ internal sealed partial class NodeHost(
 
     public Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (Ending == Ending.Left)
+        if (Ending == ExitReason.Left)
             LogLeft(settings.Node);
-        else if (Ending == Ending.Removed)
+        else if (Ending == ExitReason.Removed)
             LogRemoved(settings.Node);
         return Task.CompletedTask;
     }
@@ -175,7 +175,7 @@ internal sealed partial class NodeHost(
 
     private async Task<Done> Stop()
     {
-        EndGuard.EndWithin(EndGuard.Orderly);
+        ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
         if (IsAsked)
             _actors!.NoteStop();
         // A node that has broken has nothing to hand over with.
@@ -183,9 +183,9 @@ internal sealed partial class NodeHost(
             await HandOver();
         // Ends the event streams, and the program if it was the cluster that ended the node.
         lifetime.StopApplication();
-        using var patience = new CancellationTokenSource(ShutdownLimits.Requests);
-        await server.StopAsync(patience.Token);
-        EndGuard.EndWithin(EndGuard.Rest);
+        using var timeout = new CancellationTokenSource(ShutdownLimits.Requests);
+        await server.StopAsync(timeout.Token);
+        ShutdownWatchdog.EndWithin(ShutdownWatchdog.Rest);
         return Done.Instance;
     }
 
@@ -199,10 +199,10 @@ internal sealed partial class NodeHost(
 
     private async Task HandOver()
     {
-        var isRemoved = Ending == Ending.Removed;
-        var patience = isRemoved ? RemovedPatience : settings.Replication.SwitchoverTimeout;
-        var late = Task.Delay(isRemoved ? RemovedPatience : Timeout.InfiniteTimeSpan);
-        await await Task.WhenAny(_service!.HandOverAll(patience), _system!.WhenTerminated, late);
+        var isRemoved = Ending == ExitReason.Removed;
+        var timeout = isRemoved ? RemovedTimeout : settings.Replication.SwitchoverTimeout;
+        var late = Task.Delay(isRemoved ? RemovedTimeout : Timeout.InfiniteTimeSpan);
+        await await Task.WhenAny(_service!.HandOverAll(timeout), _system!.WhenTerminated, late);
         if (!_system.WhenTerminated.IsCompleted)
             await _actors!.TakeApplicationDown();
     }
@@ -253,7 +253,7 @@ internal sealed partial class NodeHost(
 }
 
 /// <summary>Why a node has ended.</summary>
-internal enum Ending
+internal enum ExitReason
 {
     /// <summary>Something it cannot do without has failed, or it could not join.</summary>
     Broken,

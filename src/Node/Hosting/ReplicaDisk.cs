@@ -72,12 +72,12 @@ internal sealed partial class ReplicaDisk : IDisposable
     /// on an event loop.
     /// </summary>
     /// <returns>The store (null in memory mode), its content, and a callback that takes the replica's actor.</returns>
-    public (ReplicaStore? Store, Recovered Recovered, Action<IActorRef> Attach) Open(PartitionId partition)
+    public (ReplicaStore? Store, RecoveredReplica Recovered, Action<IActorRef> Attach) Open(PartitionId partition)
     {
         if (_store is null)
         {
             // Memory is lost with the process: each process's replica is another one.
-            var empty = new Recovered(new DataId(Guid.NewGuid()), Snapshot.Empty, [], [], null);
+            var empty = new RecoveredReplica(new DataId(Guid.NewGuid()), Snapshot.Empty, [], [], null);
             return (null, empty, _ => { });
         }
 

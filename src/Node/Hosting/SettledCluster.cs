@@ -5,7 +5,7 @@ using Failover.Node.Heartbeats;
 namespace Failover.Node.Hosting;
 
 /// <summary>Tells whether Akka.NET's membership has nothing to do. One thread calls it.</summary>
-internal sealed class SettledCluster(Func<ClusterEvent.CurrentClusterState> membership, PeerSights sights)
+internal sealed class SettledCluster(Func<ClusterEvent.CurrentClusterState> membership, PeerStatusTable peerStatuses)
 {
     private ClusterEvent.CurrentClusterState? _checked;
     private bool _hasConverged;
@@ -13,7 +13,7 @@ internal sealed class SettledCluster(Func<ClusterEvent.CurrentClusterState> memb
     /// <summary>Our heartbeats miss a peer long before the cluster's do, so the cluster is back at its full rate in time.</summary>
     public bool IsSettled()
     {
-        var (state, peers) = (membership(), sights.Peers);
+        var (state, peers) = (membership(), peerStatuses.Peers);
         if (!ReferenceEquals(state, _checked))
             (_checked, _hasConverged) = (state, HasConverged(state));
         return _hasConverged

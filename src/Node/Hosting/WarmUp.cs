@@ -2,10 +2,10 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Failover.Core.Detection;
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Monitor.Policy;
@@ -24,10 +24,10 @@ internal sealed class WarmUp
 {
     private static readonly PartitionId Partition = new(0);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(5);
-    private const int MostTicks = 2_000;
+    private const int MaxTicks = 2_000;
 
     private readonly WireSerializer _wire;
-    private readonly List<Player> _players;
+    private readonly List<WarmUpPeer> _players;
     private readonly Queue<Action> _messages = new();
     private Instant _now;
 
@@ -35,12 +35,12 @@ internal sealed class WarmUp
     {
         _wire = wire;
         ImmutableArray<NodeId> nodes = [new("a"), new("b"), new("c")];
-        _players = [.. nodes.Select(node => new Player(this, node, nodes))];
-        foreach (var player in _players)
+        _players = [.. nodes.Select(node => new WarmUpPeer(this, node, nodes))];
+        foreach (var peer in _players)
         {
-            foreach (var other in _players.Where(p => p != player))
-                other.Tell(new VoterInput.NodeMet(player.Node, Player.Run));
-            TellOthers(player, ProbeState.Connected);
+            foreach (var other in _players.Where(p => p != peer))
+                other.Tell(new VoterInput.PeerAdmitted(peer.Node, WarmUpPeer.Run));
+            TellOthers(peer, ProbeState.Connected);
         }
 
         _players[0].Tell(new VoterInput.MonitorRuns(true));
@@ -69,9 +69,9 @@ internal sealed class WarmUp
             | BindingFlags.Static;
         Type[] hosts =
         [
-            typeof(Heartbeats.ProbeConnection),
-            typeof(Heartbeats.ProbeDialer),
-            typeof(Heartbeats.ProbeListener),
+            typeof(Heartbeats.HeartbeatConnection),
+            typeof(Heartbeats.HeartbeatDialer),
+            typeof(Heartbeats.HeartbeatListener),
             typeof(LoopConnection),
             typeof(LoopTransport),
             typeof(HostedReplicas),
@@ -107,57 +107,57 @@ internal sealed class WarmUp
         subscribers.Deliver([], []);
 
         static NodeInfo Node(string name) =>
-            new(new(name), Player.Run, ["data"], "", "", "", 0, "") { Redis = "redis://127.0.0.1:1" };
+            new(new(name), WarmUpPeer.Run, ["data"], "", "", "", 0, "") { Redis = "redis://127.0.0.1:1" };
     }
 
     /// <returns>The primary that has acknowledged the write; null if none did.</returns>
-    private Player? WriteSomething()
+    private WarmUpPeer? WriteSomething()
     {
-        for (var tick = 0; tick < MostTicks; tick++)
+        for (var tick = 0; tick < MaxTicks; tick++)
         {
             while (_messages.TryDequeue(out var message))
                 message();
             if (_players.Find(p => p.HasAcknowledged) is { } primary)
                 return primary;
             _now += Tick;
-            foreach (var player in _players)
-                player.OnTick();
+            foreach (var peer in _players)
+                peer.OnTick();
         }
 
         return null;
     }
 
-    private void Send(NodeId to, Action<Player> message)
+    private void Send(NodeId to, Action<WarmUpPeer> message)
     {
-        if (_players.Find(p => p.Node == to) is { } player)
-            _messages.Enqueue(() => message(player));
+        if (_players.Find(p => p.Node == to) is { } peer)
+            _messages.Enqueue(() => message(peer));
     }
 
     /// <summary>As the receiver reads it.</summary>
     private T Sent<T>(T message)
         where T : IWireMessage => (T)_wire.FromBinary(_wire.ToBinary(message), _wire.Manifest(message));
 
-    private void TellOthers(Player about, ProbeState link)
+    private void TellOthers(WarmUpPeer about, ProbeState link)
     {
-        foreach (var player in _players.Where(p => p != about))
-            player.Tell(new VoterInput.LinkChanged(about.Node, Player.Run, link));
+        foreach (var peer in _players.Where(p => p != about))
+            peer.Tell(new VoterInput.LinkChanged(about.Node, WarmUpPeer.Run, link));
     }
 
     /// <summary>One node.</summary>
-    private sealed class Player : IVoterHost, IDeciderHost, IReplicaHost
+    private sealed class WarmUpPeer : IVoterHost, IPolicyHost, IReplicaHost
     {
         public static readonly Incarnation Run = new(1);
 
         private readonly WarmUp _stage;
-        private readonly VoterStation _voter;
-        private readonly ReplicaStation _replica;
-        private readonly DeciderStation _decider;
+        private readonly VoterDriver _voter;
+        private readonly ReplicaDriver _replica;
+        private readonly PolicyDriver _policy;
         private long _requests;
 
-        public Player(WarmUp stage, NodeId node, ImmutableArray<NodeId> nodes)
+        public WarmUpPeer(WarmUp stage, NodeId node, ImmutableArray<NodeId> nodes)
         {
             (_stage, Node) = (stage, node);
-            var board = new StatusBoard(1);
+            var board = new SharedNodeStatus(1);
             var replica = new Replica(
                 new ReplicaOptions
                 {
@@ -170,17 +170,17 @@ internal sealed class WarmUp
                 [],
                 board.LeaseOf(Partition)
             );
-            _replica = new ReplicaStation(replica, Partition, board, Tick, this);
+            _replica = new ReplicaDriver(replica, Partition, board, Tick, this);
             _replica.Begin();
             var options = new VoterOptions
             {
                 Self = node,
                 Incarnation = Run,
-                Voters = new Electorate(nodes, []),
+                Voters = new VoterConfiguration(nodes, []),
                 // Without a profile, nothing plans the placement. A stand-in first does that in the step that proposes the failover.
                 Profile = new NodeProfile(Zone: "", HasData: true, MayMonitor: true),
             };
-            _voter = new VoterStation(new Voter(options, board, AcceptorState.Initial, formation: null, Now), this);
+            _voter = new VoterDriver(new Voter(options, board, AcceptorState.Initial, formation: null, Now), this);
             var policy = new PolicyOptions
             {
                 Self = node,
@@ -188,11 +188,11 @@ internal sealed class WarmUp
                 NewFormation = new FormationId(Guid.NewGuid()),
                 Detection = new DetectionOptions(),
                 // The first node becomes primary. Losing the Monitor with it covers the most code.
-                Mandate = node == nodes[0] ? Mandate.Monitor : Mandate.StandIn,
+                PolicyRole = node == nodes[0] ? PolicyRole.Monitor : PolicyRole.StandIn,
             };
             Policy = new MonitorPolicy(policy);
-            _decider = new DeciderStation(Policy, this);
-            _voter.Add(_decider);
+            _policy = new PolicyDriver(Policy, this);
+            _voter.Add(_policy);
         }
 
         public NodeId Node { get; }
@@ -205,14 +205,14 @@ internal sealed class WarmUp
 
         public WallTime WallNow => default;
 
-        public TimeSpan Patience { get; } = TimeSpan.FromSeconds(1);
+        public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(1);
 
         /// <summary>Looks at everybody's deadlines.</summary>
         public void OnTick()
         {
             Tell(VoterInput.DeadlineReached.Instance);
             _replica.Tell(ReplicaInput.DeadlineReached.Instance);
-            _decider.Tell(PolicyInput.DeadlineReached.Instance);
+            _policy.Tell(PolicyInput.DeadlineReached.Instance);
             if (_replica.Replica.Serves && !HasAcknowledged)
                 WriteAsForwarded();
         }
@@ -223,7 +223,7 @@ internal sealed class WarmUp
             var write = _stage.Sent(
                 new Request.Write(_requests, Partition, new Command.Put("key", "1"), session)
                 {
-                    Deadline = new(Run, Now + Patience),
+                    Deadline = new(Run, Now + Timeout),
                 }
             );
             _replica.Tell(
@@ -247,13 +247,13 @@ internal sealed class WarmUp
                         _stage.Send(other.Node, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, this)));
                     break;
                 case VoterEffect.Vote grants:
-                    var frame = ProbeCodec.Encode(grants.Votes)[ProbeCodec.HeaderBytes..];
-                    var votes = new VoterInput.VotesReceived((Votes)ProbeCodec.Decode(frame));
-                    _stage.Send(((Player)grants.Link).Node, p => p.Tell(votes));
+                    var frame = HeartbeatCodec.Encode(grants.Votes)[HeartbeatCodec.HeaderBytes..];
+                    var votes = new VoterInput.LeaseResponsesReceived((LeaseResponses)HeartbeatCodec.Decode(frame));
+                    _stage.Send(((WarmUpPeer)grants.Link).Node, p => p.Tell(votes));
                     break;
                 case VoterEffect.Send send:
-                    var encoded = ProbeCodec.Encode(new RegisterEnvelope(Node, send.Message));
-                    var vote = (RegisterEnvelope)ProbeCodec.Decode(encoded.AsSpan(ProbeCodec.HeaderBytes));
+                    var encoded = HeartbeatCodec.Encode(new RegisterEnvelope(Node, send.Message));
+                    var vote = (RegisterEnvelope)HeartbeatCodec.Decode(encoded.AsSpan(HeartbeatCodec.HeaderBytes));
                     // The voter's host compares messages, to encode equal ones once.
                     _ = vote.Message.Equals(send.Message);
                     _stage.Send(send.To, p => p.Tell(new VoterInput.Received(Node, vote.Message)));
@@ -264,7 +264,7 @@ internal sealed class WarmUp
             }
         }
 
-        public void Perform(PolicyEffect effect, DeciderStation from) { }
+        public void Perform(PolicyEffect effect, PolicyDriver from) { }
 
         public void Perform(ReplicaEffect effect)
         {
@@ -280,8 +280,8 @@ internal sealed class WarmUp
                 case ReplicaEffect.ScheduleFlush:
                     _replica.Tell(ReplicaInput.Flush.Instance);
                     break;
-                case ReplicaEffect.Answer { Outcome: RequestOutcome.Written written }:
-                    HasAcknowledged = _stage.Sent(new Answer(_requests, written)).Outcome is RequestOutcome.Written;
+                case ReplicaEffect.Response { Outcome: RequestOutcome.Written written }:
+                    HasAcknowledged = _stage.Sent(new Response(_requests, written)).Outcome is RequestOutcome.Written;
                     break;
             }
         }

@@ -44,7 +44,7 @@ internal static partial class WarmUpFormation
 
         // Stopping the two nodes has set a deadline for the process.
         if (!stop.IsCancellationRequested)
-            EndGuard.CallOff();
+            ShutdownWatchdog.CallOff();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 

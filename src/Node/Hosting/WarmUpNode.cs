@@ -6,7 +6,7 @@ namespace Failover.Node.Hosting;
 
 /// <summary>One node of a <see cref="WarmUpFormation"/>.</summary>
 /// <remarks>
-/// No part of it may outlive the warm-up. A node that shuts down sets the deadline of the <see cref="EndGuard"/>, which would then
+/// No part of it may outlive the warm-up. A node that shuts down sets the deadline of the <see cref="ShutdownWatchdog"/>, which would then
 /// terminate the real node.
 /// </remarks>
 internal sealed class WarmUpNode : IAsyncDisposable
@@ -20,7 +20,7 @@ internal sealed class WarmUpNode : IAsyncDisposable
         builder.WebHost.UseKestrelCore();
         builder
             .Services.AddRoutingCore()
-            .AddSingleton<IHostLifetime, NoSignals>()
+            .AddSingleton<IHostLifetime, NestedHostLifetime>()
             .AddNode(new EmbeddedSettings(builder, file: null, settings));
         _host = builder.Build();
         _host.MapHttpInterface("", Settings.Http.BodyBytes);

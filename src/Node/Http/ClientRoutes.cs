@@ -45,7 +45,7 @@ internal static class ClientRoutes
             throw new ProblemException(Problem.Isolated(node.Self));
         var topology = node.Topology
             ?? throw new ProblemException(
-                Problem.Of(new Refusal(RefusalReason.NoPrimary, $"{node.Self} has not joined a formation yet"))
+                Problem.Of(new RequestError(RefusalReason.NoPrimary, $"{node.Self} has not joined a formation yet"))
             );
         var led = Enumerable.Range(0, topology.Primaries.Length).ToLookup(partition => topology.Primaries[partition]);
         return new(

@@ -32,7 +32,7 @@ internal static partial class DashboardEndpoint
                     // Without these flags the page would have to probe, and the browser would log each refusal as an error.
                     var token = settings.Http.RequiresToken ? " data-token" : "";
                     var logs = endpoints.Endpoints.Any(IsOfLogs) ? " data-logs" : "";
-                    var body = $"<body data-level=\"{Level.Newest.Value}\"{token}{logs}>";
+                    var body = $"<body data-level=\"{ProtocolLevel.Newest.Value}\"{token}{logs}>";
                     return TypedResults.Text(
                         Page.Value.Replace("<body>", body, StringComparison.Ordinal),
                         "text/html; charset=utf-8"

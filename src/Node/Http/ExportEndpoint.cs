@@ -30,7 +30,7 @@ internal static class ExportEndpoint
         var (asked, timeout) = StateEndpoints.Source(context, replica, settings, node);
         var lastKeys = linked is true ? new Dictionary<string, Bytes>() : null;
         // The import of 0.4.0, to which the formation can still roll back, rejects a checksum.
-        var hasChecksums = linked is true && node.Current.Level >= Level.SafeDefaults.Value;
+        var hasChecksums = linked is true && node.Current.Level >= ProtocolLevel.SafeDefaults.Value;
         context.Response.ContentType = "application/x-ndjson; charset=utf-8";
         return responses.Send(context, node.SnapshotGroups, Read, lines =>
             Write(context, lines, lastKeys, hasChecksums)

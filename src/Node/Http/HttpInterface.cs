@@ -36,10 +36,10 @@ internal static class HttpInterface
     public static IServiceCollection AddHttpInterface(this IServiceCollection services)
     {
         services.TryAddSingleton(TimeProvider.System);
-        services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>().AddSingleton<CatchUp>();
+        services.AddSingleton<InterfacePath>().AddSingleton<OwnListener>().AddSingleton<ReadinessCheck>();
         services.AddSingleton<AccessTokens>().AddSingleton<AccessGuard>();
         services.AddSingleton<MetricsRegistry>().AddSingleton<RequestMetrics>().AddSingleton<EventStream>();
-        services.AddSingleton<LastHour>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
+        services.AddSingleton<MetricsHistory>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
         services.AddSingleton<LargeResponses>();
         services.AddSingleton(provider => new NodeMemory(provider.GetRequiredService<NodeSettings>().Memory));
         // With it the program adds figures of its own to /metrics.

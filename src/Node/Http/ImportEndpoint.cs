@@ -34,7 +34,7 @@ internal static class ImportEndpoint
                 api.MapPost(
                     "/state/import/part",
                     (HttpContext context, string? upload, bool? last, NodeSettings settings, INodeService node) =>
-                        (canStage = canStage || node.Current.Level >= Level.SafeDefaults.Value)
+                        (canStage = canStage || node.Current.Level >= ProtocolLevel.SafeDefaults.Value)
                             ? PostPart(context, upload, last is true, settings, node)
                             : throw new ProblemException(
                                 new(409, "conflict", "an upload in parts requires all nodes to be upgraded")

@@ -16,7 +16,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     /// <summary>There is none until the node has started, and a service may be created before that.</summary>
     private INodeService Node => services.GetRequiredService<INodeService>();
 
-    private TimeSpan Patience => settings.Http.RequestTimeout;
+    private TimeSpan Timeout => settings.Http.RequestTimeout;
 
     public Task<MapEntry<T>?> GetAsync<T>(string key, CancellationToken cancellation) =>
         Ask(async () => Entry<T>(key, await Read(key, cancellation)));
@@ -71,7 +71,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
             (
                 await Node.Watch(
                     new KeyFilter(await Checked(key, cancellation), IsPrefix: false),
-                    Patience,
+                    Timeout,
                     cancellation
                 )
             ).OrProblem()
@@ -110,12 +110,12 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
     }
 
     private async Task<StoredValue?> Read(string key, CancellationToken cancellation) =>
-        (await Node.Read(await Checked(key, cancellation), stale: false, Patience, cancellation)).OrProblem();
+        (await Node.Read(await Checked(key, cancellation), stale: false, Timeout, cancellation)).OrProblem();
 
     private async Task<CommandResult> Write(Command command, CancellationToken cancellation)
     {
         WriteLimits.CheckRole(command, caller: null);
-        return (await Node.Write(command, session: null, Patience, cancellation)).OrProblem().Result;
+        return (await Node.Write(command, session: null, Timeout, cancellation)).OrProblem().Result;
     }
 
     private MapEntry<T>? Entry<T>(string key, StoredValue? stored) =>
@@ -129,7 +129,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
         CancellationToken cancellation
     )
     {
-        var (json, expiry) = (new Bytes(_json.Write(value)), TimeToLive.Anew(MapTtl.Checked(ttl)));
+        var (json, expiry) = (new Bytes(_json.Write(value)), TimeToLive.Reset(MapTtl.Checked(ttl)));
         var put = new Command.Put(await Checked(key, cancellation), json, version, expiry);
         settings.Http.CheckValue(put.Key, json);
         return await Write(put, cancellation);
@@ -137,7 +137,7 @@ internal sealed class InProcessMap(IServiceProvider services, NodeSettings setti
 
     private async ValueTask<string> Checked(string key, CancellationToken cancellation)
     {
-        await KeyPath.CheckUnlessStored(KeyText.Checked(key), settings.Http.KeyBytes, Node, Patience, cancellation);
+        await KeyPath.CheckUnlessStored(KeyText.Checked(key), settings.Http.KeyBytes, Node, Timeout, cancellation);
         return key;
     }
 }

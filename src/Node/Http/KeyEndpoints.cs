@@ -12,7 +12,7 @@ internal static class KeyEndpoints
     private const int LargeValue = 16 * 1024;
 
     /// <summary>95 years.</summary>
-    private const double LongestTtl = 3e9;
+    private const double MaxTtl = 3e9;
 
     public static void MapKeys(this IEndpointRouteBuilder api)
     {
@@ -211,8 +211,8 @@ internal static class KeyEndpoints
     }
 
     private static TimeSpan ParseTtl(ref Utf8JsonReader reader) =>
-        reader.TokenType == JsonTokenType.Number && reader.GetDouble() is >= 0.001 and <= LongestTtl and var seconds
-            ? TimeToLive.Anew(TimeSpan.FromSeconds(seconds))
+        reader.TokenType == JsonTokenType.Number && reader.GetDouble() is >= 0.001 and <= MaxTtl and var seconds
+            ? TimeToLive.Reset(TimeSpan.FromSeconds(seconds))
             : throw RequestBody.Invalid("ttl must be a number of seconds from 0.001 to 3 billion");
 
     /// <summary>With its length, unlike ASP.NET's own: clients and proxies do less for such an answer.</summary>

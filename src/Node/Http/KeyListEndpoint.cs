@@ -6,10 +6,10 @@ namespace Failover.Node.Http;
 /// <summary>The names of keys, page by page: <c>GET /kv-store/v1/kv?prefix=…</c>. A page takes as long in a large map as in a small one.</summary>
 internal static class KeyListEndpoint
 {
-    private const int UsualLimit = 1000;
+    private const int DefaultLimit = 1000;
 
     /// <summary>Where few keys have the prefix, an answer holds what was found so far.</summary>
-    private const int MostPages = 64;
+    private const int MaxPages = 64;
 
     public static void MapKeyList(this IEndpointRouteBuilder api) =>
         api.MapGet(KeyPath.Prefix.TrimEnd('/'), Get).CountAs("get");
@@ -27,11 +27,11 @@ internal static class KeyListEndpoint
     {
         var timeout = RequestHeaders.PrimaryTimeout(context.Request, settings, node);
         var start = KeyPath.InQuery(context.Request, nameof(prefix)).GetValueOrDefault();
-        var wanted = (int)Math.Clamp(limit ?? UsualLimit, 1, KeyList.LargestPage);
+        var wanted = (int)Math.Clamp(limit ?? DefaultLimit, 1, Databases.MaxPage);
         var partitions = (await node.CountPartitions(timeout, context.RequestAborted)).OrProblem();
         var (partition, from) = ((int)(after >> 32 ?? 0), (uint)(after ?? 0));
         var keys = new List<string>();
-        for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MostPages; pages++)
+        for (var pages = 0; (uint)partition < partitions && keys.Count <= wanted / 2 && pages < MaxPages; pages++)
         {
             var page = (
                 await node.ListKeys(new PartitionId(partition), new(0, from, wanted - keys.Count), timeout)

@@ -81,7 +81,7 @@ internal static class KeyPath
 
     /// <summary>A character takes up to three bytes. As for Redis clients, a database's prefix does not count.</summary>
     private static bool IsTooLong(string key, long limit) =>
-        key.Length > limit / 3 && KeyList.PlainName(key).Length > limit;
+        key.Length > limit / 3 && Databases.PlainName(key).Length > limit;
 
     /// <summary>Unlike <see cref="Uri.UnescapeDataString(string)"/> it refuses what is no escape.</summary>
     private static string Decode(ReadOnlySpan<char> encoded)

@@ -70,14 +70,14 @@ internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : ID
         }
         catch (IOException failed)
         {
-            throw NoRoom(failed.Message);
+            throw NoCapacity(failed.Message);
         }
     }
 
     private async Task Append(FileStream file, ReadOnlySequence<byte> bytes)
     {
         if (Interlocked.Add(ref _bytesOnDisk, bytes.Length) > MaxBytesOnDisk)
-            throw NoRoom("too many uploads are in flight");
+            throw NoCapacity("too many uploads are in flight");
         try
         {
             List<ReadOnlyMemory<byte>> segments = [];
@@ -88,7 +88,7 @@ internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : ID
         }
         catch (IOException failed)
         {
-            throw NoRoom(failed.Message);
+            throw NoCapacity(failed.Message);
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : ID
         }
     }
 
-    private static ProblemException NoRoom(string why) =>
+    private static ProblemException NoCapacity(string why) =>
         new(new Problem(503, "overloaded", $"the request body cannot be buffered: {why}"));
 
     private static int UnitsIn(NodeMemory memory) => (int)(memory.Budget[MemoryUse.Clients] / 2 / Unit);

@@ -92,7 +92,7 @@ internal sealed class LargeResponses(NodeMemory memory, NodeSettings settings)
             // A value that has been read is held already, and waiting would hold it longer.
             if (
                 group.Partitions is not []
-                && !memory.HasRoomForSnapshot(group.Bytes, memory.UsedBy(MemoryUse.Snapshots))
+                && !memory.HasCapacityForSnapshot(group.Bytes, memory.UsedBy(MemoryUse.Snapshots))
             )
                 return false;
             memory.Add(MemoryUse.Snapshots, group.Bytes);

@@ -48,8 +48,8 @@ internal static class NodeEndpoints
             plan.Missing,
             [
                 .. plan
-                    .State.Electorate.All.Union(
-                        plan.State.Members.Where(m => m.Value.Stage != Core.Views.MemberStage.Removed)
+                    .State.VoterConfiguration.All.Union(
+                        plan.State.Members.Where(m => m.Value.Stage != Core.Consensus.MemberStage.Removed)
                             .Select(m => m.Key)
                     )
                     .Except([self])

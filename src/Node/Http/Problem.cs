@@ -23,9 +23,9 @@ internal sealed record Problem(int Status, string Reason, string Detail) : IResu
         };
 
     public static Problem Isolated(NodeId node) =>
-        Of(new Refusal(RefusalReason.NoPrimary, $"{node} cannot reach a majority of the voters; try another node"));
+        Of(new RequestError(RefusalReason.NoPrimary, $"{node} cannot reach a majority of the voters; try another node"));
 
-    public static Problem Of(Refusal refusal) =>
+    public static Problem Of(RequestError refusal) =>
         refusal.Reason switch
         {
             RefusalReason.NoPrimary => new(503, "no-primary", refusal.Detail),
@@ -69,6 +69,6 @@ internal sealed class ProblemException(Problem problem) : Exception(problem.Deta
 internal static class Answers
 {
     /// <exception cref="ProblemException">There is a reason why there is no value.</exception>
-    public static T OrProblem<T>(this ServiceAnswer<T> answer) =>
+    public static T OrProblem<T>(this ServiceResult<T> answer) =>
         answer.Refusal is { } refusal ? throw new ProblemException(Problem.Of(refusal)) : answer.Value!;
 }

@@ -7,17 +7,17 @@ namespace Failover.Node.Http;
 /// <summary>The headers that steer one request.</summary>
 internal static class RequestHeaders
 {
-    private const int LongestClient = 128;
+    private const int MaxClient = 128;
     private const string TimeoutHeader = "Failover-Timeout-Ms";
 
-    /// <summary><c>Failover-Timeout-Ms</c> may ask for less patience than <paramref name="longest"/>, never for more.</summary>
-    public static TimeSpan Timeout(HttpRequest request, TimeSpan longest)
+    /// <summary><c>Failover-Timeout-Ms</c> may ask for less patience than <paramref name="max"/>, never for more.</summary>
+    public static TimeSpan Timeout(HttpRequest request, TimeSpan max)
     {
         if (!request.Headers.TryGetValue(TimeoutHeader, out var text))
-            return longest;
+            return max;
         if (ParseNumber(text) is not { } milliseconds)
             throw Bad($"Failover-Timeout-Ms is '{text}'; send a whole number of milliseconds, 1 or more");
-        return milliseconds < longest.TotalMilliseconds ? TimeSpan.FromMilliseconds(milliseconds) : longest;
+        return milliseconds < max.TotalMilliseconds ? TimeSpan.FromMilliseconds(milliseconds) : max;
     }
 
     /// <summary>Like <see cref="Timeout"/>, for a request that needs a primary.</summary>
@@ -36,8 +36,8 @@ internal static class RequestHeaders
             return null;
         if (hasClient != hasRequest)
             throw Bad("Failover-Client and Failover-Request must be sent together");
-        if (client.ToString() is not { Length: > 0 and <= LongestClient } name)
-            throw Bad($"Failover-Client must have 1 to {LongestClient} characters");
+        if (client.ToString() is not { Length: > 0 and <= MaxClient } name)
+            throw Bad($"Failover-Client must have 1 to {MaxClient} characters");
         if (ParseNumber(number) is not { } count)
             throw Bad(
                 $"Failover-Request is '{number}'; send a whole number, 1 or more, that increases with each request"

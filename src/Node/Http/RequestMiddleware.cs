@@ -115,7 +115,7 @@ internal sealed partial class RequestMiddleware(
             case BadHttpRequestException bad:
                 return new Problem(bad.StatusCode, "bad-request", bad.Message);
             case OperationCanceledException:
-                return Problem.Of(new Refusal(RefusalReason.NoPrimary, "the request timed out"));
+                return Problem.Of(new RequestError(RefusalReason.NoPrimary, "the request timed out"));
             default:
                 var reference = Guid.NewGuid().ToString("N")[..8];
                 LogUnhandled(reference, context.Request.Method, KeyPath.TargetOf(context), error);

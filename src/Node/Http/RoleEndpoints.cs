@@ -14,7 +14,7 @@ internal static class RoleEndpoints
 
     private static readonly string[] Methods = ["GET", "HEAD", "OPTIONS"];
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     public static void MapRoles(this IEndpointRouteBuilder api)
     {
@@ -100,7 +100,7 @@ internal static class RoleEndpoints
     {
         var problem = services.GetService<DirectoryWatch>() is { IsGone: true } disk ? disk.Problem : null;
         if (problem is null && services.GetService<NodeSystem>() is { Actors: var system })
-            problem = await Pulse.Missing(system);
+            problem = await LoopLivenessCheck.Missing(system);
         return problem is null
             ? TypedResults.Ok(Process("alive", node))
             : new Problem(503, "hung", problem) { Members = { ["node"] = node.Self.Value } };
@@ -118,7 +118,7 @@ internal static class RoleEndpoints
         var detail =
             partitions.Count == 0
                 ? "no partition is known yet"
-                : $"no serving primary is known for {Wording.Partitions(waiting)}";
+                : $"no serving primary is known for {HealthMessages.Partitions(waiting)}";
         return new Problem(503, "not-ready", detail) { Members = { ["node"] = node.Self.Value } };
     }
 
@@ -143,14 +143,14 @@ internal static class RoleEndpoints
             && node.Sites?.Describe().Following is null
             && Stopwatch.GetElapsedTime(startedAt) < settings.Lease.Duration
         )
-            await Task.Delay(LookEvery, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         return Role(node, partition, "primary", check => check.IsPrimary);
     }
 
     private static IResult Standby(INodeService node, uint? partition, uint? lag) =>
         Role(node, partition, "standby", check => check.IsStandby(lag));
 
-    private static IResult ReadOnly(INodeService node, CatchUp catchUp, uint? partition, uint? lag, bool? all) =>
+    private static IResult ReadOnly(INodeService node, ReadinessCheck catchUp, uint? partition, uint? lag, bool? all) =>
         all is not true ? Role(node, partition, "readable", check => check.IsPrimary || check.IsStandby(lag))
         : catchUp.IsReady(node.Current, node.Self) ? TypedResults.Ok(Process("ready", node))
         : new Problem(503, "not-readable", $"the replicas of {node.Self} are not in sync")

@@ -8,10 +8,10 @@ namespace Failover.Node.Http;
 internal static class SiteEndpoints
 {
     /// <summary>Beyond what the settings allow.</summary>
-    private const double LongestSeconds = 7_200;
+    private const double MaxSeconds = 7_200;
 
     /// <summary>How often to look for new entries: what the other site is behind at least, and no load on the log.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     public static void MapSites(this IEndpointRouteBuilder api)
     {
@@ -36,7 +36,7 @@ internal static class SiteEndpoints
     {
         var asked = await RequestBody.Read(request, SiteDocuments.Default.GrantRequest)
             ?? throw new ProblemException(Problem.BadRequest("invalid-json", "the request body is missing"));
-        if (asked is { TakeoverAfter: <= 0 or > LongestSeconds } or { StopsWithin: < 0 or > LongestSeconds })
+        if (asked is { TakeoverAfter: <= 0 or > MaxSeconds } or { StopsWithin: < 0 or > MaxSeconds })
             throw new ProblemException(
                 Problem.BadRequest("invalid-json", "takeoverAfter and stopsWithin must be in seconds, up to two hours")
             );
@@ -76,7 +76,7 @@ internal static class SiteEndpoints
     private static TimeSpan TimeoutOf(HttpRequest request, NodeSettings settings) =>
         RequestHeaders.Timeout(request, settings.Http.RequestTimeout);
 
-    private static OperationAnswer Answer(ServiceAnswer<OperationDone> answer)
+    private static OperationAnswer Answer(ServiceResult<OperationDone> answer)
     {
         var done = answer.OrProblem();
         return new OperationAnswer(done.Version, done.Epoch.Value, done.Primary?.Value, done.Message);
@@ -94,7 +94,7 @@ internal static class SiteEndpoints
     )
     {
         var (sites, id, aborted) = (Sites(node), new PartitionId(partition), context.RequestAborted);
-        RefuseStranger(sites, pair, partitions, level);
+        RefuseForeignNode(sites, pair, partitions, level);
         if (!LogPositions.TryParse(after, out var positions) || positions is not [var last])
             throw new ProblemException(Problem.BadRequest("bad-position", "after must be EPOCH:SEQUENCE"));
         var isStarted = false;
@@ -108,7 +108,7 @@ internal static class SiteEndpoints
                 if (isStarted)
                     return;
                 throw new ProblemException(
-                    outcome is RequestOutcome.Parted
+                    outcome is RequestOutcome.LogDiverged
                         ? new Problem(410, "parted", $"the log does not continue after {last}: read the snapshot")
                         : NotPrimary(id)
                 );
@@ -129,10 +129,10 @@ internal static class SiteEndpoints
             for (
                 var left = LogStream.KeepAliveInterval;
                 left > TimeSpan.Zero && read.Commit <= last.Sequence;
-                left -= LookEvery
+                left -= PollInterval
             )
             {
-                await Task.Delay(LookEvery, aborted);
+                await Task.Delay(PollInterval, aborted);
                 if (sites.CommitOf(id) > last.Sequence)
                     break;
             }
@@ -150,7 +150,7 @@ internal static class SiteEndpoints
     )
     {
         var id = new PartitionId(partition);
-        RefuseStranger(Sites(node), pair, partitions, level);
+        RefuseForeignNode(Sites(node), pair, partitions, level);
         if (
             await Sites(node).Ask(id, token => new ReplicaInput.ReadSnapshot(token))
             is not RequestOutcome.SnapshotRead { Snapshot: var snapshot }
@@ -173,7 +173,7 @@ internal static class SiteEndpoints
 
     /// <summary>An address may have been given away: the log of one pair of sites is nothing for another one.</summary>
     /// <param name="pair">Null: an older release, which does not say.</param>
-    private static void RefuseStranger(SiteService sites, Guid? pair, int? partitions, int? level)
+    private static void RefuseForeignNode(SiteService sites, Guid? pair, int? partitions, int? level)
     {
         if (sites.WhyNotCopy(partitions, level) is { } reason)
             throw new ProblemException(new Problem(409, "conflict", reason));

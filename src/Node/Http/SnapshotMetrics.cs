@@ -61,7 +61,7 @@ internal sealed class SnapshotMetrics
             "Partitions whose requests fail through this node, by cause; GET /health has the details.",
             Enum.GetValues<OutageCause>(),
             cause => _now.Outages.Where(o => o.Diagnosis.Cause == cause).Sum(o => o.Partitions.Length),
-            ("cause", Wording.Name)
+            ("cause", HealthMessages.Name)
         );
     }
 

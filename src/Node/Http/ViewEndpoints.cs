@@ -25,7 +25,7 @@ internal static class ViewEndpoints
                 : cluster;
         });
         views.MapGet("/history", (INodeService node) => Views.History(node.Current));
-        views.MapGet("/samples", (LastHour hour) => Views.Samples(hour));
+        views.MapGet("/samples", (MetricsHistory hour) => Views.Samples(hour));
         views.MapGet("/voters", (INodeService node) => Views.Voters(node.Current));
         views
             .MapGet("/config", (NodeSettings settings) => EffectiveConfiguration.Show(settings.Config))

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Http;
@@ -18,14 +18,14 @@ internal static class Views
             Copies: now.Copies);
 
     public static VotersDocument Voters(NodeSnapshot now) =>
-        new(now.Version, Names(now.Voters), Names(now.FormerVoters), FormationState.MajorityOf(now.Voters.Length));
+        new(now.Version, Names(now.Voters), Names(now.PreviousVoters), FormationState.MajorityOf(now.Voters.Length));
 
     public static HistoryDocument History(NodeSnapshot now) =>
         new([.. now.History.Select(h => new HistoryEvent(
             h.Version, Time(h.At), h.Kind, h.Partition?.Value, h.Epoch.Value, h.From?.Value, h.To?.Value, h.Reason,
             h.Evidence, h.PhasesMs.IsEmpty ? null : h.PhasesMs))]);
 
-    public static SamplesDocument Samples(LastHour hour)
+    public static SamplesDocument Samples(MetricsHistory hour)
     {
         var (samples, gaps) = hour.Read();
         return new(
@@ -58,8 +58,8 @@ internal static class Views
     }
 
     /// <summary>Seed 001's health document: its node list holds the others, its counts hold this node too.</summary>
-    /// <param name="patience">How long a request is held. The router sends it again every second, so many times at most.</param>
-    public static StoreHealth Store(NodeSnapshot now, NodeId self, TimeSpan patience)
+    /// <param name="timeout">How long a request is held. The router sends it again every second, so many times at most.</param>
+    public static StoreHealth Store(NodeSnapshot now, NodeId self, TimeSpan timeout)
     {
         var total = Math.Max(now.Voters.Length, now.Nodes.Length);
         var healthy = now.Nodes.Count(IsHealthy);
@@ -75,7 +75,7 @@ internal static class Views
                 TotalNodes: total, HealthyNodes: healthy, UnhealthyNodes: total - healthy, RequiredForQuorum: required,
                 // A primary serves only while a majority answers it, whichever nodes can be reached from here.
                 HasQuorum: serves || voters >= required,
-                CanAcceptWrites: writable, AutomaticFailoverEnabled: !now.Paused, RetryAttempts: (int)patience.TotalSeconds,
+                CanAcceptWrites: writable, AutomaticFailoverEnabled: !now.Paused, RetryAttempts: (int)timeout.TotalSeconds,
                 [.. others.Select(n => new StoreNode($"{n.Http}/kv-store/v1", IsHealthy(n)))]));
     }
 
@@ -90,25 +90,25 @@ internal static class Views
         new(partition.Partition.Value, partition.Epoch.Value, partition.Primary?.Value, Names(partition.InSync), partition.Answers);
 
     private static OutageDocument Outage(Outage outage) =>
-        new(Wording.Name(outage.Diagnosis.Cause), [.. outage.Partitions.Select(p => p.Value)], !outage.Diagnosis.BlocksReads,
+        new(HealthMessages.Name(outage.Diagnosis.Cause), [.. outage.Partitions.Select(p => p.Value)], !outage.Diagnosis.BlocksReads,
             Time(DateTimeOffset.FromUnixTimeMilliseconds(outage.Since.UnixMilliseconds)),
-            $"{Wording.Partitions(outage.Partitions)}: {outage.Diagnosis.Reason}", outage.Diagnosis.Advice);
+            $"{HealthMessages.Partitions(outage.Partitions)}: {outage.Diagnosis.Reason}", outage.Diagnosis.Advice);
     // csharpier-ignore-end
 
     /// <summary>Why the health check fails; empty when it passes.</summary>
     public static IReadOnlyList<string> Unhealthy(NodeSnapshot now) =>
         now.Formation is null && now.Problems.IsEmpty
             ? ["the formation is not known yet"]
-            : [.. now.Problems, .. now.Outages.Where(o => o.Diagnosis.FailsHealthCheck).Select(Wording.Line)];
+            : [.. now.Problems, .. now.Outages.Where(o => o.Diagnosis.FailsHealthCheck).Select(HealthMessages.Line)];
 
     /// <summary>The outages that a health check reports without failing.</summary>
     public static IReadOnlyList<string> Degraded(NodeSnapshot now) =>
-        [.. now.Outages.Where(o => !o.Diagnosis.FailsHealthCheck).Select(Wording.Line)];
+        [.. now.Outages.Where(o => !o.Diagnosis.FailsHealthCheck).Select(HealthMessages.Line)];
 
     public static IReadOnlyList<T>? NullIfEmpty<T>(IEnumerable<T> items) =>
         items.ToArray() is [_, ..] some ? some : null;
 
-    private static string[] Problems(NodeSnapshot now) => [.. now.Problems, .. now.Outages.Select(Wording.Line)];
+    private static string[] Problems(NodeSnapshot now) => [.. now.Problems, .. now.Outages.Select(HealthMessages.Line)];
 
     public static string Time(DateTimeOffset at) =>
         at.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

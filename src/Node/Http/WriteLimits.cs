@@ -28,10 +28,10 @@ internal static class WriteLimits
             Command.Update update => update.Entries,
             _ => [],
         };
-        var most = limits.UpdateEntries;
-        if (entries.Length > most)
+        var max = limits.UpdateEntries;
+        if (entries.Length > max)
             throw new ProblemException(
-                Problem.TooLarge("update-entries", most, $"the update has more than {most} entries")
+                Problem.TooLarge("update-entries", max, $"the update has more than {max} entries")
             );
         foreach (var (key, json) in entries)
         {

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Membership;
 
@@ -33,13 +33,13 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
         var live = setup.Directory.Nodes.Values.Where(n => Lives(n.Node)).OrderBy(n => n.Node).ToArray();
         Address[] joined =
         [
-            .. live.Where(n => n.Node != setup.Self.Node && setup.SightOf(n.Node)?.Report is { HasCluster: true })
+            .. live.Where(n => n.Node != setup.Self.Node && setup.StatusOf(n.Node)?.Report is { HasCluster: true })
                 .Select(n => Address.Parse(n.Address)),
         ];
         var isFirst =
             joined is []
             && setup.Peers.Exist
-            && state?.Electorate.IsMajority(Lives) == true
+            && state?.VoterConfiguration.IsMajority(Lives) == true
             && live[0].Node == setup.Self.Node;
         _firstSince = isFirst ? _firstSince ?? now : null;
 
@@ -66,5 +66,5 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
         cluster.Join(address);
     }
 
-    private bool Lives(NodeId node) => node == setup.Self.Node || setup.SightOf(node) is { Verdict: Verdict.Alive };
+    private bool Lives(NodeId node) => node == setup.Self.Node || setup.StatusOf(node) is { Verdict: Verdict.Alive };
 }

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Membership;
 
@@ -29,7 +29,7 @@ internal sealed class ClusterSplit(NodeId self)
     public void Step(FormationState state, IReadOnlySet<NodeId> members, IReadOnlyDictionary<NodeId, bool> live)
     {
         var advertising = live.Keys.Where(node => live[node]).ToArray();
-        if (advertising.All(members.Contains) || state.Electorate.IsMajority(members.Contains))
+        if (advertising.All(members.Contains) || state.VoterConfiguration.IsMajority(members.Contains))
         {
             (_splitRounds, _turnRounds, HasWithdrawn) = (0, 0, false);
             return;
@@ -41,8 +41,8 @@ internal sealed class ClusterSplit(NodeId self)
 
         var isNext = HasWithdrawn && live.Keys.Except(advertising).Append(self).Min() == self;
         var canBeSpared =
-            state.Electorate.All.All(voter => voter == self || live.ContainsKey(voter))
-            && state.Electorate.IsMajority(live.ContainsKey)
+            state.VoterConfiguration.All.All(voter => voter == self || live.ContainsKey(voter))
+            && state.VoterConfiguration.IsMajority(live.ContainsKey)
             && state.Views.Values.All(view => view.InSync.Any(replica => live.ContainsKey(replica.Node)));
         _turnRounds = isNext && canBeSpared ? _turnRounds + 1 : 0;
     }

@@ -2,26 +2,26 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Failover.Core.Membership;
-using Failover.Core.Nodes;
-using Failover.Core.Views;
+using Failover.Core.Drivers;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Membership;
 
 /// <summary>
-/// The host of this node's <see cref="Doorkeeper"/>: meets the members of the cluster and the processes that answer at a seed's address. Seeds are
+/// The host of this node's <see cref="PeerAdmission"/>: meets the members of the cluster and the processes that answer at a seed's address. Seeds are
 /// asked directly, so that nodes find each other even while membership cannot converge.
 /// </summary>
-internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
+internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly DirectorySetup _setup;
     private readonly ProcessId _process;
-    private readonly DoorStation _door;
-    private readonly WakeUp _wakeUp;
+    private readonly AdmissionDriver _admission;
+    private readonly DeadlineTimer _timer;
     private readonly IActorRef _splitWatch;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private GuestList? _shown;
+    private AdmittedPeers? _shown;
     private FormationState? _state;
 
     /// <summary>The news of the process at each address that the doorkeeper does not need.</summary>
@@ -31,26 +31,26 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     {
         _setup = setup;
         _process = ProcessId.Of(setup.Self.Node, setup.Self.Incarnation);
-        var self = new Caller(setup.Self.Node, setup.Self.Incarnation, setup.Self.Address)
+        var self = new PeerIdentity(setup.Self.Node, setup.Self.Incarnation, setup.Self.Address)
         {
             Formation = setup.Formation,
             Voters = setup.Voters,
-            Speaks = LevelRange.Own,
+            SupportedLevels = ProtocolLevelRange.Own,
         };
         var seeds = setup.Peers.Seeds(setup.Seeds.Select(s => s.ToString()), _cluster.SelfAddress.Protocol);
-        var options = new DoorOptions(self, seeds) { Remembered = setup.Remembered };
-        _door = new DoorStation(new Doorkeeper(options, setup.SightOf), this);
-        _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, Self, DoorInput.DeadlineReached.Instance);
+        var options = new AdmissionOptions(self, seeds) { Remembered = setup.Remembered };
+        _admission = new AdmissionDriver(new PeerAdmission(options, setup.StatusOf), this);
+        _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, Self, AdmissionInput.DeadlineReached.Instance);
         _splitWatch = Context.ActorOf(Props.Create(() => new SplitWatch(setup)), "split-watch");
 
-        Receive<Introduction>(OnIntroduction);
+        Receive<HandshakeMessage>(OnIntroduction);
         Receive<ClusterEntry>(entry => entry.Step(_state, Now));
-        Receive<DoorInput.Learned>(OnLearned);
+        Receive<AdmissionInput.Learned>(OnLearned);
         Receive<ClusterEvent.MemberRemoved>(_ => { });
         Receive<ClusterEvent.IMemberEvent>(OnMember);
-        Receive<ClusterEvent.ReachableMember>(e => _door.Tell(new DoorInput.Found(e.Member.Address.ToString())));
-        Receive<SecretsRead>(_ => ShowPassport());
-        Receive<DoorInput>(_door.Tell);
+        Receive<ClusterEvent.ReachableMember>(e => _admission.Tell(new AdmissionInput.Found(e.Member.Address.ToString())));
+        Receive<SecretsRead>(_ => ShowAuthenticator());
+        Receive<AdmissionInput>(_admission.Tell);
     }
 
     /// <summary>Set by the base class.</summary>
@@ -60,26 +60,26 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
 
     public WallTime WallNow => _setup.Clock.WallNow;
 
-    public void WakeDoor(Instant? at) => _wakeUp.At(at);
+    public void WakeAdmission(Instant? at) => _timer.At(at);
 
     protected override void PreStart()
     {
         _setup.Directory.Add(_setup.Self);
-        ShowPassport();
-        Context.System.EventStream.Publish(new NodeMet(_setup.Self));
-        Context.System.EventStream.Subscribe(Self, typeof(DoorInput));
+        ShowAuthenticator();
+        Context.System.EventStream.Publish(new PeerAdmitted(_setup.Self));
+        Context.System.EventStream.Subscribe(Self, typeof(AdmissionInput));
         _cluster.Subscribe(
             Self,
             ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
             typeof(ClusterEvent.IMemberEvent),
             typeof(ClusterEvent.ReachableMember)
         );
-        _door.Tell(DoorInput.DeadlineReached.Instance);
+        _admission.Tell(AdmissionInput.DeadlineReached.Instance);
     }
 
     protected override void PostStop()
     {
-        _wakeUp.At(null);
+        _timer.At(null);
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
     }
@@ -88,7 +88,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     {
         var member = change.Member;
         var status = member.Status.ToString().ToLowerInvariant();
-        Context.System.EventStream.Publish(new Happening("membership", $"{member.Address} is {status}"));
+        Context.System.EventStream.Publish(new OperatorEvent("membership", $"{member.Address} is {status}"));
         if (member.UniqueAddress == _cluster.SelfUniqueAddress)
         {
             Timers.Cancel(nameof(ClusterEntry));
@@ -100,14 +100,14 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
             member.UniqueAddress != _cluster.SelfUniqueAddress
             && change is ClusterEvent.MemberJoined or ClusterEvent.MemberUp or ClusterEvent.MemberWeaklyUp
         )
-            _door.Tell(new DoorInput.Found(member.Address.ToString()));
+            _admission.Tell(new AdmissionInput.Found(member.Address.ToString()));
     }
 
-    private void OnLearned(DoorInput.Learned learned)
+    private void OnLearned(AdmissionInput.Learned learned)
     {
         _state = learned.State;
         _splitWatch.Tell(learned.State);
-        _door.Tell(learned);
+        _admission.Tell(learned);
         RememberPeers();
     }
 
@@ -124,56 +124,56 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
         }
     }
 
-    private void OnIntroduction(Introduction introduction)
+    private void OnIntroduction(HandshakeMessage handshake)
     {
-        _introduced[introduction.Node.Node] = introduction.Node;
-        _door.Tell(new DoorInput.Greeted(introduction.Greeting));
+        _introduced[handshake.Node.Node] = handshake.Node;
+        _admission.Tell(new AdmissionInput.HandshakeReceived(handshake.Handshake));
     }
 
-    public void Stepped(Doorkeeper door)
+    public void Stepped(PeerAdmission admission)
     {
         // Those who are told of a guest may be spoken to by it at once.
-        if (door.Guests != _shown)
-            ShowPassport();
-        _setup.Directory.Standing = new Standing(door.TakesPart, door.Refusals);
+        if (admission.Peers != _shown)
+            ShowAuthenticator();
+        _setup.Directory.Standing = new Standing(admission.IsAdmitted, admission.Refusals);
     }
 
-    private void ShowPassport()
+    private void ShowAuthenticator()
     {
-        _shown = _door.Door.Guests;
-        Passport.Of(Context.System).Renew(_process, _shown, _setup.Secrets.Current);
+        _shown = _admission.Admission.Peers;
+        MessageAuthenticator.Of(Context.System).Renew(_process, _shown, _setup.Secrets.Current);
     }
 
-    public void Perform(DoorEffect effect)
+    public void Perform(AdmissionEffect effect)
     {
         switch (effect)
         {
-            case DoorEffect.Greet greet:
-                var speaker = greet.Greeting.From.Node;
+            case AdmissionEffect.SendHandshake sendHandshake:
+                var speaker = sendHandshake.Handshake.From.Node;
                 var info = speaker == _setup.Self.Node ? _setup.Self : _setup.Directory.Find(speaker)!;
                 Context
-                    .ActorSelection($"{greet.Address}/user/{ActorNames.Directory}")
-                    .Tell(new Introduction(info, greet.Greeting));
+                    .ActorSelection($"{sendHandshake.Address}/user/{ActorNames.Directory}")
+                    .Tell(new HandshakeMessage(info, sendHandshake.Handshake));
                 break;
-            case DoorEffect.Met met:
-                var node = _introduced[met.Guest.Node];
+            case AdmissionEffect.Met met:
+                var node = _introduced[met.Peer.Node];
                 if (_setup.Directory.Add(node))
-                    Context.System.EventStream.Publish(new NodeMet(node));
+                    Context.System.EventStream.Publish(new PeerAdmitted(node));
                 RememberPeers();
                 break;
-            case DoorEffect.Forgot forgot:
-                if (_setup.Directory.Remove(forgot.Guest.Node) is { } removed)
-                    Context.System.EventStream.Publish(new NodeForgotten(removed));
+            case AdmissionEffect.Forgot forgot:
+                if (_setup.Directory.Remove(forgot.Peer.Node) is { } removed)
+                    Context.System.EventStream.Publish(new PeerRemoved(removed));
                 break;
-            case DoorEffect.Entered:
+            case AdmissionEffect.Entered:
                 JoinCluster();
                 break;
-            case DoorEffect.StartAbove above:
-                _setup.StartAbove(above.Known);
+            case AdmissionEffect.RestartWithIncarnation above:
+                _setup.RestartWithIncarnation(above.Known);
                 break;
-            case DoorEffect.Noted noted:
+            case AdmissionEffect.LogMessage noted:
                 _log.Warning("{0}", noted.Message);
-                Context.System.EventStream.Publish(new Happening("membership", noted.Message));
+                Context.System.EventStream.Publish(new OperatorEvent("membership", noted.Message));
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
@@ -184,7 +184,7 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
     private void JoinCluster()
     {
         var own = _setup
-            .Seeds.Where(s => !_setup.Peers.Exist && !_door.Door.IsStranger(s.ToString()))
+            .Seeds.Where(s => !_setup.Peers.Exist && !_admission.Admission.IsForeignNode(s.ToString()))
             .ToImmutableList();
         if (!own.IsEmpty)
             _cluster.JoinSeedNodes(own);
@@ -201,8 +201,8 @@ internal sealed class DirectoryActor : ReceiveActor, IDoorHost, IWithTimers
 /// <param name="Formation">The one that the disk remembers.</param>
 /// <param name="Remembered">Its state, as far as the disk remembers it.</param>
 /// <param name="Seeds">Where the others may be.</param>
-/// <param name="SightOf">The voter's picture of a node.</param>
-/// <param name="StartAbove">Ends this run, and begins one above an incarnation that the others know.</param>
+/// <param name="StatusOf">The voter's picture of a node.</param>
+/// <param name="RestartWithIncarnation">Ends this run, and begins one above an incarnation that the others know.</param>
 internal sealed record DirectorySetup(
     NodeInfo Self,
     ImmutableArray<NodeId> Voters,
@@ -212,8 +212,8 @@ internal sealed record DirectorySetup(
     PeerDirectory Directory,
     MonotonicClock Clock,
     SecretSource Secrets,
-    Func<NodeId, PeerSight?> SightOf,
-    Action<Incarnation> StartAbove,
+    Func<NodeId, PeerStatus?> StatusOf,
+    Action<Incarnation> RestartWithIncarnation,
     RememberedPeers Peers,
-    StatusBoard Board
+    SharedNodeStatus Board
 );

@@ -68,7 +68,7 @@ internal sealed class PeerDirectory(ActorSystem system)
         AddressOf(to) is { } address && _lines.TryAsk(to, address, request);
 
     /// <inheritdoc cref="ReplicaChannel.TryAnswer"/>
-    public bool TryAnswer(IActorRef receiver, Answer answer) => _lines.TryAnswer(receiver, answer);
+    public bool TryAnswer(IActorRef receiver, Response answer) => _lines.TryAnswer(receiver, answer);
 
     private Address? AddressOf(NodeId node) =>
         Find(node) is { } info ? _addresses.GetOrAdd(info.Address, Address.Parse) : null;
@@ -83,6 +83,6 @@ internal sealed class PeerDirectory(ActorSystem system)
     }
 }
 
-/// <param name="TakesPart">False while it asks whether it may.</param>
+/// <param name="IsAdmitted">False while it asks whether it may.</param>
 /// <param name="Refusals">The processes that it refuses, and those that refuse it: a sentence each.</param>
-internal sealed record Standing(bool TakesPart, ImmutableArray<string> Refusals);
+internal sealed record Standing(bool IsAdmitted, ImmutableArray<string> Refusals);

@@ -7,7 +7,7 @@ internal static class Rejoin
 {
     public static void Begin(ActorSystem system)
     {
-        EndGuard.EndWithin(EndGuard.Orderly);
+        ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 }

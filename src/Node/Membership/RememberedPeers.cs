@@ -1,5 +1,5 @@
 using System.Text;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Node.Membership;

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Membership;
 
 /// <summary>Decides whether connections on the remoting port must prove the formation's secret.</summary>
 /// <remarks>
-/// They must once all members have a secret and the level is <see cref="Level.SafeDefaults"/>; older releases cannot answer a
+/// They must once all members have a secret and the level is <see cref="ProtocolLevel.SafeDefaults"/>; older releases cannot answer a
 /// challenge. A file records this, because the port opens before the register is read, and only voters store the register.
 /// A node without a formation cannot know the level. It requires the proof, unless mutual TLS closes the port or it is insecure.
 /// Thread-safe.
@@ -64,7 +64,7 @@ internal sealed class RemotingGuard : IDisposable
         {
             if (_isRecorded)
                 return;
-            _isRequired = state.IsSigned && state.Level >= Level.SafeDefaults;
+            _isRequired = state.IsSigned && state.Level >= ProtocolLevel.SafeDefaults;
             Publish();
             if (!_isRequired)
                 return;

@@ -5,7 +5,7 @@ namespace Failover.Node.Membership;
 /// <summary>Where the formation's secret comes from: a setting, or a file that is read again when it has changed.</summary>
 internal sealed class SecretSource : IDisposable
 {
-    private const int ShortestSecret = 16;
+    private const int MinSecret = 16;
 
     private readonly string? _path;
     private readonly WatchedFile? _file;
@@ -42,9 +42,9 @@ internal sealed class SecretSource : IDisposable
             throw new SettingsException($"{name} is not UTF-8; save it as UTF-8, and encode random bytes as base64");
         foreach (var secret in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         {
-            if (secret.Length < ShortestSecret)
+            if (secret.Length < MinSecret)
                 throw new SettingsException(
-                    $"{name} has a secret of {secret.Length} characters; it must have at least {ShortestSecret}"
+                    $"{name} has a secret of {secret.Length} characters; it must have at least {MinSecret}"
                 );
         }
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Membership;
 
@@ -67,7 +67,7 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
         var live = new Dictionary<NodeId, bool>();
         foreach (var node in _setup.Directory.Nodes.Keys)
         {
-            if (node != _setup.Self.Node && _setup.SightOf(node) is { Verdict: Verdict.Alive, Report: { } report })
+            if (node != _setup.Self.Node && _setup.StatusOf(node) is { Verdict: Verdict.Alive, Report: { } report })
                 live[node] = report.HasCluster;
         }
 

@@ -193,7 +193,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
 
     /// <summary>Updates the memory gauges.</summary>
     /// <returns>The figures that this node tells the others.</returns>
-    public NodeFigures Sample(NodeMemory memory)
+    public NodeCounters Sample(NodeMemory memory)
     {
         var shares = memory.Shares(GC.GetTotalMemory(forceFullCollection: false));
         foreach (var share in shares)
@@ -215,7 +215,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
             _storeLimit.WithLabels(stores[i].Key.ToString()).Set(Math.Ceiling(limit * (weights[i] / total)));
 
         var time = TimeSpan.FromSeconds(_writesDone?.Sum ?? 0);
-        return new NodeFigures(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit) { Memory = shares };
+        return new NodeCounters(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit) { Memory = shares };
     }
 
     public StoreMetrics Store(PartitionId partition) =>

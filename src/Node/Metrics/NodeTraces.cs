@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Metrics;
 

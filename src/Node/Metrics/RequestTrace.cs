@@ -8,7 +8,7 @@ namespace Failover.Node.Metrics;
 internal sealed class RequestTrace
 {
     /// <summary>A request retries for as long as its partition is down.</summary>
-    private const int MostEvents = 16;
+    private const int MaxEvents = 16;
 
     private readonly ActivityContext _parent;
     private readonly DateTimeOffset _start = TimeProvider.System.GetUtcNow();
@@ -41,17 +41,17 @@ internal sealed class RequestTrace
     public void Attempt(NodeId node)
     {
         _target = node;
-        if (_attempts++ < MostEvents)
+        if (_attempts++ < MaxEvents)
             _events.Add((Now, node));
     }
 
-    public void End(ErrandKind kind, PartitionId partition, RoutedAnswer answer)
+    public void End(RequestKind kind, PartitionId partition, RoutingResult answer)
     {
         var end = Now;
         var error = answer switch
         {
-            RoutedAnswer.TimedOut => "Timeout",
-            RoutedAnswer.Outcome { Value: RequestOutcome.Refused refused } => refused.Kind.ToString(),
+            RoutingResult.TimedOut => "Timeout",
+            RoutingResult.Outcome { Value: RequestOutcome.Refused refused } => refused.Kind.ToString(),
             _ => null,
         };
         NodeTraces.Record(() =>
@@ -75,11 +75,11 @@ internal sealed class RequestTrace
         });
     }
 
-    private static string NameOf(ErrandKind kind) =>
+    private static string NameOf(RequestKind kind) =>
         kind switch
         {
-            ErrandKind.Write => "failover.write",
-            ErrandKind.Switchover => "failover.switchover",
+            RequestKind.Write => "failover.write",
+            RequestKind.Switchover => "failover.switchover",
             _ => "failover.read",
         };
 }

@@ -17,7 +17,7 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
 {
     public const string Name = "redis-news";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
     private sealed record Refresh;
 
@@ -40,7 +40,7 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
             question =>
             {
                 var words = Unpack(question);
-                if (Words.ToWord(words[0]) == KeyspaceEvents.Forwarded)
+                if (ArgumentParser.ToWord(words[0]) == KeyspaceEvents.Forwarded)
                     pubSub.KeyspaceEvents.Receive(words);
                 else
                     Sender.Tell(Pack(pubSub.Answer(words)));
@@ -53,12 +53,12 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
-    public static Props Connect(NodeParts parts, PubSub pubSub)
+    public static Props Connect(NodeContext parts, PubSub pubSub)
     {
         pubSub.TellOthers = (channel, text) => Tell(Others(), Pack(channel, text));
         pubSub.KeyspaceEvents.Forward = (partition, words) =>
         {
-            var view = parts.Knowledge.State?.ViewOf(new PartitionId(partition));
+            var view = parts.StateCache.State?.ViewOf(new PartitionId(partition));
             Tell(Others().Where(node => view?.On(node) is null), Pack(words));
         };
         pubSub.Others = () => Others().Where(IsAlive).Select(Asking);
@@ -71,7 +71,7 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
             select other.Node;
 
         bool IsAlive(NodeId node) =>
-            parts.Sights.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive };
+            parts.PeerStatuses.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive };
 
         AskPeer Asking(NodeId node) => question => Ask(ActorOf(node), Pack(question));
 
@@ -100,7 +100,7 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     {
         try
         {
-            return Unpack(await node.Ask<byte[]>(question, Patience));
+            return Unpack(await node.Ask<byte[]>(question, Timeout));
         }
         catch (AskTimeoutException)
         {

@@ -17,8 +17,8 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMa
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
 
     public bool HasAtomicKeyspaceCommands =>
-        new Level(node.Current.Level) >= Level.SafeDefaults
-        && (node.Sites is not { } sites || sites.OtherLevel >= Level.SafeDefaults);
+        new ProtocolLevel(node.Current.Level) >= ProtocolLevel.SafeDefaults
+        && (node.Sites is not { } sites || sites.OtherLevel >= ProtocolLevel.SafeDefaults);
 
     public async Task<int> CountPartitions()
     {
@@ -52,13 +52,13 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMa
     public async Task<CommandResult> Write(Command command) =>
         (await OrError(node.Write(command, session: null, timeout, default), writes: true)).Result;
 
-    private static async Task<T> OrError<T>(Task<ServiceAnswer<T>> request, bool writes = false)
+    private static async Task<T> OrError<T>(Task<ServiceResult<T>> request, bool writes = false)
     {
         var (value, refusal) = await request;
         return refusal is null ? value! : throw new ErrorReplyException(FailureOf(refusal).Error(writes));
     }
 
-    private static Failure FailureOf(Refusal refusal) =>
+    private static Failure FailureOf(RequestError refusal) =>
         new(
             refusal.Reason switch
             {

@@ -47,8 +47,8 @@ internal sealed class SentinelEvents(NodeId self, string service)
 
         if (live.ContainsKey(topology.Primaries[0]) && _instances[topology.Primaries[0]] is var next && next != _master)
         {
-            if (_master is { } former)
-                Switch(former, next, live.ContainsKey(former.Info.Node), events);
+            if (_master is { } previous)
+                Switch(previous, next, live.ContainsKey(previous.Info.Node), events);
             _master = next;
         }
 
@@ -69,16 +69,16 @@ internal sealed class SentinelEvents(NodeId self, string service)
         }
     }
 
-    private void Switch(Instance former, Instance next, bool isFormerLive, List<(string, string)> events)
+    private void Switch(Instance previous, Instance next, bool isPreviousLive, List<(string, string)> events)
     {
-        if (!isFormerLive)
+        if (!isPreviousLive)
         {
-            SetDown(former, true, events);
-            events.Add(("+odown", $"master {service} {former.Address} #quorum 1/1"));
+            SetDown(previous, true, events);
+            events.Add(("+odown", $"master {service} {previous.Address} #quorum 1/1"));
         }
 
         _master = next;
-        events.Add(("+switch-master", $"{service} {former.Address} {next.Address}"));
+        events.Add(("+switch-master", $"{service} {previous.Address} {next.Address}"));
         foreach (var (_, text) in _instances.Values.SelectMany(RolesOf).Where(role => role.Kind == "slave"))
             events.Add(("+slave", text));
     }

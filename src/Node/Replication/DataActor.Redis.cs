@@ -11,7 +11,7 @@ internal sealed partial class DataActor : IChangeSink
     private static readonly TimeSpan SweepEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly WaitQueues _waiting;
-    private readonly WakeUp _sweep;
+    private readonly DeadlineTimer _sweep;
     private readonly SlowLog _slowLog = new();
     private bool _isSweepDue;
 

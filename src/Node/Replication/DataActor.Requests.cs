@@ -125,7 +125,7 @@ internal sealed partial class DataActor
     public void OnForwarded(Request.Write request, IActorRef sender)
     {
         // The router sends a dropped request again.
-        if (!_setup.Limits.Memory.HasRoomForForwarded(request.Command.Size))
+        if (!_setup.Limits.Memory.HasCapacityForForwarded(request.Command.Size))
             return;
         if (
             request.Command is not Command.Execute

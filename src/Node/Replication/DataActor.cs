@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
 using Failover.Node.Feed;
@@ -23,20 +23,20 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private const int MaxDirectValueBytes = 16 * 1024;
 
     private readonly DataSetup _setup;
-    private readonly ReplicaStation _station;
+    private readonly ReplicaDriver _driver;
     private readonly Replica _replica;
     private readonly ReplicaStore? _store;
     private readonly StoreMetrics _size;
-    private readonly Dictionary<long, Asker> _askers = [];
+    private readonly Dictionary<long, ReplyTarget> _replyTargets = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly WakeUp _wakeUp;
+    private readonly DeadlineTimer _timer;
     private readonly PartitionFeed _feed;
     private readonly Checkpoints? _checkpoints;
     private long _tokens;
 
     /// <param name="content">It is emptied: the actor's <see cref="Props"/> would keep the data of the start alive for ever.</param>
-    public DataActor(DataSetup setup, ReplicaStore? store, StrongBox<Recovered?> content)
+    public DataActor(DataSetup setup, ReplicaStore? store, StrongBox<RecoveredReplica?> content)
     {
         var recovered = content.Value ?? throw new InvalidOperationException("A replica is never restarted in place.");
         content.Value = null;
@@ -53,13 +53,13 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _replica.Changes = this;
         _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
         _waiting = new WaitQueues(() => Now);
-        _sweep = new WakeUp(Context.System.Scheduler, setup.Clock, _self, new Sweep());
+        _sweep = new DeadlineTimer(Context.System.Scheduler, setup.Clock, _self, new Sweep());
         _feed = setup.Feed.History.Attach(setup.Options.Partition, _replica.LastApplied, key =>
             _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
         );
         _replica.Executor = _executor = NewExecutor(isDetached: false);
-        _station = new ReplicaStation(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
-        _wakeUp = new WakeUp(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
+        _driver = new ReplicaDriver(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
+        _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
         // The hot path first: the types are tried in this order.
         Receive<ReplicaEnvelope>(m => Drive(new ReplicaInput.Received(m.From, m.Message)));
@@ -67,7 +67,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplicaInput.Persisted>(AtEndOfTurn, _ => setup.Local.Loop is not null);
         Receive<ReplicaInput.DetachedEnded>(OnDetachedEnded);
         Receive<ReplicaInput>(Drive);
-        Receive<OtherSiteAsks>(m => Drive(m.Make(TokenFor(Sender, 0))));
+        Receive<SiteRequestMessage>(m => Drive(m.Make(TokenFor(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
         Receive<Request.Peek>(m => Reply(Sender, m.Id, _replica.ReadKey(m.Key, Current().Time)));
         Receive<Request.ReadMap>(m => Drive(new ReplicaInput.ReadAll(TokenFor(m))));
@@ -85,7 +85,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     /// <param name="Actor">Null for this node's router.</param>
     /// <param name="Bytes">The size of a forwarded request. Local ones count as their clients' buffers.</param>
-    private readonly record struct Asker(
+    private readonly record struct ReplyTarget(
         IActorRef? Actor,
         long Id,
         Instant Since,
@@ -102,7 +102,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     public WallTime WallNow => _setup.Clock.WallNow;
 
-    public TimeSpan Patience => _setup.Patience;
+    public TimeSpan Timeout => _setup.Timeout;
 
     public TimeSpan DiskSilentFor => _store?.SyncingFor ?? TimeSpan.Zero;
 
@@ -110,7 +110,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     protected override void PreStart()
     {
-        _station.Begin();
+        _driver.Begin();
         _setup.Local.Replicas[_setup.Options.Partition.Value] = this;
     }
 
@@ -119,24 +119,24 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
         StopReporting();
         _batched.Clear();
-        _wakeUp.At(null);
+        _timer.At(null);
         _sweep.At(null);
-        _station.End();
+        _driver.End();
         _size.Set(0, 0);
-        _setup.Limits.Memory.AddForwarded(-_askers.Values.Sum(asker => (long)asker.Bytes));
-        _askers.Clear();
+        _setup.Limits.Memory.AddForwarded(-_replyTargets.Values.Sum(replyTo => (long)replyTo.Bytes));
+        _replyTargets.Clear();
         _setup.Options.Memory?.Dispose();
         _store?.Dispose();
     }
 
-    /// <summary>Loads the generic code for <see cref="_askers"/>, which a standby first needs when it is promoted.</summary>
-    public static void WarmUp() => new Dictionary<long, Asker> { { 0, default } }.Remove(0, out _);
+    /// <summary>Loads the generic code for <see cref="_replyTargets"/>, which a standby first needs when it is promoted.</summary>
+    public static void WarmUp() => new Dictionary<long, ReplyTarget> { { 0, default } }.Remove(0, out _);
 
     public bool Is(IActorRef actor) => _self.Equals(actor);
 
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
-    public void WakeReplica(Instant at) => _wakeUp.At(at);
+    public void WakeReplica(Instant at) => _timer.At(at);
 
     /// <summary>For a stale read, which must see this primary's acknowledged writes, and no expired keys.</summary>
     private Replica Current()
@@ -150,10 +150,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private RequestToken TokenFor(Request request) =>
         TokenFor(Sender, request.Id, request is Request.Read { IsProbe: true });
 
-    private RequestToken TokenFor(IActorRef? asker, long id, bool isProbe = false, bool isRead = false, int bytes = 0)
+    private RequestToken TokenFor(IActorRef? replyTo, long id, bool isProbe = false, bool isRead = false, int bytes = 0)
     {
         var token = new RequestToken(++_tokens);
-        _askers.Add(token.Value, new Asker(asker, id, _setup.Clock.Now, isProbe, isRead, bytes));
+        _replyTargets.Add(token.Value, new ReplyTarget(replyTo, id, _setup.Clock.Now, isProbe, isRead, bytes));
         return token;
     }
 
@@ -168,7 +168,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     {
         try
         {
-            _station.Tell(input);
+            _driver.Tell(input);
         }
         catch (Exception broken)
         {
@@ -193,7 +193,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private void GiveUp(Exception broken)
     {
         _log.Error(broken, "the replica of partition {0} has failed: {1}", _setup.Options.Partition, broken.Message);
-        _station.Tell(new ReplicaInput.StorageFailed(broken.Message));
+        _driver.Tell(new ReplicaInput.StorageFailed(broken.Message));
     }
 
     public void Perform(ReplicaEffect effect)
@@ -208,7 +208,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _setup.Metrics.Batch(append.Entries.Length);
                 _store!.Append(append.Entries, append.Committed);
                 break;
-            case ReplicaEffect.Answer answer:
+            case ReplicaEffect.Response answer:
                 Answer(answer.Token, answer.Outcome);
                 break;
             case ReplicaEffect.RunDetached detached:
@@ -252,7 +252,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             case ReplicaEffect.KeepTail kept:
                 _log.Warning("{0}", _setup.Tails.Keep(kept.Tail));
                 break;
-            case ReplicaEffect.Noted noted:
+            case ReplicaEffect.LogMessage noted:
                 PartitionLog
                     .Of(_context.System)
                     .Write(_setup.Options.Partition, $"{noted.Message}, in", noted.Message, line =>
@@ -288,18 +288,18 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     private void Answer(RequestToken token, RequestOutcome outcome)
     {
-        if (!_askers.Remove(token.Value, out var asker))
+        if (!_replyTargets.Remove(token.Value, out var replyTo))
             return;
-        if (asker.Bytes > 0)
-            _setup.Limits.Memory.AddForwarded(-asker.Bytes);
-        if (asker.IsRead && outcome is RequestOutcome.Written)
-            _setup.Metrics.Read(Now - asker.Since, "linearizable");
-        else if (!asker.IsProbe)
-            Measure(outcome, _setup.Clock.Now - asker.Since);
-        if (asker is { IsProbe: true, Actor: { } prober })
-            prober.Tell(new Answer(asker.Id, outcome), _self);
+        if (replyTo.Bytes > 0)
+            _setup.Limits.Memory.AddForwarded(-replyTo.Bytes);
+        if (replyTo.IsRead && outcome is RequestOutcome.Written)
+            _setup.Metrics.Read(Now - replyTo.Since, "linearizable");
+        else if (!replyTo.IsProbe)
+            Measure(outcome, _setup.Clock.Now - replyTo.Since);
+        if (replyTo is { IsProbe: true, Actor: { } prober })
+            prober.Tell(new Response(replyTo.Id, outcome), _self);
         else
-            Reply(asker.Actor, asker.Id, outcome);
+            Reply(replyTo.Actor, replyTo.Id, outcome);
     }
 
     private void Reply(IActorRef? receiver, long id, RequestOutcome outcome)
@@ -319,9 +319,9 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                     RequestOutcome.Written
                     or RequestOutcome.ReadOne { Value: null or { Json.Length: <= MaxDirectValueBytes } }
                 )
-            || !_setup.Directory.TryAnswer(receiver, new Answer(id, outcome))
+            || !_setup.Directory.TryAnswer(receiver, new Response(id, outcome))
         )
-            receiver.Tell(new Answer(id, outcome), _self);
+            receiver.Tell(new Response(id, outcome), _self);
     }
 
     private void Measure(RequestOutcome outcome, TimeSpan time)
@@ -348,7 +348,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private void SendMap(IActorRef receiver, long id, Core.Store.StoredMap map)
     {
         if (receiver.Path.Address.HasLocalScope)
-            receiver.Tell(new Answer(id, new RequestOutcome.ReadMany(map)));
+            receiver.Tell(new Response(id, new RequestOutcome.ReadMany(map)));
         else
             _context.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
     }
@@ -361,19 +361,19 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     }
 }
 
-/// <summary>The reader of the other site's log, or of this one for the other site; answered with an <see cref="Answer"/>.</summary>
-internal sealed record OtherSiteAsks(Func<RequestToken, ReplicaInput.BetweenSites> Make);
+/// <summary>The reader of the other site's log, or of this one for the other site; answered with an <see cref="Response"/>.</summary>
+internal sealed record SiteRequestMessage(Func<RequestToken, ReplicaInput.SiteRequest> Make);
 
 /// <summary>The parts of the node that a replica's actor uses.</summary>
-/// <param name="Patience">How long one proposal may take.</param>
+/// <param name="Timeout">How long one proposal may take.</param>
 internal sealed record DataSetup(
     ReplicaOptions Options,
     PeerDirectory Directory,
     MonotonicClock Clock,
-    StatusBoard Board,
+    SharedNodeStatus Board,
     IActorRef Voter,
     FailoverMetrics Metrics,
-    TimeSpan Patience,
+    TimeSpan Timeout,
     CheckpointPolicy SnapshotAfter,
     TailFiles Tails
 )

@@ -1,4 +1,4 @@
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 
 namespace Failover.Node.Replication;
 
@@ -8,8 +8,8 @@ namespace Failover.Node.Replication;
 /// </summary>
 internal sealed class LocalRoutes
 {
-    public DataActor?[] Replicas { get; } = new DataActor?[NodeSettings.MostPartitions];
-    public RouterStation? Router { get; set; }
+    public DataActor?[] Replicas { get; } = new DataActor?[NodeSettings.MaxPartitions];
+    public RouterDriver? Router { get; set; }
 
     /// <summary>Null if the actors do not run on an event loop.</summary>
     public ActorLoop? Loop { get; init; }

@@ -7,7 +7,7 @@ namespace Failover.Node.Replication;
 internal sealed class MapSender : ReceiveActor
 {
     private const int PartBytes = 1 << 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly IActorRef _receiver;
     private readonly long _id;
@@ -18,7 +18,7 @@ internal sealed class MapSender : ReceiveActor
         _receiver = receiver;
         _id = id;
         _chunks = MapCodec.Encode(map, PartBytes).GetEnumerator();
-        SetReceiveTimeout(Patience);
+        SetReceiveTimeout(Timeout);
         Receive<NextPart>(_ => SendPart());
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
     }

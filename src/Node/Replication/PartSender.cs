@@ -67,7 +67,7 @@ internal sealed class PartCollector : ReceiveActor
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
     }
 
-    public static Answer Reply(long id, ReadOnlyMemory<byte> whole) =>
+    public static Response Reply(long id, ReadOnlyMemory<byte> whole) =>
         new(id, new Core.Replication.RequestOutcome.Written(new CommandResult.Reply(new Bytes(whole)), Epoch.None));
 
     private void OnPart(RequestPart part, bool isReply)

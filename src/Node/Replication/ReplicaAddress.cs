@@ -15,6 +15,6 @@ internal sealed class ReplicaAddress(Func<IActorRef?> replica) : UntypedActor
         if (replica() is { } current)
             current.Forward(message);
         else if (message is Request request)
-            Sender.Tell(new Answer(request.Id, RequestOutcome.NotPrimary.Instance));
+            Sender.Tell(new Response(request.Id, RequestOutcome.NotPrimary.Instance));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class TailFiles(string directory)
 
     /// <returns>A message for the operator.</returns>
     /// <exception cref="IOException">The file could not be written, so the entries must not be discarded.</exception>
-    public string Keep(Tail tail)
+    public string Keep(DivergedTail tail)
     {
         var (content, count) = (new MemoryStream(), 0);
         foreach (var line in TailLine.Of(tail))

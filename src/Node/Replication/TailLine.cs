@@ -18,7 +18,7 @@ internal readonly record struct TailLine(
     /// An edit cannot be imported, and a whole hash per edit could fill the disk. So a key's last change shows its final
     /// state, and earlier ones are listed only if they replace or delete the value.
     /// </summary>
-    public static IEnumerable<TailLine> Of(Tail tail)
+    public static IEnumerable<TailLine> Of(DivergedTail tail)
     {
         foreach (var (key, value) in tail.Written)
             yield return new(

@@ -1,5 +1,5 @@
 using Failover.Core.Replication;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Routing;
 
@@ -10,7 +10,7 @@ namespace Failover.Node.Routing;
 /// applied that log.
 /// </remarks>
 /// <param name="confirmed">A state that a majority has confirmed since the request arrived.</param>
-internal sealed class LocalCopies(NodeParts parts, FormationState confirmed)
+internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
 {
     private static readonly TimeSpan AppliedWithin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(2);

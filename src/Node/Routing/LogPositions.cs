@@ -9,18 +9,18 @@ namespace Failover.Node.Routing;
 /// How far the partitions' logs are known to have come, from this node's own replicas and the others' heartbeats: what is
 /// asked for from now on can only stand behind it. Any thread asks.
 /// </summary>
-internal sealed class LogPositions(StatusBoard board, PeerSights sights)
+internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerStatuses)
 {
     /// <summary>A longer list takes too long to build for each response, and exceeds the header limits of common proxies.</summary>
-    public const int MostInOneMark = 128;
+    public const int MaxInOneMark = 128;
 
-    private const int LongestMark = 32_768;
+    private const int MaxMark = 32_768;
 
     /// <returns>Null if nothing was heard of the partition.</returns>
     public Position? Of(PartitionId partition) =>
         board.Of(partition) is { Role: Core.Replication.ReplicaRole.Primary } own
             ? own.Last
-            : board.FurthestOf(partition, sights.Peers.Values);
+            : board.FurthestOf(partition, peerStatuses.Peers.Values);
 
     /// <summary>The positions of partitions 0, 1, …, as <c>Failover-Position</c> and <c>Failover-Since</c> spell them.</summary>
     public string Mark(int partitions) =>
@@ -36,12 +36,12 @@ internal sealed class LogPositions(StatusBoard board, PeerSights sights)
     public static bool TryParse(string mark, [NotNullWhen(true)] out IReadOnlyList<Position>? positions)
     {
         positions = null;
-        if (mark.Length > LongestMark)
+        if (mark.Length > MaxMark)
             return false;
         var read = new List<Position>();
         if (
             mark.Split('/', '=') is [var partition, _, var only]
-            && Number(partition) is < NodeSettings.MostPartitions and var skipped
+            && Number(partition) is < NodeSettings.MaxPartitions and var skipped
         )
         {
             read.AddRange(Enumerable.Repeat(Position.Zero, (int)skipped));

@@ -8,10 +8,10 @@ using Failover.Node.Feed;
 namespace Failover.Node.Routing;
 
 /// <summary>The replicas from which this node reads without the primary's lease: for watches and stale reads. Thread-safe.</summary>
-internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
+internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
 {
     /// <summary>A reply refreshes the bookmarks, which must be recent enough to resume from if the peer dies.</summary>
-    private static readonly TimeSpan LongestHeartbeat = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxHeartbeat = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ReplyTimeout = WatchServer.HoldFor + TimeSpan.FromSeconds(4);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(100);
@@ -22,7 +22,7 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
     public IEnumerable<NodeId> Of(int partition)
     {
         var id = new PartitionId(partition);
-        var (view, isHosted) = (parts.Knowledge.State?.ViewOf(id), parts.Replica(id) is not null);
+        var (view, isHosted) = (parts.StateCache.State?.ViewOf(id), parts.Replica(id) is not null);
         var inSync = (view?.InSync ?? [])
             .Select(replica => replica.Node)
             .Where(node => node == parts.Self ? isHosted : Serves(node))
@@ -36,7 +36,7 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
     public LocalWatch Local(WatchRequest request) => new(parts.Feed, request, parts.Positions.Of);
 
     private bool Serves(NodeId peer) =>
-        parts.Sights.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: not null };
+        parts.PeerStatuses.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: not null };
 
     private async IAsyncEnumerable<FeedEvent> Remote(
         NodeId node,
@@ -45,7 +45,7 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
     )
     {
         var (server, lost) = (parts.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
-        var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / LongestHeartbeat);
+        var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / MaxHeartbeat);
         var opening = WatchCodec.Encode(request with { Heartbeat = heartbeat });
         var message = new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening);
         using var batch = new IncomingBatch(parts.DataDirectory);
@@ -62,7 +62,7 @@ internal sealed class ReplicaSources(NodeParts parts) : IWatchSources
                     yield return new FeedEvent.Unavailable(
                         $"cannot receive a large value from {node}: {failure.Message}"
                     );
-                    await Task.Delay(LongestHeartbeat, cancel).ConfigureAwait(false);
+                    await Task.Delay(MaxHeartbeat, cancel).ConfigureAwait(false);
                     break;
                 }
 

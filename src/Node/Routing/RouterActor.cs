@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Failover.Core.Membership;
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 using Failover.Core.Replication;
 using Failover.Node.Membership;
 using Failover.Node.Replication;
@@ -10,10 +10,10 @@ namespace Failover.Node.Routing;
 /// <summary>The host of this node's <see cref="Router"/>, on the thread of the replicas.</summary>
 internal sealed class RouterActor : ReceiveActor, IRouterHost
 {
-    private readonly RouterStation _router;
+    private readonly RouterDriver _router;
     private readonly PeerDirectory _directory;
     private readonly MonotonicClock _clock;
-    private readonly WakeUp _wakeUp;
+    private readonly DeadlineTimer _timer;
     private readonly IActorContext _context = Context;
     private readonly NodeId _node;
     private readonly LocalRoutes _local;
@@ -39,12 +39,12 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         {
             Clocks = new(clockOf),
         };
-        local.Router = _router = new RouterStation(router, this);
+        local.Router = _router = new RouterDriver(router, this);
         ReplicaChannel.Of(Context.System).SetRouter(self, Self);
         ReplicaChannel.Of(Context.System).Answered = m => local.Router?.Tell(new RouterInput.Answered(m.Id, m.Outcome));
-        _wakeUp = new WakeUp(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
+        _timer = new DeadlineTimer(Context.System.Scheduler, clock, Self, RouterInput.DeadlineReached.Instance);
 
-        Receive<Answer>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
+        Receive<Response>(m => _router.Tell(new RouterInput.Answered(m.Id, m.Outcome)));
         Receive<RoutedRequest>(m => _router.Tell(new RouterInput.Submitted(m)));
         Receive<RequestPart>(OnReplyPart);
         Receive<MapPart>(OnMapPart);
@@ -55,7 +55,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
 
     public WallTime WallNow => _clock.WallNow;
 
-    public void WakeRouter(Instant? at) => _wakeUp.At(at);
+    public void WakeRouter(Instant? at) => _timer.At(at);
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(RouterInput));
 
@@ -63,9 +63,9 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     {
         Context.System.EventStream.Unsubscribe(Self);
         _local.Router = null;
-        _wakeUp.At(null);
-        foreach (var errand in _router.Router.Errands.ToArray())
-            ((RoutedRequest)errand).End(new RoutedAnswer.TimedOut("this node is stopping"));
+        _timer.At(null);
+        foreach (var request in _router.Router.PendingRequests.ToArray())
+            ((RoutedRequest)request).End(new RoutingResult.TimedOut("this node is stopping"));
     }
 
     private void OnReplyPart(RequestPart part)
@@ -95,15 +95,15 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         // Nobody waits for the rest of a map that was asked for anew.
         if (!part.Final && _router.Router.Awaits(part.Id))
             Sender.Tell(new NextPart(part.Id));
-        _router.Tell(new RouterInput.PartCame(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
+        _router.Tell(new RouterInput.PartReceived(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
     }
 
     /// <summary>Large values are collected here before they are rendered. The read that has come furthest always continues.</summary>
     private bool ExceedsMemory(MapPart part)
     {
         var reads = _router
-            .Router.Errands.Where(errand => errand is { Kind: ErrandKind.Read, IsLarge: true })
-            .Select(errand => (errand.Id, Bytes: errand.Parts.Sum(held => (long)held.Chunk.Length)))
+            .Router.PendingRequests.Where(request => request is { Kind: RequestKind.Read, IsLarge: true })
+            .Select(request => (request.Id, Bytes: request.Parts.Sum(held => (long)held.Chunk.Length)))
             .ToArray();
         return reads.Sum(read => read.Bytes) > _local.MaxCollectedBytes
             && reads.Any(read => read.Id == part.Id)
@@ -115,7 +115,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
         switch (effect)
         {
             case RouterEffect.Ask ask:
-                var asking = (RoutedRequest)ask.Errand;
+                var asking = (RoutedRequest)ask.Request;
                 asking.Trace?.Attempt(ask.Node);
                 var request = asking.NextAttempt();
                 if (
@@ -126,11 +126,11 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
                     local.Submit(write);
                 else if (TrySendDirectly(ask, request))
                     break;
-                else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Errand.Partition)) is { } replica)
-                    Send(request, ask.Errand.Size, replica);
+                else if (_directory.Actor(ask.Node, ActorNames.Data(ask.Request.Partition)) is { } replica)
+                    Send(request, ask.Request.Size, replica);
                 break;
             case RouterEffect.End end:
-                var ended = (RoutedRequest)end.Errand;
+                var ended = (RoutedRequest)end.Request;
                 ended.Trace?.End(ended.Kind, ended.Partition, end.Answer);
                 ended.End(end.Answer);
                 break;
@@ -141,7 +141,7 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
 
     private bool TrySendDirectly(RouterEffect.Ask ask, Request request) =>
         request is Request.Write or Request.Read { IsProbe: false }
-        && !PartSender.IsLargeRequest(ask.Errand.Size)
+        && !PartSender.IsLargeRequest(ask.Request.Size)
         && _directory.TryAsk(ask.Node, request);
 
     private void Send(Request request, int size, IActorRef replica)

@@ -3,8 +3,8 @@ using Failover.Node.Metrics;
 namespace Failover.Node.Routing;
 
 /// <summary>A request that entered at this node, while its router handles it.</summary>
-internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, TimeSpan timeout)
-    : Errand(kind, partition, timeout)
+internal abstract class RoutedRequest(RequestKind kind, PartitionId partition, TimeSpan timeout)
+    : PendingRequest(kind, partition, timeout)
 {
     /// <summary>Null unless a client sent the request and traces are collected.</summary>
     public RequestTrace? Trace { get; set; }
@@ -13,24 +13,24 @@ internal abstract class RoutedRequest(ErrandKind kind, PartitionId partition, Ti
     public abstract Request NextAttempt();
 
     /// <summary>Called once, on the event loop.</summary>
-    public abstract void End(RoutedAnswer answer);
+    public abstract void End(RoutingResult answer);
 }
 
 /// <summary>A request whose caller awaits the answer, and continues on the thread pool.</summary>
 internal sealed class Submission(
-    ErrandKind kind,
+    RequestKind kind,
     PartitionId partition,
-    TimeSpan patience,
-    Func<Errand, Request> request
-) : RoutedRequest(kind, partition, patience)
+    TimeSpan timeout,
+    Func<PendingRequest, Request> request
+) : RoutedRequest(kind, partition, timeout)
 {
-    private readonly TaskCompletionSource<RoutedAnswer> _answer = new(
+    private readonly TaskCompletionSource<RoutingResult> _answer = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
 
-    public Task<RoutedAnswer> Answer => _answer.Task;
+    public Task<RoutingResult> Answer => _answer.Task;
 
     public override Request NextAttempt() => request(this);
 
-    public override void End(RoutedAnswer answer) => _answer.TrySetResult(answer);
+    public override void End(RoutingResult answer) => _answer.TrySetResult(answer);
 }

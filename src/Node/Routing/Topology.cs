@@ -13,7 +13,7 @@ internal sealed record Topology(
 
 /// <summary>Thread-safe. A new state shows at once, and a change of liveness within 50 ms.</summary>
 /// <remarks>While all nodes are alive, an unchanged topology is the same object, so that nothing is derived from it again.</remarks>
-internal sealed class TopologyCache(NodeParts parts)
+internal sealed class TopologyCache(NodeContext parts)
 {
     private static readonly TimeSpan KeptFor = TimeSpan.FromMilliseconds(50);
 
@@ -26,7 +26,7 @@ internal sealed class TopologyCache(NodeParts parts)
     {
         get
         {
-            if (parts.Knowledge.State is not { } state)
+            if (parts.StateCache.State is not { } state)
                 return null;
             var (cached, now) = (_cached, parts.Clock.Now);
             var isSameState = cached?.Topology.Version == state.Version;
@@ -47,5 +47,5 @@ internal sealed class TopologyCache(NodeParts parts)
         topology.Live.Length == count && topology.Live.All(info => IsLive(info.Node));
 
     private bool IsLive(NodeId node) =>
-        node == parts.Self || parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
+        node == parts.Self || parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
 }

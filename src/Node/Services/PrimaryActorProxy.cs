@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 
@@ -40,14 +40,14 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         Receive<StateLearned>(m => OnState(m.State));
         Receive<FormationRead>(m => OnState(m.State));
         Receive<VoterEffect.Observed>(OnObserved);
-        Receive<NodeMet>(_ => SendHeld());
+        Receive<PeerAdmitted>(_ => SendHeld());
         Receive<PrimaryActorRun>(OnRun);
         Receive<PrimaryActorLost>(_ => OnLost());
         Receive<Late>(m => Context.Stop(m.Actor));
         Receive<Terminated>(_ => OnEnded());
         Receive<ActorMessage>(OnMessage);
         // Another formation's node has this one's address in mind, or somebody does not know the secret.
-        Receive<FromOutside>(_ => { });
+        Receive<UnauthenticatedMessage>(_ => { });
         ReceiveAny(m => Deliver(m, Sender));
     }
 
@@ -58,7 +58,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
-        Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerAdmitted));
         _setup.Voter.Tell(ReadFormation.Instance);
         _setup.Voter.Tell(ObserveNodes.Instance);
     }
@@ -117,7 +117,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         _run?.Handlers.LoseTerm();
         actor.Tell(PoisonPill.Instance);
         // A long queue must not cost the process its life.
-        Timers.StartSingleTimer(nameof(Late), new Late(actor), _setup.Patience);
+        Timers.StartSingleTimer(nameof(Late), new Late(actor), _setup.Timeout);
     }
 
     private void OnEnded()
@@ -232,11 +232,11 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
 }
 
 /// <param name="Name">The actor's.</param>
-/// <param name="Patience">How long the actor may work off what it had received when its term was lost.</param>
+/// <param name="Timeout">How long the actor may work off what it had received when its term was lost.</param>
 internal sealed record PrimaryActorSetup(
     string Name,
     NodeId Self,
     PeerDirectory Directory,
     IActorRef Voter,
-    TimeSpan Patience
+    TimeSpan Timeout
 );

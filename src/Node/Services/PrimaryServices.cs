@@ -21,8 +21,8 @@ internal sealed partial class PrimaryServices(
     ILogger<PrimaryServices> log
 )
 {
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, PrimaryTerm> _running = [];
 
@@ -82,7 +82,7 @@ internal sealed partial class PrimaryServices(
 
     private async Task RunUntilItEnds(PrimaryServiceType service, PrimaryTerm term)
     {
-        var wait = ShortestWait;
+        var wait = MinWait;
         while (!term.Lost.IsCancellationRequested)
         {
             var began = time.GetTimestamp();
@@ -101,12 +101,12 @@ internal sealed partial class PrimaryServices(
             catch (Exception failed)
             {
                 // What ran well for a while has not failed again and again.
-                wait = time.GetElapsedTime(began) > LongestWait ? ShortestWait : wait;
+                wait = time.GetElapsedTime(began) > MaxWait ? MinWait : wait;
                 LogFailed(service.Name, term.Epoch, failed);
             }
 
             await Task.Delay(wait, time, term.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            wait = wait * 2 < LongestWait ? wait * 2 : LongestWait;
+            wait = wait * 2 < MaxWait ? wait * 2 : MaxWait;
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class ServiceTerms(ServiceSetup setup)
 /// <param name="StopTimeout">How long they may take to end once their term is lost.</param>
 /// <param name="GiveUp">Ends the process, because they did not.</param>
 internal sealed record ServiceSetup(
-    LeaseSlot Lease,
+    PublishedLease Lease,
     TimeSpan Lapse,
     MonotonicClock Clock,
     Func<PrimaryTerm, Task> Run,

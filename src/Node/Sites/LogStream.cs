@@ -17,7 +17,7 @@ internal static class LogStream
     public const string FormatHeader = "Failover-Log-Format";
 
     private const int HeaderBytes = 8;
-    private const int LongestFrame = 1 << 30;
+    private const int MaxFrame = 1 << 30;
 
     /// <summary>An idle stream sends an empty frame this often.</summary>
     public static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMilliseconds(500);
@@ -59,7 +59,7 @@ internal static class LogStream
         var header = new byte[HeaderBytes];
         await stream.ReadExactlyAsync(header, cancellation);
         var length = BinaryPrimitives.ReadInt32LittleEndian(header);
-        if (length is <= 0 or > LongestFrame)
+        if (length is <= 0 or > MaxFrame)
             throw new InvalidDataException($"invalid frame length ({length} bytes)");
         var body = new byte[length];
         await stream.ReadExactlyAsync(body, cancellation);

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Sites;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 
@@ -14,18 +14,18 @@ namespace Failover.Node.Sites;
 /// </summary>
 internal sealed class MissingSiteWatch : ReceiveActor
 {
-    private readonly StatusBoard _board;
+    private readonly SharedNodeStatus _board;
     private readonly PeerDirectory _directory;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _voter;
     private FormationState? _state;
     private bool _isProposing;
 
-    public MissingSiteWatch(StatusBoard board, PeerDirectory directory, IActorRef voter)
+    public MissingSiteWatch(SharedNodeStatus board, PeerDirectory directory, IActorRef voter)
     {
         (_board, _directory, _voter) = (board, directory, voter);
         Receive<StateLearned>(m => Check(m.State));
-        Receive<NodeMet>(_ => Check(_state));
+        Receive<PeerAdmitted>(_ => Check(_state));
         Receive<ChangeEnded>(ended =>
         {
             _isProposing = false;
@@ -40,7 +40,7 @@ internal sealed class MissingSiteWatch : ReceiveActor
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
-        Context.System.EventStream.Subscribe(Self, typeof(NodeMet));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerAdmitted));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
@@ -49,21 +49,21 @@ internal sealed class MissingSiteWatch : ReceiveActor
     {
         _state = state;
         var site = state?.Site?.Name;
-        var ailment =
+        var fault =
             site is not null && _directory.Nodes.Values.Any(n => n is { HasData: true, HasSite: true })
                 ? $"failover.site is not set on this node, but its formation is site {site}: it cannot be primary"
                 : null;
-        if (ailment is not null && _board.SiteAilment is null)
-            _log.Warning("{0}", ailment);
-        _board.SiteAilment = ailment;
-        _board.SiteHeldUntil = ailment is null ? Instant.Never : null;
-        if (ailment is not null || _isProposing || state is null || NextChange(state) is not { } change)
+        if (fault is not null && _board.SiteFault is null)
+            _log.Warning("{0}", fault);
+        _board.SiteFault = fault;
+        _board.SiteHeldUntil = fault is null ? Instant.Never : null;
+        if (fault is not null || _isProposing || state is null || NextChange(state) is not { } change)
             return;
         _isProposing = true;
         _voter.Tell(new ProposeChange(change, TimeSpan.FromSeconds(5)));
     }
 
-    /// <summary>A dissolved pair has no <see cref="SiteKeeper"/> to begin the term that raised epochs need.</summary>
+    /// <summary>A dissolved pair has no <see cref="SiteCoordinator"/> to begin the term that raised epochs need.</summary>
     private Change? NextChange(FormationState state)
     {
         // A replica that has not been met may still have the setting.
@@ -74,7 +74,7 @@ internal sealed class MissingSiteWatch : ReceiveActor
             return null;
         var report = SiteReport.Of(site.Name, state, (_, _) => null);
         return site.IsActive && report.NeedsTerm
-            ? new Change.TakeSite(site.OwnTermAfter(report.TermFloor), site.Grants, SiteKeeper.EpochsRaised)
+            ? new Change.TakeSite(site.OwnTermAfter(report.TermFloor), site.Grants, SiteCoordinator.EpochsRaised)
             : null;
     }
 }

@@ -10,7 +10,7 @@ namespace Failover.Node.Sites;
 internal sealed class OtherSite : IDisposable
 {
     private readonly HttpClient _http;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
 
     /// <summary>The one that answered last comes first.</summary>
     private volatile Uri[] _nodes;
@@ -19,11 +19,11 @@ internal sealed class OtherSite : IDisposable
     public OtherSite(SiteSettings settings)
     {
         _nodes = [.. settings.Follow];
-        _patience = settings.Options.AskEvery;
+        _timeout = settings.Options.PollInterval;
         _http = new HttpClient(
             new SocketsHttpHandler
             {
-                ConnectTimeout = _patience,
+                ConnectTimeout = _timeout,
                 UseProxy = false,
                 AllowAutoRedirect = false,
                 RequestHeaderEncodingSelector = (_, _) => System.Text.Encoding.UTF8,
@@ -59,10 +59,10 @@ internal sealed class OtherSite : IDisposable
     }
 
     /// <summary>Opens what the primary of a partition sends.</summary>
-    /// <param name="patience">Until it begins; null: as long as an answer may take.</param>
+    /// <param name="timeout">Until it begins; null: as long as an answer may take.</param>
     /// <returns>Null if its log has another past than the position that was asked for.</returns>
     /// <exception cref="HttpRequestException">No node is the partition's primary.</exception>
-    public Task<Stream?> Open(string path, CancellationToken cancellation, TimeSpan? patience = null) =>
+    public Task<Stream?> Open(string path, CancellationToken cancellation, TimeSpan? timeout = null) =>
         Try(
             () => new HttpRequestMessage(HttpMethod.Get, path),
             async (response, _) =>
@@ -74,7 +74,7 @@ internal sealed class OtherSite : IDisposable
             },
             HttpCompletionOption.ResponseHeadersRead,
             cancellation,
-            patience
+            timeout
         );
 
     public void Dispose() => _http.Dispose();
@@ -102,18 +102,18 @@ internal sealed class OtherSite : IDisposable
         var failures = new List<string>();
         foreach (var node in _nodes)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            patience.CancelAfter(limit ?? _patience);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            timeout.CancelAfter(limit ?? _timeout);
             try
             {
                 var message = request();
                 // Behind a load balancer, another connection may lead to the primary.
                 message.Headers.ConnectionClose = completion == HttpCompletionOption.ResponseHeadersRead;
                 message.RequestUri = new Uri($"{node.AbsoluteUri.TrimEnd('/')}{message.RequestUri}");
-                var response = await _http.SendAsync(message, completion, patience.Token);
+                var response = await _http.SendAsync(message, completion, timeout.Token);
                 if (response.IsSuccessStatusCode || response.StatusCode == HttpStatusCode.Gone)
                 {
-                    var answer = await read(response, patience.Token);
+                    var answer = await read(response, timeout.Token);
                     if (completion == HttpCompletionOption.ResponseContentRead && _nodes[0] != node)
                         _nodes = [node, .. _nodes.Where(n => n != node)];
                     return answer;

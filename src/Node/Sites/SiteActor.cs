@@ -1,28 +1,28 @@
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Nodes;
+using Failover.Core.Drivers;
 using Failover.Core.Sites;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Sites;
 
-/// <summary>The host of this node's <see cref="SiteKeeper"/>: asks the other site and the witness.</summary>
+/// <summary>The host of this node's <see cref="SiteCoordinator"/>: asks the other site and the witness.</summary>
 internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 {
     private const string OtherSite = "the other site";
     private const string TheWitness = "the witness";
 
     private readonly SiteSetup _setup;
-    private readonly SiteStation _keeper;
+    private readonly SiteDriver _coordinator;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <summary>The sides that do not answer, and why.</summary>
-    private readonly Dictionary<string, string> _troubles = [];
+    private readonly Dictionary<string, string> _faults = [];
 
     public SiteActor(SiteSetup setup)
     {
         _setup = setup;
-        _keeper = new SiteStation(new SiteKeeper(setup.Settings.Options, setup.Clock.Now), setup.Board, this);
+        _coordinator = new SiteDriver(new SiteCoordinator(setup.Settings.Options, setup.Clock.Now), setup.Board, this);
         Receive<SiteInput>(OnInput);
         Receive<StateLearned>(_ => Observe());
         Receive<Unanswered>(OnUnanswered);
@@ -35,7 +35,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 
     public WallTime WallNow => _setup.Clock.WallNow;
 
-    public TimeSpan Patience => _setup.Settings.Options.AskEvery;
+    public TimeSpan Timeout => _setup.Settings.Options.PollInterval;
 
     /// <summary>An operator's order; answered with <see cref="Ordered"/>.</summary>
     internal sealed record TakeOver(bool IsForced, string? By);
@@ -48,7 +48,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
-        _keeper.Tell(SiteInput.DeadlineReached.Instance);
+        _coordinator.Tell(SiteInput.DeadlineReached.Instance);
     }
 
     protected override void PostStop()
@@ -65,30 +65,30 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     private void Observe()
     {
         if (Report() is { } own)
-            _keeper.Tell(new SiteInput.Observed(own));
+            _coordinator.Tell(new SiteInput.Observed(own));
     }
 
     private void OnInput(SiteInput input)
     {
         if (input is SiteInput.OtherAnswered)
-            _troubles.Remove(OtherSite);
+            _faults.Remove(OtherSite);
         if (input is SiteInput.WitnessAnswered)
-            _troubles.Remove(TheWitness);
-        _keeper.Tell(input);
+            _faults.Remove(TheWitness);
+        _coordinator.Tell(input);
     }
 
-    public void Stepped(SiteKeeper keeper)
+    public void Stepped(SiteCoordinator coordinator)
     {
-        var trouble = _troubles.Count > 0 ? string.Join("; ", _troubles.Select(t => $"{t.Key}: {t.Value}")) : null;
+        var fault = _faults.Count > 0 ? string.Join("; ", _faults.Select(t => $"{t.Key}: {t.Value}")) : null;
         var until = _setup.Board.SiteHeldUntil;
-        ImmutableArray<string> complaints = [.. keeper.Complaints()];
-        foreach (var complaint in complaints.Except(_setup.Sight.Newest?.Complaints ?? []))
+        ImmutableArray<string> complaints = [.. coordinator.Complaints()];
+        foreach (var complaint in complaints.Except(_setup.PeerStatus.Newest?.Complaints ?? []))
             _log.Warning("{0}", complaint);
-        _setup.Sight.Newest = new(keeper.Other, keeper.OtherHeardAt, until, keeper.IsStranger, trouble)
+        _setup.PeerStatus.Newest = new(coordinator.Other, coordinator.OtherHeardAt, until, coordinator.IsForeignNode, fault)
         {
-            Witness = keeper.OwnWitness,
-            Silence = keeper.Silence,
-            Mismatch = keeper.Mismatch,
+            Witness = coordinator.OwnWitness,
+            Silence = coordinator.Silence,
+            Mismatch = coordinator.Mismatch,
             Complaints = complaints,
         };
     }
@@ -137,13 +137,13 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     private async Task<SiteInput> AskOther(SiteEffect.AskOther ask)
     {
         var request =
-            _setup.Knowledge.State is { Site: { } site } state && site.Term == ask.Term
+            _setup.StateCache.State is { Site: { } site } state && site.Term == ask.Term
                 ? new GrantRequest(
                     site.Name,
                     site.Pair.Value,
                     site.Term,
                     _setup.Settings.Options.TakeoverAfter.TotalSeconds,
-                    state.LongestLimits.StopsWithin.TotalSeconds,
+                    state.MaxLimits.StopsWithin.TotalSeconds,
                     site.Witness
                 )
                 : null;
@@ -156,16 +156,16 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 
     private void OnUnanswered(Unanswered unanswered)
     {
-        if (_troubles.TryAdd(unanswered.By, unanswered.Why))
+        if (_faults.TryAdd(unanswered.By, unanswered.Why))
             _log.Warning("{0} is not responding: {1}", unanswered.By, unanswered.Why);
-        _troubles[unanswered.By] = unanswered.Why;
+        _faults[unanswered.By] = unanswered.Why;
     }
 
     private void OnTakeOver(TakeOver order)
     {
-        var refusal = _keeper.Keeper.WhyNotTakeOver(_setup.Clock.Now, order.IsForced);
+        var refusal = _coordinator.Coordinator.WhyNotTakeOver(_setup.Clock.Now, order.IsForced);
         if (refusal is null)
-            _keeper.Tell(new SiteInput.TakeoverOrdered { IsForced = order.IsForced, By = order.By });
+            _coordinator.Tell(new SiteInput.TakeoverOrdered { IsForced = order.IsForced, By = order.By });
         Sender.Tell(new Ordered(refusal));
     }
 }
@@ -175,10 +175,10 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 internal sealed record SiteSetup(
     SiteSettings Settings,
     OtherSite Other,
-    SiteSight Sight,
-    StatusBoard Board,
+    RemoteSiteStatus PeerStatus,
+    SharedNodeStatus Board,
     MonotonicClock Clock,
     IActorRef Voter,
     Func<SiteReport?> Report,
-    Routing.Knowledge Knowledge
+    Routing.FormationStateCache StateCache
 );

@@ -13,12 +13,12 @@ namespace Failover.Node.Sites;
 internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 {
     /// <summary>How soon to look again whether there is something to do.</summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Until a batch is on the disks of this site, or a snapshot.</summary>
-    private static readonly TimeSpan StorePatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(60);
 
-    private string? _trouble;
+    private string? _fault;
 
     public async Task Run(CancellationToken stop)
     {
@@ -29,7 +29,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
                 if (Leads)
                     await Copy(stop);
                 else
-                    setup.Sight.Copies.TryRemove(partition, out _);
+                    setup.PeerStatus.Copies.TryRemove(partition, out _);
             }
             catch (Exception failed)
                 when (failed is HttpRequestException or IOException or InvalidDataException or AskTimeoutException)
@@ -41,7 +41,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
                 Note("the other site stopped responding");
             }
 
-            await Task.Delay(LookEvery, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -50,17 +50,17 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         setup.State()?.ViewOf(partition) is { Follows: true } view
         && setup.Board.Of(partition) is { Role: ReplicaRole.Primary } replica
         && replica.Epoch == view.Epoch
-        && setup.Sight.Newest?.Mismatch is null;
+        && setup.PeerStatus.Newest?.Mismatch is null;
 
     /// <summary>The asker says its name: the other site's addresses may belong to another program by now.</summary>
     private string OwnPair =>
         $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={setup.State()!.Level}";
 
-    private void Note(string trouble)
+    private void Note(string fault)
     {
-        if (_trouble is null)
-            setup.Log.LogNotCopied(partition, trouble);
-        _trouble = trouble;
+        if (_fault is null)
+            setup.Log.LogNotCopied(partition, fault);
+        _fault = fault;
     }
 
     private async Task Copy(CancellationToken stop)
@@ -76,11 +76,11 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
         while (Leads)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            patience.CancelAfter(LogStream.KeepAliveInterval * 4);
-            var frame = await LogStream.Read(stream, patience.Token);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            timeout.CancelAfter(LogStream.KeepAliveInterval * 4);
+            var frame = await LogStream.Read(stream, timeout.Token);
             var heardAt = setup.Clock.Now;
-            _trouble = null;
+            _fault = null;
             if (frame.Entries is [.., var newest])
             {
                 if (await Ask(token => new ReplicaInput.Copy(token, last, frame.Entries)) is not RequestOutcome.Copied)
@@ -89,8 +89,8 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             }
 
             var missing = frame.Commit - last.Sequence;
-            var levelAt = missing <= 0 ? heardAt : setup.Sight.Copies.GetValueOrDefault(partition)?.LevelAt;
-            setup.Sight.Copies[partition] = new(missing, levelAt ?? Instant.Zero);
+            var levelAt = missing <= 0 ? heardAt : setup.PeerStatus.Copies.GetValueOrDefault(partition)?.LevelAt;
+            setup.PeerStatus.Copies[partition] = new(missing, levelAt ?? Instant.Zero);
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         try
         {
             await using (
-                var stream = await setup.Other.Open($"/site/snapshot/{partition}?{OwnPair}", stop, StorePatience)
+                var stream = await setup.Other.Open($"/site/snapshot/{partition}?{OwnPair}", stop, StoreTimeout)
             )
             await using (var copy = PrivateFiles.Open(file, FileMode.Create, FileShare.None))
             {
@@ -119,9 +119,9 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         }
     }
 
-    private async Task<RequestOutcome> Ask(Func<RequestToken, ReplicaInput.BetweenSites> make) =>
+    private async Task<RequestOutcome> Ask(Func<RequestToken, ReplicaInput.SiteRequest> make) =>
         setup.Replica(partition) is { } replica
-            ? (await replica.Ask<Answer>(new OtherSiteAsks(make), StorePatience)).Outcome
+            ? (await replica.Ask<Response>(new SiteRequestMessage(make), StoreTimeout)).Outcome
             : RequestOutcome.NotPrimary.Instance;
 }
 
@@ -129,10 +129,10 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 /// <param name="Directory">Where a snapshot may lie while it comes in.</param>
 internal sealed record SiteCopierSetup(
     OtherSite Other,
-    SiteSight Sight,
-    Core.Voting.StatusBoard Board,
+    RemoteSiteStatus PeerStatus,
+    Core.Voting.SharedNodeStatus Board,
     MonotonicClock Clock,
-    Func<Core.Views.FormationState?> State,
+    Func<Core.Consensus.FormationState?> State,
     Func<PartitionId, IActorRef?> Replica,
     string Directory,
     ILogger Log

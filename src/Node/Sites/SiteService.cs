@@ -2,7 +2,7 @@ using Akka.Actor;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Sites;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Replication;
 using Failover.Node.Routing;
 
@@ -11,33 +11,33 @@ namespace Failover.Node.Sites;
 /// <summary>What operators and the other site ask of this one. Any method may be called from any thread.</summary>
 internal sealed class SiteService(
     SiteSettings settings,
-    SiteSight sight,
+    RemoteSiteStatus status,
     TailFiles tails,
-    NodeParts parts,
+    NodeContext parts,
     IActorRef actor
 )
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    public string Name => parts.Knowledge.State?.Site?.Name ?? settings.Name;
+    public string Name => parts.StateCache.State?.Site?.Name ?? settings.Name;
 
     /// <summary>Null until the other site has replied.</summary>
-    public Level? OtherLevel => sight.Newest?.Other?.Level;
+    public ProtocolLevel? OtherLevel => status.Newest?.Other?.Level;
 
     public SiteDocument Describe(long? granted = null)
     {
         var report = Report(Name, parts);
-        var (state, now, news) = (report?.State, parts.Clock.Now, sight.Newest);
+        var (state, now, update) = (report?.State, parts.Clock.Now, status.Newest);
         var follows = state is { IsActive: false };
-        var copies = sight.Copies.Values;
+        var copies = status.Copies.Values;
         return new SiteDocument(
             Name,
             state?.Active,
             state?.Term ?? 0,
             follows ? state!.Active : null,
-            report is null ? null : Lag(report, news?.Other),
+            report is null ? null : Lag(report, update?.Other),
             follows && copies.Count > 0 ? Math.Round(copies.Max(c => now - c.LevelAt).TotalSeconds, 3) : null,
-            news?.HeardAt is { } heard ? Math.Round((now - heard).TotalSeconds, 3) : null,
+            update?.HeardAt is { } heard ? Math.Round((now - heard).TotalSeconds, 3) : null,
             [
                 .. (report?.Partitions ?? []).Select(p => new SitePartitionDocument(
                     p.Id.Value,
@@ -51,35 +51,35 @@ internal sealed class SiteService(
             state?.Pair.Value,
             state?.IsCeded ?? false,
             granted,
-            news?.Other?.Name,
+            update?.Other?.Name,
             [.. settings.Follow.Select(address => address.GetLeftPart(UriPartial.Authority))],
             settings.Options.IsFirst,
-            news?.Witness,
+            update?.Witness,
             state?.Witness,
             state?.HasOddTerms,
             report?.Level?.Value ?? 0,
-            parts.Knowledge.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
+            parts.StateCache.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
         );
     }
 
     private bool IsBelowMinInSync(View view) =>
         parts.LiveReport(view.Primary.Node)?.Profile is { } primary
         && view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
-            < InSyncMinimum.Of(primary.MinInSync, parts.Knowledge.State?.CopyCount ?? 0);
+            < InSyncMinimum.Of(primary.MinInSync, parts.StateCache.State?.CopyCount ?? 0);
 
     /// <summary>Conditions that need an operator.</summary>
     public IEnumerable<string> Alarms
     {
         get
         {
-            if (sight.Newest is not { } news)
+            if (status.Newest is not { } update)
                 yield break;
-            foreach (var complaint in news.Complaints)
+            foreach (var complaint in update.Complaints)
                 yield return $"{parts.Self}: {complaint}";
-            if (news.IsStranger)
-                yield return $"site {news.Other!.Name} was bootstrapped again and is not part of this pair: neither site replicates the other";
-            if (parts.Knowledge.State?.Site is { IsActive: true } && !(news.HeldUntil > parts.Clock.Now))
-                yield return $"site {Name} cannot acknowledge writes: it needs the other site or the witness ({news.Trouble ?? "both were contacted"})";
+            if (update.IsForeignNode)
+                yield return $"site {update.Other!.Name} was bootstrapped again and is not part of this pair: neither site replicates the other";
+            if (parts.StateCache.State?.Site is { IsActive: true } && !(update.HeldUntil > parts.Clock.Now))
+                yield return $"site {Name} cannot acknowledge writes: it needs the other site or the witness ({update.Fault ?? "both were contacted"})";
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class SiteService(
         var missing = 0L;
         foreach (var partition in own.Partitions)
         {
-            if (!isActive && sight.Copies.TryGetValue(partition.Id, out var copy))
+            if (!isActive && status.Copies.TryGetValue(partition.Id, out var copy))
                 missing += Math.Max(0, copy.Missing);
             else if (
                 partition.Last is { } ours
@@ -114,11 +114,11 @@ internal sealed class SiteService(
         other is { State.IsActive: false, IsCurrent: true } && other.State.Term == active.Term;
 
     /// <returns>How this site stands; null while its formation is not known.</returns>
-    public static SiteReport? Report(string name, NodeParts parts) =>
-        parts.Knowledge.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
+    public static SiteReport? Report(string name, NodeContext parts) =>
+        parts.StateCache.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
                     ? parts.Board.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
-                : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
-                    ? sight.Report?.Of(partition)
+                : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
+                    ? status.Report?.Of(partition)
                 : null) : null;
 
     /// <summary>The other site is active, or wants to know whether it still is.</summary>
@@ -130,11 +130,11 @@ internal sealed class SiteService(
             StopsWithin = request.StopsWithin * TimeSpan.FromSeconds(1),
             Witness = request.Witness,
         };
-        var ended = await Propose(change, settings.Options.AskEvery);
+        var ended = await Propose(change, settings.Options.PollInterval);
         return Describe(granted: ended is ProposalOutcome.Done ? request.Term : null);
     }
 
-    public async Task<ServiceAnswer<OperationDone>> TakeOver(
+    public async Task<ServiceResult<OperationDone>> TakeOver(
         bool isForced,
         string? by,
         TimeSpan timeout,
@@ -143,62 +143,62 @@ internal sealed class SiteService(
     {
         var ordered = await actor.Ask<SiteActor.Ordered>(new SiteActor.TakeOver(isForced, by), timeout, cancellation);
         if (ordered.Refusal is { } refusal)
-            return new Refusal(RefusalReason.Conflict, refusal);
+            return new RequestError(RefusalReason.Conflict, refusal);
         return await Until(Serves, timeout, cancellation)
-            ? Done($"site {Name} is active in term {parts.Knowledge.State!.Site!.Term}")
-            : new Refusal(
+            ? Done($"site {Name} is active in term {parts.StateCache.State!.Site!.Term}")
+            : new RequestError(
                 RefusalReason.NoPrimary,
-                $"not yet: the other site must be unreachable for {sight.Newest!.Silence.TotalSeconds:0.#} s, from both this site and the witness; site {Name} keeps trying for the same period"
+                $"not yet: the other site must be unreachable for {status.Newest!.Silence.TotalSeconds:0.#} s, from both this site and the witness; site {Name} keeps trying for the same period"
             );
     }
 
     /// <summary>Only when the other site is close behind: until it serves, nobody does.</summary>
-    public async Task<ServiceAnswer<OperationDone>> HandOver(
+    public async Task<ServiceResult<OperationDone>> HandOver(
         string? to,
         string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        if (parts.Knowledge.State?.Site is not { IsActive: true } site)
-            return new Refusal(RefusalReason.Conflict, $"site {Name} is not active");
+        if (parts.StateCache.State?.Site is not { IsActive: true } site)
+            return new RequestError(RefusalReason.Conflict, $"site {Name} is not active");
         // What it said last may be from before it followed: its next answer counts.
         var asked = parts.Clock.Now;
         if (
             !await Until(
-                () => sight.Newest?.HeardAt > asked && Follows(sight.Newest.Other, site),
+                () => status.Newest?.HeardAt > asked && Follows(status.Newest.Other, site),
                 timeout,
                 cancellation
             )
         )
-            return new Refusal(RefusalReason.Conflict, "the other site is not following, or has not caught up");
-        var other = sight.Newest!.Other!;
+            return new RequestError(RefusalReason.Conflict, "the other site is not following, or has not caught up");
+        var other = status.Newest!.Other!;
         if (to is not null && to != other.Name)
-            return new Refusal(RefusalReason.Conflict, $"the other site is {other.Name}, not {to}");
-        if (sight.Newest.Mismatch is { } mismatch)
-            return new Refusal(RefusalReason.Conflict, mismatch);
+            return new RequestError(RefusalReason.Conflict, $"the other site is {other.Name}, not {to}");
+        if (status.Newest.Mismatch is { } mismatch)
+            return new RequestError(RefusalReason.Conflict, mismatch);
         if (other.Witness is { } theirs && site.Witness is { } agreed && theirs != agreed.Id)
-            return new Refusal(RefusalReason.Conflict, $"failover.site.witness differs at site {other.Name}");
+            return new RequestError(RefusalReason.Conflict, $"failover.site.witness differs at site {other.Name}");
         if (other.BelowMinInSync > 0)
-            return new Refusal(
+            return new RequestError(
                 RefusalReason.Conflict,
                 $"site {other.Name} could not accept writes: {other.BelowMinInSync} of its partitions have fewer in-sync replicas than min-in-sync"
             );
         var ended = await Propose(new Change.CedeSite(other.Name) { By = by }, timeout);
         if (ended is not ProposalOutcome.Done)
-            return new Refusal(RefusalReason.Conflict, $"the register did not agree: {ended}");
-        return await Until(() => parts.Knowledge.State?.Site?.Term > site.Term, timeout, cancellation)
-            ? Done($"site {other.Name} is active in term {parts.Knowledge.State!.Site!.Term}")
-            : new Refusal(
+            return new RequestError(RefusalReason.Conflict, $"the register did not agree: {ended}");
+        return await Until(() => parts.StateCache.State?.Site?.Term > site.Term, timeout, cancellation)
+            ? Done($"site {other.Name} is active in term {parts.StateCache.State!.Site!.Term}")
+            : new RequestError(
                 RefusalReason.NoPrimary,
                 $"site {other.Name} has not become active yet; if it cannot, let site {Name} take over again"
             );
     }
 
-    private OperationDone Done(string message) => new(parts.Knowledge.State!.Version, default, null, message);
+    private OperationDone Done(string message) => new(parts.StateCache.State!.Version, default, null, message);
 
     private bool Serves() =>
-        parts.Knowledge.State is { Site: { IsActive: true } site } state && state.Views.Values.All(site.Suits);
+        parts.StateCache.State is { Site: { IsActive: true } site } state && state.Views.Values.All(site.Suits);
 
     private async Task<bool> Until(Func<bool> holds, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -207,20 +207,20 @@ internal sealed class SiteService(
         {
             if (parts.Clock.Now > end)
                 return false;
-            await Task.Delay(LookEvery, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         }
 
         return true;
     }
 
     /// <returns>Null if the register did not answer.</returns>
-    private async Task<ProposalOutcome?> Propose(Change change, TimeSpan patience)
+    private async Task<ProposalOutcome?> Propose(Change change, TimeSpan timeout)
     {
         try
         {
             var ended = await parts.Voter.Ask<ChangeEnded>(
-                new ProposeChange(change, patience),
-                patience + parts.ReplicaPatience
+                new ProposeChange(change, timeout),
+                timeout + parts.ReplicaTimeout
             );
             return ended.Outcome;
         }
@@ -232,16 +232,16 @@ internal sealed class SiteService(
 
     /// <returns>Why the asking site would misread this one's data; null if it can copy it.</returns>
     public string? WhyNotCopy(int? partitions, int? level) =>
-        parts.Knowledge.State is not { } state ? null
+        parts.StateCache.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
             ? $"this site has {state.Views.Count} partitions, but the requesting site has {partitions}"
-        : !(level >= Level.Minimum.Value) ? $"the requesting site is below protocol level {Level.Minimum}: upgrade it"
+        : !(level >= ProtocolLevel.Minimum.Value) ? $"the requesting site is below protocol level {ProtocolLevel.Minimum}: upgrade it"
         : null;
 
     /// <summary>Asks this node's replica for its log. Another node's is asked there.</summary>
-    public async Task<RequestOutcome> Ask(PartitionId partition, Func<RequestToken, ReplicaInput.BetweenSites> make) =>
+    public async Task<RequestOutcome> Ask(PartitionId partition, Func<RequestToken, ReplicaInput.SiteRequest> make) =>
         parts.Replica(partition) is { } replica
-            ? (await replica.Ask<Answer>(new OtherSiteAsks(make), parts.ReplicaPatience)).Outcome
+            ? (await replica.Ask<Response>(new SiteRequestMessage(make), parts.ReplicaTimeout)).Outcome
             : RequestOutcome.NotPrimary.Instance;
 
     /// <summary>Sequence up to which this node knows the partition to be committed.</summary>

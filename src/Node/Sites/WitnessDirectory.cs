@@ -78,15 +78,15 @@ internal sealed class WitnessDirectory(string path)
             : throw new IOException($"{name} is not a valid witness identity");
     }
 
-    private SiteHolds ReadHolds(long record)
+    private SiteLeases ReadHolds(long record)
     {
         return new([.. (new FileInfo(HoldsOf(record)).LinkTarget?.Split(',') ?? []).Select(Parse)]);
 
-        SiteHold Parse(string hold) =>
+        SiteLease Parse(string hold) =>
             hold.Split(':') is [var first, var second]
             && long.TryParse(first, CultureInfo.InvariantCulture, out var number)
             && uint.TryParse(second, CultureInfo.InvariantCulture, out var milliseconds)
-                ? new SiteHold(number, TimeSpan.FromMilliseconds(milliseconds))
+                ? new SiteLease(number, TimeSpan.FromMilliseconds(milliseconds))
                 : throw new IOException($"{HoldsOf(record)} is not a list of holds");
     }
 

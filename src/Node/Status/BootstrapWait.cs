@@ -1,6 +1,6 @@
 using Failover.Core.Detection;
 using Failover.Core.Voting;
-using static Failover.Node.Status.Wording;
+using static Failover.Node.Status.HealthMessages;
 
 namespace Failover.Node.Status;
 
@@ -8,10 +8,10 @@ namespace Failover.Node.Status;
 internal static class BootstrapWait
 {
     /// <returns>Null if no voter is missing, or if some node already belongs to a formation.</returns>
-    public static string? Describe(IEnumerable<NodeId> voters, IReadOnlyDictionary<NodeId, PeerSight> sights)
+    public static string? Describe(IEnumerable<NodeId> voters, IReadOnlyDictionary<NodeId, PeerStatus> peerStatuses)
     {
-        NodeId[] missing = [.. voters.Where(v => sights.GetValueOrDefault(v)?.Verdict != Verdict.Alive).Order()];
-        if (missing is [] || sights.Values.Any(sight => sight.Report?.Formation is not null))
+        NodeId[] missing = [.. voters.Where(v => peerStatuses.GetValueOrDefault(v)?.Verdict != Verdict.Alive).Order()];
+        if (missing is [] || peerStatuses.Values.Any(status => status.Report?.Formation is not null))
             return null;
         return $"the bootstrap is waiting for every voter, and {Are(missing)} unreachable; start {List(missing)}, or run `failover bootstrap` if this formation is new and has no data anywhere";
     }

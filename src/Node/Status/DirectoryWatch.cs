@@ -15,7 +15,7 @@ internal sealed partial class DirectoryWatch(
     ILogger<DirectoryWatch> log
 ) : BackgroundService
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private volatile string? _problem;
     private volatile bool _isGone;
@@ -28,12 +28,12 @@ internal sealed partial class DirectoryWatch(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(LookEvery, time);
+        using var timer = new PeriodicTimer(PollInterval, time);
         for (Look(); !_isGone; Look())
             await timer.WaitForNextTickAsync(stoppingToken);
 
         LogGone(settings.DataDirectory);
-        EndGuard.EndWithin(EndGuard.Orderly);
+        ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
         _ = CoordinatedShutdown.Get(services.GetRequiredService<NodeSystem>().Actors).Run(new DirectoryGone());
     }
 

@@ -24,13 +24,13 @@ internal sealed class IsolationDetector
     public bool IsIsolated { get; private set; }
 
     /// <param name="outages">See <see cref="OutageDetector.Outages"/>.</param>
-    public void Step(Evidence evidence, IReadOnlyList<Outage>? outages, Instant now)
+    public void Step(PartitionDiagnostics evidence, IReadOnlyList<Outage>? outages, Instant now)
     {
         // A pause of this process says nothing about the others.
         var elapsed = (now - (_steppedAt ?? now)).AtMost(OutageDetector.StepEvery * 2);
         _steppedAt = now;
-        HasMajority = evidence.Electorate.IsMajority(node =>
-            evidence.Sights.GetValueOrDefault(node) is { Verdict: Verdict.Alive }
+        HasMajority = evidence.VoterConfiguration.IsMajority(node =>
+            evidence.PeerStatuses.GetValueOrDefault(node) is { Verdict: Verdict.Alive }
         );
         _withoutMajority = HasMajority ? TimeSpan.Zero : _withoutMajority + elapsed;
 

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Routing;
 
@@ -10,7 +10,7 @@ internal static class LostData
     /// <param name="reportOf">The report of a living node on its replica of the partition; null: it does not live, or has none.</param>
     /// <returns>One sentence with the way out; null while a copy may still take over by itself.</returns>
     public static string? Describe(PartitionId partition, View view, Func<NodeId, ReplicaReport?> reportOf) =>
-        Diagnose(view, reportOf) is { } lost ? Wording.Line([partition], lost) : null;
+        Diagnose(view, reportOf) is { } lost ? HealthMessages.Line([partition], lost) : null;
 
     public static Diagnosis? Diagnose(View view, Func<NodeId, ReplicaReport?> reportOf)
     {
@@ -38,14 +38,14 @@ internal static class LostData
     }
 
     /// <inheritdoc cref="Describe"/>
-    public static string? Of(NodeParts parts, PartitionId partition)
+    public static string? Of(NodeContext parts, PartitionId partition)
     {
-        if (parts.Knowledge.State?.ViewOf(partition) is not { } view)
+        if (parts.StateCache.State?.ViewOf(partition) is not { } view)
             return null;
         var own = parts.Board.Report(parts.Clock.Now);
         return Describe(partition, view, node => node == parts.Self ? own.FirstOrDefault(r => r.Partition == partition)
-            : parts.Sights.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } sight
-                ? sight.Report?.Of(partition)
+            : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
+                ? status.Report?.Of(partition)
             : null);
     }
 }

@@ -8,38 +8,38 @@ namespace Failover.Node.Status;
 internal static class MemoryWatch
 {
     /// <summary>The partitions, in groups that each fit into this node's memory besides its own data.</summary>
-    public static List<SnapshotGroup> SnapshotGroups(NodeParts parts)
+    public static List<SnapshotGroup> SnapshotGroups(NodeContext parts)
     {
-        if (parts.Knowledge.State is not { } state)
+        if (parts.StateCache.State is not { } state)
             return [];
         var budget = parts.Memory.Budget;
-        var (roster, groups, room) = (new Roster(state, parts.LiveReport), new List<SnapshotGroup>(), -1L);
+        var (memberDirectory, groups, available) = (new MemberDirectory(state, parts.LiveReport), new List<SnapshotGroup>(), -1L);
         foreach (var partition in state.Views.Keys)
         {
             // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.
-            var size = roster.SizeOf(partition) * (state.Views[partition].On(parts.Self) is null ? 2 : 1);
-            if (size > room)
+            var size = memberDirectory.SizeOf(partition) * (state.Views[partition].On(parts.Self) is null ? 2 : 1);
+            if (size > available)
             {
                 groups.Add(new([], 0));
-                room =
+                available =
                     budget[MemoryUse.Snapshots]
                     + Math.Max(0, budget[MemoryUse.Data] - parts.Memory.UsedBy(MemoryUse.Data));
             }
 
             groups[^1] = new([.. groups[^1].Partitions, partition], groups[^1].Bytes + size);
-            room -= size;
+            available -= size;
         }
 
         return groups;
     }
 
     /// <returns>The alarm about copies that no node has room for. Only the first live data node raises it.</returns>
-    public static string? Shortage(NodeParts parts) =>
-        parts.Knowledge.State is { } state
+    public static string? Shortage(NodeContext parts) =>
+        parts.StateCache.State is { } state
         && !PlacementPlan.IsEmptyFor(state)
-        && new Roster(state, parts.LiveReport) is var roster
-        && roster.DataNodes.FirstOrDefault(roster.IsUp) == parts.Self
-            ? roster.Shortage()
+        && new MemberDirectory(state, parts.LiveReport) is var memberDirectory
+        && memberDirectory.DataNodes.FirstOrDefault(memberDirectory.IsUp) == parts.Self
+            ? memberDirectory.Shortage()
             : null;
 }
 

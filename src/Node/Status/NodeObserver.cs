@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
 
@@ -35,24 +35,24 @@ internal sealed class NodeObserver(NodeId self, TimeProvider time)
 /// <summary>Hears what happens on the node, and keeps its knowledge of the formation.</summary>
 internal sealed class ObserverActor : ReceiveActor
 {
-    private const int MostViewsListed = 4;
+    private const int MaxViewsListed = 4;
 
     private readonly NodeObserver _observer;
-    private readonly Knowledge _knowledge;
+    private readonly FormationStateCache _stateCache;
     private readonly FailoverMetrics _metrics;
 
-    public ObserverActor(NodeObserver observer, Knowledge knowledge, FailoverMetrics metrics)
+    public ObserverActor(NodeObserver observer, FormationStateCache stateCache, FailoverMetrics metrics)
     {
         _metrics = metrics;
         _observer = observer;
-        _knowledge = knowledge;
-        Receive<Happening>(m => _observer.Notify(m.Kind, m.Message));
+        _stateCache = stateCache;
+        Receive<OperatorEvent>(m => _observer.Notify(m.Kind, m.Message));
         Receive<StateLearned>(m => OnState(m.State));
     }
 
     protected override void PreStart()
     {
-        Context.System.EventStream.Subscribe(Self, typeof(Happening));
+        Context.System.EventStream.Subscribe(Self, typeof(OperatorEvent));
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
     }
 
@@ -60,8 +60,8 @@ internal sealed class ObserverActor : ReceiveActor
 
     private void OnState(FormationState state)
     {
-        var before = _knowledge.State;
-        _knowledge.Learn(state);
+        var before = _stateCache.State;
+        _stateCache.Learn(state);
         if (before is not null)
             Count(before, state);
         var changed = state
@@ -71,8 +71,8 @@ internal sealed class ObserverActor : ReceiveActor
             );
         foreach (var same in changed)
         {
-            if (same.Count() > MostViewsListed)
-                _observer.Notify("view", $"{Wording.Partitions(same.Select(v => v.Key))}: {same.Key}");
+            if (same.Count() > MaxViewsListed)
+                _observer.Notify("view", $"{HealthMessages.Partitions(same.Select(v => v.Key))}: {same.Key}");
             else
                 foreach (var (partition, view) in same)
                     _observer.Notify("view", $"partition {partition}: epoch {view.Epoch}, {same.Key}");

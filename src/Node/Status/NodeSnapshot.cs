@@ -21,7 +21,7 @@ internal sealed record NodeSnapshot(
 )
 {
     /// <summary>The voters before the change of voters that is under way; empty when there is none.</summary>
-    public ImmutableArray<NodeId> FormerVoters { get; init; } = [];
+    public ImmutableArray<NodeId> PreviousVoters { get; init; } = [];
 
     /// <summary>0: one on every data node.</summary>
     public int Copies { get; init; }
@@ -82,7 +82,7 @@ internal sealed record NodeView(
     /// <inheritdoc cref="MemberDocument.Stage"/>
     public string Stage { get; init; } = "active";
 
-    public NodeFigures? Figures { get; init; }
+    public NodeCounters? Figures { get; init; }
 
     /// <summary>From this node; null for itself, for an unreachable peer, and until it is measured.</summary>
     public TimeSpan? RoundTrip { get; init; }

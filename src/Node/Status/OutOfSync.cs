@@ -1,5 +1,5 @@
 using System.Globalization;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Node.Status;
 
@@ -28,7 +28,7 @@ internal static class OutOfSync
         var since = DateTimeOffset.FromUnixTimeMilliseconds(left.At.UnixMilliseconds);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{left.From} has been out of sync in {Wording.Partitions(partitions)} since {since:HH:mm:ss} UTC: {left.Reason}"
+            $"{left.From} has been out of sync in {HealthMessages.Partitions(partitions)} since {since:HH:mm:ss} UTC: {left.Reason}"
         );
     }
 }

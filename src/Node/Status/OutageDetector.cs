@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Status;
@@ -10,10 +10,10 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
 {
     public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(200);
 
-    private static readonly TimeSpan ShortestGrace = TimeSpan.FromMilliseconds(900);
+    private static readonly TimeSpan MinGrace = TimeSpan.FromMilliseconds(900);
 
     /// <summary>With two steps, this stays within the 2 s in which an outage must show.</summary>
-    private static readonly TimeSpan LongestGrace = TimeSpan.FromMilliseconds(1500);
+    private static readonly TimeSpan MaxGrace = TimeSpan.FromMilliseconds(1500);
 
     private readonly Dictionary<PartitionId, Fault> _faults = [];
     private Dictionary<PartitionId, NodeId> _primaries = [];
@@ -33,14 +33,14 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
     public TimeSpan NextStepIn { get; private set; } = StepEvery;
 
     /// <param name="roundTrip">To the farthest live peer.</param>
-    public void Step(Evidence evidence, TimeSpan roundTrip, Instant now, WallTime wallNow)
+    public void Step(PartitionDiagnostics evidence, TimeSpan roundTrip, Instant now, WallTime wallNow)
     {
         _now += (now - _steppedAt).AtMost(StepEvery * 2);
         _steppedAt = now;
         var views = evidence.State?.Views;
         probes.Step(Probed(evidence.State), _now);
 
-        var grace = (ShortestGrace + (roundTrip * 4)).AtMost(LongestGrace).AtLeast(roundTrip * 2);
+        var grace = (MinGrace + (roundTrip * 4)).AtMost(MaxGrace).AtLeast(roundTrip * 2);
         var count = views?.Count ?? configuredPartitions;
         for (var i = 0; i < Math.Max(count, configuredPartitions); i++)
         {
@@ -55,7 +55,7 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         if (Outages is not null || outages is not [] || (views is not null && _faults.Count == 0))
             Outages = outages;
         // Several partitions take turns, and already wait longer for their reads.
-        var isCalm = Outages is [] && _faults.Count == 0 && count == 1 && grace + StepEvery <= LongestGrace;
+        var isCalm = Outages is [] && _faults.Count == 0 && count == 1 && grace + StepEvery <= MaxGrace;
         NextStepIn = isCalm && probes.HasAnswered(default) ? StepEvery * 2 : StepEvery;
     }
 
@@ -84,7 +84,7 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         _faults.GetValueOrDefault(partition)
             is not { ReportedSince: not null, Diagnosis: { BlocksReads: true, Cause: not OutageCause.NoReply } };
 
-    private Fault? Examine(Evidence evidence, PartitionId partition, TimeSpan grace, WallTime wallNow)
+    private Fault? Examine(PartitionDiagnostics evidence, PartitionId partition, TimeSpan grace, WallTime wallNow)
     {
         var primary = evidence.State?.ViewOf(partition)?.Primary.Node;
         var unanswered = primary is null ? null : probes.UnansweredSince(partition, primary.Value);

@@ -5,9 +5,9 @@ using Failover.Node.Routing;
 namespace Failover.Node.Status;
 
 /// <summary>One of the <see cref="ReadProbes"/>. It completes on the router's thread, so a busy thread pool cannot make it look late.</summary>
-internal sealed class ProbeRead(PartitionId partition) : RoutedRequest(ErrandKind.Read, partition, Timeout)
+internal sealed class ProbeRead(PartitionId partition) : RoutedRequest(RequestKind.Read, partition, MaxWait)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -16,10 +16,10 @@ internal sealed class ProbeRead(PartitionId partition) : RoutedRequest(ErrandKin
 
     public override Request NextAttempt() => new Request.Read(Id, Partition, "") { IsProbe = true };
 
-    public override void End(RoutedAnswer answer) =>
+    public override void End(RoutingResult answer) =>
         _answered.TrySetResult(
             answer
-                is RoutedAnswer.Outcome
+                is RoutingResult.Outcome
                 {
                     Value: RequestOutcome.ReadOne or RequestOutcome.Refused { Kind: RefusalKind.StandbySite }
                 }

@@ -8,7 +8,7 @@ namespace Failover.Node.Status;
 /// <param name="read">Completes with whether the partition answered. It never completes if this node's router hangs.</param>
 internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
 {
-    private const int MostInFlight = 8;
+    private const int MaxInFlight = 8;
 
     private readonly Dictionary<PartitionId, Probe> _inFlight = [];
     private readonly Dictionary<NodeId, Instant> _silentSince = [];
@@ -45,7 +45,7 @@ internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
         foreach (var (primary, led) in _byPrimary)
         {
             var idle = _inFlight.Count == 0 ? led : Array.FindAll(led, partition => !_inFlight.ContainsKey(partition));
-            if (idle is [] || led.Length - idle.Length >= MostInFlight)
+            if (idle is [] || led.Length - idle.Length >= MaxInFlight)
                 continue;
             var next = idle[_turn % idle.Length];
             _inFlight[next] = new Probe(primary, now, read(next));

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
@@ -17,16 +17,16 @@ internal sealed record RecoveryPlan(
     ImmutableSortedDictionary<NodeId, int> Reachable
 )
 {
-    public static Refusal NotNeeded { get; } =
+    public static RequestError NotNeeded { get; } =
         new(
             RefusalReason.Conflict,
             "a majority of the voters is reachable, so no recovery is needed; use `failover node remove` for dead nodes"
         );
 
-    public static ServiceAnswer<RecoveryPlan> Of(NodeParts parts)
+    public static ServiceResult<RecoveryPlan> Of(NodeContext parts)
     {
-        var state = new[] { parts.Knowledge.State, parts.Remembered }.MaxBy(known => known?.Version);
-        var obstacle =
+        var state = new[] { parts.StateCache.State, parts.Remembered }.MaxBy(known => known?.Version);
+        var unavailability =
             state is null ? $"{parts.Self} has no stored formation state; use another node, or import a backup"
             : parts.Directory.Find(parts.Self) is not { HasData: true } ? $"{parts.Self} holds no data; use a data node"
             : !parts.IsDurable
@@ -38,8 +38,8 @@ internal sealed record RecoveryPlan(
             : parts.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
                 ? $"the clock of {parts.Self} is not set, and new fencing tokens are derived from it"
             : null;
-        if (obstacle is not null)
-            return new Refusal(RefusalReason.Conflict, obstacle);
+        if (unavailability is not null)
+            return new RequestError(RefusalReason.Conflict, unavailability);
 
         var counts = state!
             .Views.CountBy(v =>
@@ -49,8 +49,8 @@ internal sealed record RecoveryPlan(
                 : nameof(Behind)
             )
             .ToDictionary();
-        var live = parts.Sights.Peers.Keys.Where(node => node != parts.Self && parts.LiveReport(node) is not null);
-        return state.Electorate.IsMajority(node => parts.LiveReport(node) is { HasNoVotes: false })
+        var live = parts.PeerStatuses.Peers.Keys.Where(node => node != parts.Self && parts.LiveReport(node) is not null);
+        return state.VoterConfiguration.IsMajority(node => parts.LiveReport(node) is { HasNoVotes: false })
             ? NotNeeded
             : new RecoveryPlan(
                 state,

@@ -13,7 +13,7 @@ internal static class SettingDifferences
             .GroupBy(each => each.Key, (name, all) => (Name: name, Values: all.ToLookup(e => e.Value, e => e.Node)))
             .Where(setting => setting.Values.Count > 1)
             .Select(setting =>
-                $"{setting.Name} differs: {string.Join("; ", setting.Values.Select(nodes => $"{nodes.Key} on {Wording.List(nodes)}"))}"
+                $"{setting.Name} differs: {string.Join("; ", setting.Values.Select(nodes => $"{nodes.Key} on {HealthMessages.List(nodes)}"))}"
             )
             .Order(StringComparer.Ordinal);
 }

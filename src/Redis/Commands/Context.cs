@@ -154,7 +154,7 @@ internal abstract class Context(RedisLimits limits)
                 : keys.Union(
                     Remote
                         .List(Database, pattern)
-                        .Where(key => !Keys.Changed.ContainsKey(Own(KeyList.Qualify(Database, key))))
+                        .Where(key => !Keys.Changed.ContainsKey(Own(Databases.Qualify(Database, key))))
                 ),
         ];
     }
@@ -167,7 +167,7 @@ internal abstract class Context(RedisLimits limits)
                 * (1L + (pattern.Pattern.Length / 32))
         );
         return Keys.ItemsIn(Database)
-            .Select(item => KeyList.PlainName(item.Key))
+            .Select(item => Databases.PlainName(item.Key))
             .Where(key => pattern.Matches(key.Span));
     }
 

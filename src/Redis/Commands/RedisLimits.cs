@@ -29,5 +29,5 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
 
     /// <summary>A key of one of the databases, as the map names it.</summary>
     public static Bytes KeyIn(int database, Bytes key) =>
-        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty") : KeyList.Qualify(database, key);
+        key.Length == 0 ? throw new ErrorReplyException("ERR the key is empty") : Databases.Qualify(database, key);
 }

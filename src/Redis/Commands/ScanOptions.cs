@@ -17,7 +17,7 @@ internal sealed record ScanOptions(int Count, Glob Pattern, string? Type)
                 name.Is("COUNT"u8) && value.ToNumber() is > 0 and var count
                     ? parsed with
                     {
-                        Count = (int)Math.Min(count, KeyList.LargestPage),
+                        Count = (int)Math.Min(count, Databases.MaxPage),
                     }
                 : name.Is("MATCH"u8) ? parsed with { Pattern = new Glob(value) }
                 : name.Is("TYPE"u8) && hasType ? parsed with { Type = value.ToString().ToLowerInvariant() }

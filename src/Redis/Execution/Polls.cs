@@ -14,7 +14,7 @@ internal static class Polls
         if (command is not Command.Execute { Payload: { Span: [(byte)UnitKind.Blocking, ..] } payload })
             return null;
         var reader = new PackedReader(payload.Memory);
-        Unit.Read(ref reader);
+        CommandUnit.Read(ref reader);
         reader.ReadCount();
         return Ticket.Decode(reader.ReadText()) is { Order: not Ticket.Last } ticket ? ticket : null;
     }
@@ -23,7 +23,7 @@ internal static class Polls
     public static void Handle(this WaitQueues queues, Command.Execute request, Action<Bytes> reply)
     {
         var reader = new PackedReader(request.Payload.Memory);
-        var (kind, argument) = (Unit.Read(ref reader).Kind, Unit.ReadWords(ref reader, [])[0]);
+        var (kind, argument) = (CommandUnit.Read(ref reader).Kind, CommandUnit.ReadWords(ref reader, [])[0]);
         if (kind == UnitKind.Poll)
         {
             queues.Poll(Wait.Decode(new Bytes(argument.Span.ToArray())), Answer);
@@ -36,7 +36,7 @@ internal static class Polls
         void Answer(bool isCalled)
         {
             var replies = new PackedBuffer();
-            UnitReply.Write(
+            CommandUnitReply.Write(
                 replies,
                 isCalled ? UnitStatus.Called : UnitStatus.Blocked,
                 Reply.Encoded(default),
@@ -48,5 +48,5 @@ internal static class Polls
     }
 
     /// <summary>A poll that has failed, for lack of a primary, is simply repeated.</summary>
-    public static bool IsCalled(UnitReply reply) => reply.Status == UnitStatus.Called;
+    public static bool IsCalled(CommandUnitReply reply) => reply.Status == UnitStatus.Called;
 }

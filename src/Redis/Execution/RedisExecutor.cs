@@ -63,7 +63,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         {
             if (payload.At == 0 || payload.At == _prefetchedTo)
                 Prefetch(payload);
-            var unit = Unit.Read(ref payload);
+            var unit = CommandUnit.Read(ref payload);
             (Database, IsResp3) = (unit.Database, unit.IsResp3);
             var reply = Run(unit.Kind, ref payload);
             if (keys.Overflows)
@@ -73,7 +73,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             var size = Bounded(reply.Size + PublishedBytes);
             Spend(size >> 12);
             replies.GetSpan((int)size);
-            UnitReply.Write(replies, UnitStatus.Done, reply, unit.IsResp3, CollectionsMarshal.AsSpan(Published));
+            CommandUnitReply.Write(replies, UnitStatus.Done, reply, unit.IsResp3, CollectionsMarshal.AsSpan(Published));
             LeaveQueue();
             return UnitOutcome.Done;
         }
@@ -87,9 +87,9 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                 return UnitOutcome.TooSlow;
             LeaveQueue();
             if (failure is OtherPartitionException other)
-                UnitReply.Write(replies, UnitStatus.OtherPartition, Reply.Integer(other.Partition), false, []);
+                CommandUnitReply.Write(replies, UnitStatus.OtherPartition, Reply.Integer(other.Partition), false, []);
             else
-                UnitReply.Write(
+                CommandUnitReply.Write(
                     replies,
                     UnitStatus.Done,
                     Reply.Error(
@@ -170,7 +170,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                     "EVAL|return redis.call('incr', KEYS[1])|1|s",
                 ]
         )
-            new Unit(UnitKind.Command).WriteTo(units, [.. request.Split('|')]);
+            new CommandUnit(UnitKind.Command).WriteTo(units, [.. request.Split('|')]);
         var payload = new PackedReader(units.Written);
         while (
             !payload.IsAtEnd && Execute(ref payload, isReadOnly: false, keys, new PackedBuffer()) == UnitOutcome.Done
@@ -179,7 +179,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
 
     private Reply Run(UnitKind kind, ref PackedReader payload)
     {
-        var words = Unit.ReadWords(ref payload, _words);
+        var words = CommandUnit.ReadWords(ref payload, _words);
         switch (kind)
         {
             case UnitKind.Command when !words.IsEmpty:
@@ -227,7 +227,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
     private UnitOutcome Suspend(Wait wait, PackedBuffer replies)
     {
         var encoded = wait.Encode();
-        UnitReply.Write(replies, UnitStatus.Blocked, Reply.Encoded(encoded), false, []);
+        CommandUnitReply.Write(replies, UnitStatus.Blocked, Reply.Encoded(encoded), false, []);
         // It takes its place now, so that no later command overtakes it before its first poll.
         if (wait.Conditions[0].IsExclusive)
             Waiting?.Executed(wait.Ticket, Wait.Decode(encoded));
@@ -272,7 +272,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         while (
             count < hashes.Length
             && !ahead.IsAtEnd
-            && Unit.Read(ref ahead) is { Kind: UnitKind.Command, Database: 0 }
+            && CommandUnit.Read(ref ahead) is { Kind: UnitKind.Command, Database: 0 }
             && ahead.ReadCount() is >= 2 and <= 8 and var words
             // SET usually does not read the key that it replaces.
             && !ahead.ReadText().Is("SET"u8)
@@ -295,7 +295,7 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
         for (var i = 0; i < watched.Length; i += 2)
             isValid &= FindQualified(watched[i]).Version == watched[i + 1].ToNumber();
         var (replies, size) = (new List<Reply>(), 0L);
-        while (Unit.ReadWords(ref payload, _words) is { IsEmpty: false } words)
+        while (CommandUnit.ReadWords(ref payload, _words) is { IsEmpty: false } words)
         {
             if (!isValid)
                 continue;

@@ -99,8 +99,8 @@ internal static class ServerCommands
     {
         var (seconds, ticks) = Math.DivRem(unixTicks, TimeSpan.TicksPerSecond);
         return Reply.Array(
-            Reply.Bulk(Words.FromNumber(seconds)),
-            Reply.Bulk(Words.FromNumber(ticks / TimeSpan.TicksPerMicrosecond))
+            Reply.Bulk(ArgumentParser.FromNumber(seconds)),
+            Reply.Bulk(ArgumentParser.FromNumber(ticks / TimeSpan.TicksPerMicrosecond))
         );
     }
 

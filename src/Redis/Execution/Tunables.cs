@@ -51,7 +51,7 @@ internal static class Tunables
             );
 
     private static long ParseNumber(string name, Bytes text, long min, long max) =>
-        Words.TryNumber(text.Span) is not { } number
+        ArgumentParser.TryNumber(text.Span) is not { } number
             ? throw Invalid(name, "argument couldn't be parsed into an integer")
         : number >= min && number <= max ? number
         : throw Invalid(name, $"argument must be between {min} and {max} inclusive");

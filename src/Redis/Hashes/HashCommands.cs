@@ -99,19 +99,19 @@ internal static class HashCommands
 
     private static Reply Add(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = Words.Add(
+        var sum = ArgumentParser.Add(
             args[2].ToNumber(),
             Get(context, args) is { } value
-                ? Words.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer")
+                ? ArgumentParser.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer")
                 : 0
         );
-        Set(context, [args[0], args[1], new Bytes(Words.FromNumber(sum))], "hincrby");
+        Set(context, [args[0], args[1], new Bytes(ArgumentParser.FromNumber(sum))], "hincrby");
         return Reply.Integer(sum);
     }
 
     private static Reply AddDecimal(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = Words.Add(args[2].ToDecimal(), Get(context, args)?.ToDecimal("ERR hash value is not a float") ?? 0);
+        var sum = ArgumentParser.Add(args[2].ToDecimal(), Get(context, args)?.ToDecimal("ERR hash value is not a float") ?? 0);
         Set(context, [args[0], args[1], sum], "hincrbyfloat");
         return Reply.Bulk(sum);
     }

@@ -25,7 +25,7 @@ internal static class DatabaseCommands
             do
             {
                 if (Page(context, ref cursor, 16) is [_, ..] items)
-                    return Reply.Bulk(KeyList.PlainName(items[RandomNumberGenerator.GetInt32(items.Count)].Key));
+                    return Reply.Bulk(Databases.PlainName(items[RandomNumberGenerator.GetInt32(items.Count)].Key));
             } while (cursor != 0);
         }
 
@@ -40,7 +40,7 @@ internal static class DatabaseCommands
         var next = (uint)cursor;
         var keys = Page(context, ref next, options.Count)
             .Where(item => options.Type is null || item.Value.Type.Name == options.Type)
-            .Select(item => KeyList.PlainName(item.Key))
+            .Select(item => Databases.PlainName(item.Key))
             .Where(key => options.Pattern.Matches(key.Span));
         return ScanOptions.Page(next, keys.Select(Reply.Bulk));
     }

@@ -29,7 +29,7 @@ internal static class Doubles
         if (number == 0 && double.IsNegative(number))
             return "-0";
         if (Math.Abs(number) <= long.MaxValue / 2 && double.IsInteger(number))
-            return new Bytes(Words.FromNumber((long)number));
+            return new Bytes(ArgumentParser.FromNumber((long)number));
         if (double.IsInfinity(number))
             return number > 0 ? "inf" : "-inf";
 

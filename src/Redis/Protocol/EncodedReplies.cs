@@ -41,7 +41,7 @@ internal static class EncodedReplies
         {
             var line = replies.Slice(at, replies[at..].IndexOf((byte)'\r'));
             at += line.Length + 2;
-            if ((int?)Words.TryNumber(line[1..]) is not (>= 0 and var count))
+            if ((int?)ArgumentParser.TryNumber(line[1..]) is not (>= 0 and var count))
                 continue;
             at += (char)line[0] is '$' or '=' ? count + 2 : 0;
             missing += (char)line[0] switch

@@ -16,7 +16,7 @@ internal static class InlineRequest
         }
 
         // A page in a browser could send such requests to a node on localhost: the lines of its body would be commands.
-        if (words is [var first, ..] && Words.ToWord(first) is "POST" or "HOST:")
+        if (words is [var first, ..] && ArgumentParser.ToWord(first) is "POST" or "HOST:")
             throw new FormatException("this is no HTTP port");
         return [.. words];
     }

@@ -54,7 +54,7 @@ internal sealed class RequestParser(long limit)
         {
             if (!TryLine(input, ref _at, out var line))
                 return false;
-            request = Words.Wrap(InlineRequest.Split(line.ToArray()));
+            request = ArgumentParser.Wrap(InlineRequest.Split(line.ToArray()));
         }
         else
         {

@@ -27,7 +27,7 @@ internal static class KeyPages
             ? page
             : page with
             {
-                Keys = [.. page.Keys.Where(key => !ReservedKeys.Contains(key.Span)).Select(KeyList.PlainName)],
+                Keys = [.. page.Keys.Where(key => !ReservedKeys.Contains(key.Span)).Select(Databases.PlainName)],
             };
     }
 

@@ -10,7 +10,7 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
     private readonly Dictionary<string, string> _fixed = new()
     {
         ["appendonly"] = options.IsDurable ? "yes" : "no",
-        ["databases"] = $"{KeyList.Databases}",
+        ["databases"] = $"{Databases.Count}",
         ["maxmemory"] = "0",
         ["maxmemory-policy"] = "noeviction",
         ["port"] = $"{options.Port}",
@@ -30,7 +30,7 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
             StoreSettings.Default.With(args.AsSpan(1));
             await router.OnEach(
                 await formation.AllPartitions(),
-                new Unit(UnitKind.Configure).Encode(args.AsSpan(1)),
+                new CommandUnit(UnitKind.Configure).Encode(args.AsSpan(1)),
                 writes: true
             );
         }
@@ -50,7 +50,7 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
         };
         var logs = await router.OnEach(
             await formation.OwnPartitions(),
-            new Unit(UnitKind.SlowLog).Encode(args[0]),
+            new CommandUnit(UnitKind.SlowLog).Encode(args[0]),
             writes: false
         );
         var entries = logs.SelectMany(log => EncodedReplies.Elements(log) ?? [])
@@ -69,7 +69,7 @@ internal sealed class AdminCommands(IFormation formation, UnitRouter router, Red
         if (
             tunable.Any(IsWanted)
             && formation.HasJoined
-            && await router.Scalar(new Unit(UnitKind.Configure).Encode(), 0) is { } stored
+            && await router.Scalar(new CommandUnit(UnitKind.Configure).Encode(), 0) is { } stored
         )
             tunable = Tunables.Describe(StoreSettings.Decode(stored));
         return Reply.Map([

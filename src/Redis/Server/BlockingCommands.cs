@@ -32,7 +32,7 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
             partition = router.PartitionOf(client.Database, spec, request) ?? 0;
             do
             {
-                var unit = new Unit(UnitKind.Blocking, client.Database, client.SpeaksResp3).Encode([
+                var unit = new CommandUnit(UnitKind.Blocking, client.Database, client.SpeaksResp3).Encode([
                     ticket.Encode(),
                     .. request,
                 ]);
@@ -54,13 +54,13 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
             client.IsAwaitingKeys = false;
         }
 
-        _ = router.Run(new Unit(UnitKind.Leave).Encode(ticket.Encode()), partition, writes: false);
+        _ = router.Run(new CommandUnit(UnitKind.Leave).Encode(ticket.Encode()), partition, writes: false);
         client.IsLeaving |= gone.IsCompleted;
         return gone.IsCompleted ? Reply.Encoded(default) : Reply.NullArray;
 
         async Task<bool> IsCalled(Wait waiting)
         {
-            var (poll, pending) = (new Unit(UnitKind.Poll).Encode(waiting.Encode()), default(Task<UnitReply>));
+            var (poll, pending) = (new CommandUnit(UnitKind.Poll).Encode(waiting.Encode()), default(Task<CommandUnitReply>));
             while (!gone.IsCompleted && MillisecondsLeft(waiting) is > 0 and var left)
             {
                 pending ??= router.Run(poll, partition, writes: false, requester);

@@ -40,7 +40,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
             case ("HELLO", _):
                 return Hello(args, client);
             case ("COMMAND", _):
-                return CommandDescriptions.Run(Words.Wrap(args), formation.IsCluster);
+                return CommandDescriptions.Run(ArgumentParser.Wrap(args), formation.IsCluster);
             case ("ROLE", []) when info.IsMaster:
                 return Reply.Array(Reply.Bulk(ServerInfo.Role), Reply.Integer(0), Reply.Array());
             case ("ROLE", []):
@@ -52,9 +52,9 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                     Reply.Integer(-1)
                 );
             case ("INFO", _):
-                return Reply.Verbatim(await info.Describe([.. args.Select(Words.ToWord)], client));
+                return Reply.Verbatim(await info.Describe([.. args.Select(ArgumentParser.ToWord)], client));
             case ("WAIT", [var replicas, var timeout]):
-                Words.ToNumber(replicas);
+                ArgumentParser.ToNumber(replicas);
                 new Bytes(timeout).ToMilliseconds();
                 // Every write that was answered is on all replicas in sync.
                 return Reply.Integer(formation.Standbys);
@@ -67,14 +67,14 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
     {
         var version = client.SpeaksResp3 ? 3L : 2;
         if (args is [var wanted, ..])
-            version = Words.TryNumber(wanted)
+            version = ArgumentParser.TryNumber(wanted)
                 ?? throw new ErrorReplyException("ERR Protocol version is not an integer or out of range");
         if (version is not (2 or 3))
             return Reply.Error("NOPROTO unsupported protocol version");
         var name = client.Name;
         for (var i = 1; i < args.Length; i++)
         {
-            switch (Words.ToWord(args[i]))
+            switch (ArgumentParser.ToWord(args[i]))
             {
                 case "AUTH" when i + 2 < args.Length:
                     if (Authenticate(client, args[i + 2]) is { IsError: true } refused)

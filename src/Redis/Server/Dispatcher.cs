@@ -73,7 +73,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         if (client.IsBroken && spec.Has(Traits.Key) && !spec.Has(Traits.Writes | Traits.RunsScript))
             return Reply.Ok;
         if (BlockingCommands.MayBlock(spec, request))
-            return Block(spec, Words.Wrap(Copy(request)));
+            return Block(spec, ArgumentParser.Wrap(Copy(request)));
         if (spec.Has(Traits.Key | Traits.RunsScript))
             return Forward(spec, request);
         switch (spec.Name)
@@ -106,7 +106,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
             if (server.Router.PartitionOf(client.Database, key) == partition)
                 continue;
             RequestWidth.Check(server.Options.Limits, request.Length);
-            return Split(Words.Wrap(Copy(request)));
+            return Split(ArgumentParser.Wrap(Copy(request)));
         }
 
         var start = pipeline.Units.Length;
@@ -239,7 +239,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         pipeline.Add(async () =>
         {
             var (wasSubscribed, spokeResp3) = (client.IsSubscribed, client.SpeaksResp3);
-            var reply = Reply.Encoded(UnitReply.Of(await task(), client.SpeaksResp3).Body);
+            var reply = Reply.Encoded(CommandUnitReply.Of(await task(), client.SpeaksResp3).Body);
             if (client.IsSubscribed)
                 return reply;
             // RESET and EXEC can end the last subscription.
@@ -252,5 +252,5 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         return null;
     }
 
-    private Unit Header(UnitKind kind) => new(kind, client.Database, client.SpeaksResp3);
+    private CommandUnit Header(UnitKind kind) => new(kind, client.Database, client.SpeaksResp3);
 }

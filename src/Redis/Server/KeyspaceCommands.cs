@@ -36,7 +36,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
     {
         if (!formation.HasAtomicKeyspaceCommands)
             return Reply.Strings(await formation.Matching(own, database, new Glob(pattern), limits.ReplyBytes));
-        var (unit, shares) = (new Unit(UnitKind.Keys, database).Encode(pattern), new List<Reply>());
+        var (unit, shares) = (new CommandUnit(UnitKind.Keys, database).Encode(pattern), new List<Reply>());
         var (count, bytes) = (0L, 0L);
         foreach (var partition in own)
         {
@@ -64,7 +64,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         {
             var types = await Task.WhenAll(
                 keys.Select(key =>
-                    router.Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), (int)partition)
+                    router.Scalar(new CommandUnit(UnitKind.Command, database).Encode("TYPE", key), (int)partition)
                 )
             );
             keys = [.. keys.Where((_, i) => types[i] == new Bytes(type))];
@@ -99,7 +99,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
         var partitions = await CommandScope.ToFlush(formation, client);
         if (formation.HasAtomicKeyspaceCommands)
         {
-            var unit = new Unit(UnitKind.Flush).Encode(new Bytes(Words.FromNumber(databases.Bits)));
+            var unit = new CommandUnit(UnitKind.Flush).Encode(new Bytes(ArgumentParser.FromNumber(databases.Bits)));
             await router.OnEach(partitions, unit, writes: true);
         }
         else
@@ -120,7 +120,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
                     await formation.Write(
                         new Command.Transaction(
                             [],
-                            [.. keys.Select(key => new KeyChange(KeyList.Qualify(database, key), null))]
+                            [.. keys.Select(key => new KeyChange(Databases.Qualify(database, key), null))]
                         )
                     );
             }

@@ -39,8 +39,8 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
         // Cluster clients subscribe at every master.
         if (pubSub.IsCluster && !isPrimary)
             return;
-        var database = KeyList.DatabaseOf(key.Span);
-        var plain = KeyList.PlainName(key).Span;
+        var database = Databases.DatabaseOf(key.Span);
+        var plain = Databases.PlainName(key).Span;
         if (channels.HasFlag(KeyEvents.OnKeyChannel))
             Send([.. Encoding.ASCII.GetBytes($"__keyspace@{database}__:"), .. plain], name.Span.ToArray());
         if (channels.HasFlag(KeyEvents.OnEventChannel))
@@ -63,8 +63,8 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
                     partition,
                     [
                         Encoding.ASCII.GetBytes(Forwarded),
-                        Words.FromNumber(partition),
-                        Words.FromNumber(sequence),
+                        ArgumentParser.FromNumber(partition),
+                        ArgumentParser.FromNumber(sequence),
                         channel,
                         message,
                     ]
@@ -75,7 +75,7 @@ internal sealed class KeyspaceEvents(PubSub pubSub)
     /// <summary>An event from the primary.</summary>
     public void Receive(byte[][] words)
     {
-        var (progress, sequence) = (Of((int)Words.ToNumber(words[1])), Words.ToNumber(words[2]));
+        var (progress, sequence) = (Of((int)ArgumentParser.ToNumber(words[1])), ArgumentParser.ToNumber(words[2]));
         lock (progress.Gate)
         {
             if (pubSub.IsCluster || progress.IsLocal || sequence <= progress.FromLog)

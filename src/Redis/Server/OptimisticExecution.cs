@@ -39,7 +39,7 @@ internal sealed class OptimisticExecution(
         + (_listed.Count > 0 ? ", and their {tag} before any wildcard of a KEYS or SCAN pattern" : "");
 
     /// <param name="findScript">Fetches the source of a digest.</param>
-    public async Task<UnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)
+    public async Task<CommandUnitReply> Run(Bytes unit, Func<Bytes, Task<Bytes?>> findScript)
     {
         var scripts = new StoredMap();
         foreach (var command in Parse(unit))
@@ -58,7 +58,7 @@ internal sealed class OptimisticExecution(
             (_map, _runs) = (scripts.Copy(), 0);
             _read.Clear();
             _listed.Clear();
-            UnitReply reply;
+            CommandUnitReply reply;
             do
             {
                 reply = await Task.Run(() => Attempt(unit));
@@ -89,14 +89,14 @@ internal sealed class OptimisticExecution(
     private static List<Bytes[]> Parse(Bytes unit)
     {
         var reader = new PackedReader(unit.Memory);
-        Unit.Read(ref reader);
+        CommandUnit.Read(ref reader);
         List<Bytes[]> commands = [];
         while (!reader.IsAtEnd)
-            commands.Add([.. Unit.ReadWords(ref reader, [])]);
+            commands.Add([.. CommandUnit.ReadWords(ref reader, [])]);
         return commands;
     }
 
-    private UnitReply Attempt(Bytes unit)
+    private CommandUnitReply Attempt(Bytes unit)
     {
         (_seed, _runs) = (_firstSeed, _runs + 1);
         _keys.Open(_map, now: 0);
@@ -105,7 +105,7 @@ internal sealed class OptimisticExecution(
         var replies = new PackedBuffer();
         executor.Execute(ref payload, isReadOnly: false, _keys, replies);
         ReadOnlyMemory<byte> written = replies.Written;
-        return UnitReply.Take(ref written);
+        return CommandUnitReply.Take(ref written);
     }
 
     private async Task<bool> FetchMissing()
@@ -167,7 +167,7 @@ internal sealed class OptimisticExecution(
         return new KeyChange(
             key,
             item.Value.ToJson(),
-            ttl == _read.GetValueOrDefault(key)?.Ttl ? TimeToLive.GoingOn(ttl) : TimeToLive.Anew(ttl)
+            ttl == _read.GetValueOrDefault(key)?.Ttl ? TimeToLive.KeepTtl(ttl) : TimeToLive.Reset(ttl)
         );
     }
 }

@@ -82,18 +82,18 @@ internal sealed class PeerSubscriptions(Func<IEnumerable<AskPeer>> others, TimeP
 
     public byte[][] Receive(byte[][] update)
     {
-        var (sender, from) = (new Bytes(update[1]), Words.ToNumber(update[2]));
+        var (sender, from) = (new Bytes(update[1]), ArgumentParser.ToNumber(update[2]));
         lock (_gate)
         {
             if (from == 0)
                 _peers[sender] = new Peer();
             if (_peers.GetValueOrDefault(sender) is not { } peer || peer.Version != from)
                 return [Missed];
-            (peer.Version, peer.UpdatedAt) = (Words.ToNumber(update[3]), time.GetTimestamp());
+            (peer.Version, peer.UpdatedAt) = (ArgumentParser.ToNumber(update[3]), time.GetTimestamp());
             foreach (var change in update[4..].Chunk(3))
             {
                 var (counts, name) = (peer.Counts.Of(isPattern: change[0] is [1]), new Bytes(change[1]));
-                if ((counts[name] = (int)Words.ToNumber(change[2])) == 0)
+                if ((counts[name] = (int)ArgumentParser.ToNumber(change[2])) == 0)
                     counts.Remove(name);
             }
 
@@ -142,13 +142,13 @@ internal sealed class PeerSubscriptions(Func<IEnumerable<AskPeer>> others, TimeP
                 .Skip(start)
                 .Take(TopicsPerUpdate)
                 .SelectMany(c =>
-                    new[] { [(byte)(c.Key.IsPattern ? 1 : 0)], c.Key.Name.Span.ToArray(), Words.FromNumber(c.Value) }
+                    new[] { [(byte)(c.Key.IsPattern ? 1 : 0)], c.Key.Name.Span.ToArray(), ArgumentParser.FromNumber(c.Value) }
                 );
             var reply = await peer([
                 Encoding.ASCII.GetBytes(Update),
                 _self,
-                Words.FromNumber(from),
-                Words.FromNumber(to),
+                ArgumentParser.FromNumber(from),
+                ArgumentParser.FromNumber(to),
                 .. part,
             ]);
             if (reply is not [] || to > 0)

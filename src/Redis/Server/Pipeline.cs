@@ -43,7 +43,7 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
         public Access Access;
         public bool IsAnswered;
         public Reply? Local;
-        public UnitReply Remote;
+        public CommandUnitReply Remote;
 
         /// <summary>Runs on the thread pool, after all earlier slots.</summary>
         public Func<Task<Reply>>? Task;
@@ -195,8 +195,8 @@ internal sealed class Pipeline(RedisServer server, ClientPresence client, Action
             if (slot.IsAnswered || slot.Partition != partition)
                 continue;
             slot.Remote = failure is null
-                ? UnitReply.Take(ref replies)
-                : UnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
+                ? CommandUnitReply.Take(ref replies)
+                : CommandUnitReply.Of(Reply.Error(failure.Error(slot.Access != Access.Read)));
             slot.IsAnswered = true;
         }
     }

@@ -57,7 +57,7 @@ internal sealed class PubSub
     /// <summary>This node's part of a reply to <c>PUBSUB</c>: the channels, their subscribers, or the patterns.</summary>
     public byte[][] Answer(byte[][] question)
     {
-        var (name, args) = (Words.ToWord(question[0]), Words.Wrap(question[1..]));
+        var (name, args) = (ArgumentParser.ToWord(question[0]), ArgumentParser.Wrap(question[1..]));
         if (name == PeerSubscriptions.Update)
             return Peers.Receive(question);
         if (name == FlushScripts)
@@ -71,7 +71,7 @@ internal sealed class PubSub
             var topics = _subscribers.Of(isPattern: name is not ("CHANNELS" or "NUMSUB"));
             var wanted = args is [var pattern] ? new Glob(pattern) : Glob.Any;
             return name == "NUMSUB"
-                ? [.. args.Select(channel => Words.FromNumber(topics.GetValueOrDefault(channel)?.Count ?? 0))]
+                ? [.. args.Select(channel => ArgumentParser.FromNumber(topics.GetValueOrDefault(channel)?.Count ?? 0))]
                 : [.. topics.Keys.Where(topic => wanted.Matches(topic.Span)).Select(topic => topic.Span.ToArray())];
         }
     }
@@ -121,14 +121,14 @@ internal sealed class PubSub
     /// <summary>Programs on several servers count each other by this, so it is about the clients of all nodes.</summary>
     public async Task<Reply> Describe(byte[][] question)
     {
-        if (question is not ([_] or [_, _]) && Words.ToWord(question[0]) == "CHANNELS")
+        if (question is not ([_] or [_, _]) && ArgumentParser.ToWord(question[0]) == "CHANNELS")
             return Reply.Error(
                 $"ERR unknown subcommand or wrong number of arguments for '{Encoding.UTF8.GetString(question[0])}'. Try PUBSUB HELP."
             );
         var replies = IsCluster ? [] : await Task.WhenAll(Others().Select(ask => ask(question)));
         byte[][][] answers = [Answer(question), .. replies.OfType<byte[][]>()];
-        var names = answers.SelectMany(Words.Wrap).Distinct();
-        return Words.ToWord(question[0]) switch
+        var names = answers.SelectMany(ArgumentParser.Wrap).Distinct();
+        return ArgumentParser.ToWord(question[0]) switch
         {
             "CHANNELS" => Reply.Array([.. names.Select(Reply.Bulk)]),
             "NUMPAT" => Reply.Integer(names.Count()),
@@ -139,7 +139,7 @@ internal sealed class PubSub
                             new[]
                             {
                                 Reply.Bulk(channel),
-                                Reply.Integer(answers.Sum(counts => Words.ToNumber(counts[i]))),
+                                Reply.Integer(answers.Sum(counts => ArgumentParser.ToNumber(counts[i]))),
                             }
                     ),
             ]),
@@ -160,11 +160,11 @@ internal sealed class PubSub
         var replies = new List<Reply>();
         foreach (var request in requests)
         {
-            var name = Words.ToWord(request[0]);
+            var name = ArgumentParser.ToWord(request[0]);
             var (isPattern, subscribes) = (name[0] == 'P', !name.Contains("UN", StringComparison.Ordinal));
             Topic[] topics =
                 request.Length > 1
-                    ? [.. Words.Wrap(request[1..]).Select(channel => new Topic(channel, isPattern))]
+                    ? [.. ArgumentParser.Wrap(request[1..]).Select(channel => new Topic(channel, isPattern))]
                     : [.. client.Topics.Where(topic => topic.IsPattern == isPattern)];
             if (subscribes && RequestWidth.Refuse(client, topics, maxBytes) is { } refusal)
             {

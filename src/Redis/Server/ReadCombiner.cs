@@ -35,7 +35,7 @@ internal sealed class ReadCombiner(
     private static bool IsPointRead(Bytes payload)
     {
         var reader = new PackedReader(payload.Memory);
-        if (payload.Length > MaxUnitBytes || Unit.Read(ref reader).Kind != UnitKind.Command)
+        if (payload.Length > MaxUnitBytes || CommandUnit.Read(ref reader).Kind != UnitKind.Command)
             return false;
         var (words, name) = (reader.ReadCount(), reader.ReadText());
         if (!name.Is("GET"u8) && !name.Is("HGET"u8))
@@ -78,7 +78,7 @@ internal sealed class ReadCombiner(
             else
             {
                 var own = replies;
-                UnitReply.Take(ref replies);
+                CommandUnitReply.Take(ref replies);
                 done(new Bytes(own[..^replies.Length]), null);
             }
         }

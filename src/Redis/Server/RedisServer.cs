@@ -73,7 +73,7 @@ internal sealed class RedisServer
     /// <summary>Call it on the thread pool, with a request of valid arity.</summary>
     public async Task<Reply> Run(byte[][] request, RedisClient client)
     {
-        var (name, args) = (Words.ToWord(request[0]), request[1..]);
+        var (name, args) = (ArgumentParser.ToWord(request[0]), request[1..]);
         if (name == "RESET")
             PubSub.Leave(client);
         try
@@ -82,10 +82,10 @@ internal sealed class RedisServer
                 ?? (Cluster is null ? null : await Cluster.Run(name, args, client))
                 ?? name switch
                 {
-                    "WATCH" => await Watch(Words.Wrap(args), client),
+                    "WATCH" => await Watch(ArgumentParser.Wrap(args), client),
                     "UNWATCH" => Reply.Ok,
                     "TIME" => ServerCommands.Time((_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks),
-                    "SCRIPT" => await Scripts.Run(Words.Wrap(args)),
+                    "SCRIPT" => await Scripts.Run(ArgumentParser.Wrap(args)),
                     "PUBSUB" => await PubSub.Describe(args),
                     "PUBLISH" => Reply.Integer(PubSub.Publish(args[0], args[1])),
                     "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" => await PubSub.Subscribe(
@@ -94,11 +94,11 @@ internal sealed class RedisServer
                         Options.Limits.ClientBytes,
                         isInTransaction: true
                     ),
-                    "CLIENT" => await _clients.Run(Words.Wrap(args), client),
-                    "CONFIG" => await _admin.Config(Words.Wrap(args)),
-                    "SLOWLOG" => await _admin.SlowLog(Words.Wrap(args)),
+                    "CLIENT" => await _clients.Run(ArgumentParser.Wrap(args), client),
+                    "CONFIG" => await _admin.Config(ArgumentParser.Wrap(args)),
+                    "SLOWLOG" => await _admin.SlowLog(ArgumentParser.Wrap(args)),
                     _ => await _connection.Run(name, args, client)
-                        ?? await _keyspace.Run(name, Words.Wrap(args), client)
+                        ?? await _keyspace.Run(name, ArgumentParser.Wrap(args), client)
                         ?? throw Errors.Arity(name),
                 };
         }
@@ -113,7 +113,7 @@ internal sealed class RedisServer
         foreach (var key in keys)
         {
             var (name, partition) = (RedisLimits.KeyIn(client.Database, key), Router.PartitionOf(client.Database, key));
-            var version = await Router.Scalar(new Unit(UnitKind.Version).Encode(name), partition);
+            var version = await Router.Scalar(new CommandUnit(UnitKind.Version).Encode(name), partition);
             if (key.Length > Options.Limits.KeyBytes && version?.ToNumber() == 0)
                 throw Errors.KeyTooLong;
             client.Transaction.Watch(name, version.GetValueOrDefault(), partition);

@@ -45,7 +45,7 @@ internal sealed class ScriptCommands
 
         if (
             _digests.ContainsKey(request[1])
-            || !(Words.TryNumber(request[2].Span) is >= 0 and var keys && keys <= request.Length - 3)
+            || !(ArgumentParser.TryNumber(request[2].Span) is >= 0 and var keys && keys <= request.Length - 3)
         )
             return request;
         if (transaction.IsOpen)
@@ -66,7 +66,7 @@ internal sealed class ScriptCommands
         if (!KeyCommands.IsFlushMode(args.AsSpan(1)))
             return Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         Clear();
-        await Replicate(new Unit(UnitKind.ClearScripts).Encode());
+        await Replicate(new CommandUnit(UnitKind.ClearScripts).Encode());
         return await _pubSub.FlushScriptsElsewhere()
             ? Reply.Ok
             : Reply.Error("ERR a node did not confirm the flush, and may still have cached scripts: try again");
@@ -75,7 +75,7 @@ internal sealed class ScriptCommands
     /// <summary>Reaches every primary, because a client that is not in cluster mode cannot tell which node runs its script.</summary>
     private async Task<Reply> Kill()
     {
-        var (wasRunning, unit) = (_limits.Scripts.KillAll(), new Unit(UnitKind.KillScripts).Encode());
+        var (wasRunning, unit) = (_limits.Scripts.KillAll(), new CommandUnit(UnitKind.KillScripts).Encode());
         await _router.Joined();
         foreach (var some in (await _formation.OwnPartitions()).Chunk(Pipeline.MaxFanOut))
         {
@@ -92,7 +92,7 @@ internal sealed class ScriptCommands
         var digest = Cache(source);
         try
         {
-            await Replicate(new Unit(UnitKind.AddScript).Encode(digest, source));
+            await Replicate(new CommandUnit(UnitKind.AddScript).Encode(digest, source));
             if (_digests.TryRemove(source, out _))
                 _sources.TryRemove(digest, out _);
         }

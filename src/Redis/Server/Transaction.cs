@@ -62,8 +62,8 @@ internal sealed class Transaction
         if (isDeferred && (spec.Name != "PUBLISH" || !PublishesAtPrimary))
             Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
-            Unit.WriteWords(_commands, request);
-        if (spec.Name == "SELECT" && Words.TryNumber(request[1].Span) is >= 0 and < KeyList.Databases and var database)
+            CommandUnit.WriteWords(_commands, request);
+        if (spec.Name == "SELECT" && ArgumentParser.TryNumber(request[1].Span) is >= 0 and < Databases.Count and var database)
             Database = (int)database;
         Count++;
         Partition ??= partition;
@@ -72,14 +72,14 @@ internal sealed class Transaction
 
     public void AddScript(Bytes source) => Scripts[ScriptEngine.Sha(source)] = new Bytes(source.Span.ToArray());
 
-    public void WriteTo(PackedBuffer buffer, Unit header)
+    public void WriteTo(PackedBuffer buffer, CommandUnit header)
     {
         header.WriteTo(
             buffer,
             _watched.Count == 0 ? [] : [.. _watched.SelectMany(watched => new[] { watched.Key, watched.Value })]
         );
         buffer.Add(_commands.Written.Span);
-        Unit.WriteWords(buffer, []);
+        CommandUnit.WriteWords(buffer, []);
     }
 
     public void Reset()

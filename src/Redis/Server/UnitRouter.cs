@@ -10,7 +10,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     /// <summary>Executes a unit wherever its keys are. A failure becomes an error reply.</summary>
     /// <param name="partition">The first guess; -1 if no single partition can execute it.</param>
     /// <param name="requester">See <see cref="IFormation.Submit"/>.</param>
-    public async Task<UnitReply> Run(Bytes unit, int partition, bool writes, Requester? requester = null)
+    public async Task<CommandUnitReply> Run(Bytes unit, int partition, bool writes, Requester? requester = null)
     {
         try
         {
@@ -30,7 +30,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
         }
         catch (ErrorReplyException error)
         {
-            return UnitReply.Of(Reply.Error(error.Message));
+            return CommandUnitReply.Of(Reply.Error(error.Message));
         }
     }
 
@@ -58,11 +58,11 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
     public async Task<Bytes?> FindScript(Bytes digest)
     {
         await formation.CountPartitions();
-        return await Scalar(new Unit(UnitKind.FindScript).Encode(digest), 0);
+        return await Scalar(new CommandUnit(UnitKind.FindScript).Encode(digest), 0);
     }
 
     /// <summary>A read of keys in several partitions. Each partition's share is atomic.</summary>
-    public async Task<Reply> Split(Unit header, Bytes[] request)
+    public async Task<Reply> Split(CommandUnit header, Bytes[] request)
     {
         var (values, count, bytes) = (new Reply[request.Length - 1], 0L, 0L);
         foreach (
@@ -93,25 +93,25 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
 
     public int PartitionOf(int database, Bytes key) =>
         formation.Partitions is > 1 and var partitions
-            ? HashSlot.PartitionOf(KeyList.Qualify(database, key), partitions).Value
+            ? HashSlot.PartitionOf(Databases.Qualify(database, key), partitions).Value
             : 0;
 
     /// <returns>Null if the request names no key.</returns>
     public int? PartitionOf(int database, CommandSpec spec, ReadOnlySpan<Bytes> request) =>
         spec.RoutingKeyIn(request) is { } key ? PartitionOf(database, key) : null;
 
-    public static int PartitionIn(UnitReply redirection) =>
+    public static int PartitionIn(CommandUnitReply redirection) =>
         (int)(EncodedReplies.Scalar(redirection.Body)?.ToNumber() ?? -1);
 
     private async Task<string> TypeOf(Bytes name)
     {
-        var (database, key) = (KeyList.DatabaseOf(name.Span), KeyList.PlainName(name));
-        return $"{await Scalar(new Unit(UnitKind.Command, database).Encode("TYPE", key), PartitionOf(database, key))}";
+        var (database, key) = (Databases.DatabaseOf(name.Span), Databases.PlainName(name));
+        return $"{await Scalar(new CommandUnit(UnitKind.Command, database).Encode("TYPE", key), PartitionOf(database, key))}";
     }
 
-    private Task<UnitReply> Submit(Bytes unit, int partition, bool writes, Requester? requester)
+    private Task<CommandUnitReply> Submit(Bytes unit, int partition, bool writes, Requester? requester)
     {
-        var done = new TaskCompletionSource<UnitReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<CommandUnitReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         formation.Submit(
             partition,
             new Command.Execute(unit, !writes),
@@ -119,7 +119,7 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
             {
                 var rest = replies.Memory;
                 done.SetResult(
-                    failure is null ? UnitReply.Take(ref rest) : UnitReply.Of(Reply.Error(failure.Error(writes)))
+                    failure is null ? CommandUnitReply.Take(ref rest) : CommandUnitReply.Of(Reply.Error(failure.Error(writes)))
                 );
             },
             requester

@@ -76,7 +76,7 @@ internal static class ClaimCommands
                 onlyIds = true;
             else if (!args[i].Is("COUNT"u8) || ++i == args.Length)
                 throw Errors.Syntax;
-            else if ((count = Words.TryNumber(args[i].Span) ?? 0) is < 1 or > long.MaxValue / StreamId.Size)
+            else if ((count = ArgumentParser.TryNumber(args[i].Span) ?? 0) is < 1 or > long.MaxValue / StreamId.Size)
                 throw new ErrorReplyException("ERR COUNT must be > 0");
         }
 
@@ -110,5 +110,5 @@ internal static class ClaimCommands
     }
 
     private static long Number(Bytes text, string what, string command = "XCLAIM") =>
-        Words.TryNumber(text.Span) ?? throw new ErrorReplyException($"ERR Invalid {what} argument for {command}");
+        ArgumentParser.TryNumber(text.Span) ?? throw new ErrorReplyException($"ERR Invalid {what} argument for {command}");
 }

@@ -157,7 +157,7 @@ internal static class GroupCommands
             from consumer in stream.Consumers(@group)
             let owned = stream.Count(StreamSection.Owned, consumer.Group, consumer.Name)
             where owned > 0
-            select Reply.Array(Reply.Bulk(consumer.Name), Reply.Bulk(Words.FromNumber(owned)));
+            select Reply.Array(Reply.Bulk(consumer.Name), Reply.Bulk(ArgumentParser.FromNumber(owned)));
         return Reply.Array(Reply.Integer(count), End(reverse: false), End(reverse: true), Reply.Array([.. owners]));
 
         Reply End(bool reverse) => stream.Pending(group, null, default, StreamId.Max, reverse).First().Id.ToReply();

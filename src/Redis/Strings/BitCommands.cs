@@ -25,7 +25,7 @@ internal static class BitCommands
 
     /// <param name="unit">The bits that one step of the offset stands for.</param>
     public static long ToOffset(ReadOnlySpan<byte> text, int unit = 1) =>
-        Words.TryNumber(text) is >= 0 and var steps && steps <= uint.MaxValue / unit ? steps * unit : throw BadOffset;
+        ArgumentParser.TryNumber(text) is >= 0 and var steps && steps <= uint.MaxValue / unit ? steps * unit : throw BadOffset;
 
     /// <summary>Writes the low bits of a number, and extends the string if necessary.</summary>
     public static void Write(Context context, Bytes key, long offset, int bits, long number)
@@ -58,7 +58,7 @@ internal static class BitCommands
     private static Reply SetBit(Context context, ReadOnlySpan<Bytes> args)
     {
         var offset = ToOffset(args[1].Span);
-        if (Words.TryNumber(args[2].Span) is not ((0 or 1) and var bit))
+        if (ArgumentParser.TryNumber(args[2].Span) is not ((0 or 1) and var bit))
             throw new ErrorReplyException("ERR bit is not an integer or out of range");
         var before = GetBit(context, args);
         Write(context, args[0], offset, 1, bit);

@@ -111,7 +111,7 @@ internal static class BitFields
 
     private static (bool IsSigned, int Bits) TypeOf(ReadOnlySpan<byte> text) =>
         text is [(byte)'i' or (byte)'u', .. var width]
-        && Words.TryNumber(width) is >= 1 and var bits
+        && ArgumentParser.TryNumber(width) is >= 1 and var bits
         && bits <= (text[0] == 'i' ? 64 : 63)
             ? (text[0] == 'i', (int)bits)
             : throw new ErrorReplyException(

@@ -186,11 +186,11 @@ internal static class StringCommands
 
     private static Reply Add(Context context, Bytes key, long amount)
     {
-        var sum = Words.Add(Get(context, key)?.ToNumber() ?? 0, amount);
+        var sum = ArgumentParser.Add(Get(context, key)?.ToNumber() ?? 0, amount);
         // As released: HTTP shows a counter as a JSON number, but as a string after a transaction or a script.
         context.Keys.Replace(
             context.Key(key),
-            new Value(context.IsNested ? DataType.String : DataType.Json, new Bytes(Words.FromNumber(sum)))
+            new Value(context.IsNested ? DataType.String : DataType.Json, new Bytes(ArgumentParser.FromNumber(sum)))
         );
         context.Keys.Notify(KeyEvents.String, "incrby", context.Key(key));
         return Reply.Integer(sum);
@@ -198,7 +198,7 @@ internal static class StringCommands
 
     private static Reply AddDecimal(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = Words.Add(Get(context, args[0])?.ToDecimal() ?? 0, args[1].ToDecimal());
+        var sum = ArgumentParser.Add(Get(context, args[0])?.ToDecimal() ?? 0, args[1].ToDecimal());
         context.Keys.Replace(context.Key(args[0]), new Value(DataType.String, sum));
         context.Keys.Notify(KeyEvents.String, "incrbyfloat", context.Key(args[0]));
         return Reply.Bulk(sum);

@@ -6,7 +6,7 @@ internal static class PartitionDirectory
     /// <summary>Reads format 1 or 3, and cuts off a torn last frame.</summary>
     /// <returns>Null if the directory's creation was interrupted.</returns>
     /// <exception cref="CorruptFileException">Anything else is missing or damaged.</exception>
-    public static Recovered? Recover(IDisk disk, string directory)
+    public static RecoveredReplica? Recover(IDisk disk, string directory)
     {
         // If both formats are present, a release was interrupted after it had converted format 1.
         if (NewestSnapshot(disk, directory) is { } snapshot)
@@ -24,7 +24,7 @@ internal static class PartitionDirectory
         if (disk.List(directory).Any(Format1Reader.Has))
         {
             var (data, committed, entries) = new Format1Reader(disk, directory).Read();
-            return new Recovered(data, committed, [.. entries], [], TailCut: null);
+            return new RecoveredReplica(data, committed, [.. entries], [], TailCut: null);
         }
 
         // The first snapshot was written after the first segment's header.

@@ -52,7 +52,7 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
             if (value)
                 loop.Watch(_socket, Receive);
             if (_isFull)
-                link.WatchRoom(OnWritable);
+                link.WatchCapacity(OnWritable);
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class LoopClient(LoopSocket link, ActorLoop loop) : ConnectionCo
         else if (isPartial || link.HasUnsent)
         {
             _isFull = true;
-            link.WatchRoom(OnWritable);
+            link.WatchCapacity(OnWritable);
         }
     }
 

@@ -16,8 +16,8 @@ internal sealed class ActorLoop : IDisposable
 {
     private const int WorkPerTurn = 256;
     private static readonly TimeSpan WorkTime = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan LongestDeferral = TimeSpan.FromMicroseconds(200);
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxDeferral = TimeSpan.FromMicroseconds(200);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
 
     private readonly Action<Exception> _onFailure;
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _work = new();
@@ -81,7 +81,7 @@ internal sealed class ActorLoop : IDisposable
 
     /// <summary>
     /// Runs an action once the loop has no work left, even after polling its sockets. A busy loop runs it after its first
-    /// sends beyond <see cref="LongestDeferral"/>.
+    /// sends beyond <see cref="MaxDeferral"/>.
     /// </summary>
     public void WhenIdle(Action action)
     {
@@ -126,8 +126,8 @@ internal sealed class ActorLoop : IDisposable
     /// <inheritdoc cref="SocketPoller.Watch"/>
     public void Watch(Socket socket, Action onReadable) => _sockets.Watch(socket, onReadable);
 
-    /// <inheritdoc cref="SocketPoller.WatchRoom"/>
-    public void WatchRoom(Socket socket, Action onWritable) => _sockets.WatchRoom(socket, onWritable);
+    /// <inheritdoc cref="SocketPoller.WatchCapacity"/>
+    public void WatchCapacity(Socket socket, Action onWritable) => _sockets.WatchCapacity(socket, onWritable);
 
     public void Unwatch(Socket socket) => _sockets.Unwatch(socket);
 
@@ -165,7 +165,7 @@ internal sealed class ActorLoop : IDisposable
     {
         RunAll(_sends);
         RunAll(_afterSends);
-        if (_whenIdle.Count > 0 && _time.GetElapsedTime(_deferredAt) >= LongestDeferral)
+        if (_whenIdle.Count > 0 && _time.GetElapsedTime(_deferredAt) >= MaxDeferral)
             RunAll(_whenIdle);
     }
 
@@ -228,11 +228,11 @@ internal sealed class ActorLoop : IDisposable
         if (!IsIdle || _stopping)
             return TimeSpan.Zero;
         if (_alarmAt == long.MaxValue)
-            return LongestSleep;
+            return MaxSleep;
         var left = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), _alarmAt);
         return left < TimeSpan.Zero ? TimeSpan.Zero
-            : left < LongestSleep ? left
-            : LongestSleep;
+            : left < MaxSleep ? left
+            : MaxSleep;
     }
 
     private void Wait()

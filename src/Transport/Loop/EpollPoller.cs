@@ -45,7 +45,7 @@ internal sealed partial class EpollPoller : SocketPoller
     public override void Watch(Socket socket, Action onReadable) =>
         Set((int)socket.Handle, watched => watched.OnReadable = onReadable);
 
-    public override void WatchRoom(Socket socket, Action onWritable) =>
+    public override void WatchCapacity(Socket socket, Action onWritable) =>
         Set((int)socket.Handle, watched => watched.OnWritable = onWritable);
 
     public override void Unwatch(Socket socket)
@@ -131,5 +131,5 @@ internal sealed partial class EpollPoller : SocketPoller
     private static partial int Control(SafeFileHandle epoll, int operation, int socket, Span<byte> wanted);
 
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
-    private static partial int Wait(SafeFileHandle epoll, byte[] events, int most, int milliseconds);
+    private static partial int Wait(SafeFileHandle epoll, byte[] events, int max, int milliseconds);
 }

@@ -13,7 +13,7 @@ internal abstract class SocketPoller : IDisposable
     public abstract void Watch(Socket socket, Action onReadable);
 
     /// <summary>Runs <paramref name="onWritable"/> once, when more can be written to the socket.</summary>
-    public abstract void WatchRoom(Socket socket, Action onWritable);
+    public abstract void WatchCapacity(Socket socket, Action onWritable);
 
     public abstract void Unwatch(Socket socket);
 
@@ -62,7 +62,7 @@ internal sealed class SelectPoller : SocketPoller
 
     public override void Watch(Socket socket, Action onReadable) => _watched[socket] = onReadable;
 
-    public override void WatchRoom(Socket socket, Action onWritable) => _full[socket] = onWritable;
+    public override void WatchCapacity(Socket socket, Action onWritable) => _full[socket] = onWritable;
 
     public override void Unwatch(Socket socket)
     {

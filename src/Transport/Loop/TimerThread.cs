@@ -12,7 +12,7 @@ namespace Failover.Transport.Loop;
 /// </summary>
 internal class TimerThread : SchedulerBase, IDisposable
 {
-    private static readonly TimeSpan LongestAlignedInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxAlignedInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan SettledClusterInterval = TimeSpan.FromSeconds(2);
 
@@ -51,7 +51,7 @@ internal class TimerThread : SchedulerBase, IDisposable
     /// </summary>
     internal static TimeSpan NextRun(TimeSpan now, TimeSpan interval)
     {
-        if (interval <= TimeSpan.Zero || interval > LongestAlignedInterval)
+        if (interval <= TimeSpan.Zero || interval > MaxAlignedInterval)
             return now + interval;
         var (past, slack) = (now.Ticks % interval.Ticks, interval.Ticks / 10);
         var shift = past <= interval.Ticks / 2 ? -Math.Min(past, slack) : Math.Min(interval.Ticks - past, slack);

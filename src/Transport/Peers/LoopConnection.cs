@@ -99,7 +99,7 @@ internal sealed class LoopConnection : AssociationHandle
     public bool IsOpen => !_isClosed;
 
     /// <summary>The sender of the last forwarded request, and its serialized path. Only the reader uses it.</summary>
-    public (byte[] Path, IActorRef Actor)? Asker { get; set; }
+    public (byte[] Path, IActorRef Actor)? ReplyTo { get; set; }
 
     /// <summary>A closed connection drops the message, as one does whose loss is not known yet. A refusal would start Akka.Remote's retry timer.</summary>
     public override bool Write(ByteString payload)
@@ -204,7 +204,7 @@ internal sealed class LoopConnection : AssociationHandle
             if (error == SocketError.WouldBlock || _link.HasUnsent)
             {
                 _willSend = true;
-                _link.WatchRoom(_send ??= Send);
+                _link.WatchCapacity(_send ??= Send);
                 return;
             }
         }
@@ -220,7 +220,7 @@ internal sealed class LoopConnection : AssociationHandle
         catch (OutOfMemoryException)
         {
             // Otherwise the node would look healthy while every large message drops the connection.
-            EndGuard.End("error: no memory is left for messages from another node: terminating the process\n"u8);
+            ShutdownWatchdog.End("error: no memory is left for messages from another node: terminating the process\n"u8);
             throw;
         }
         catch

@@ -44,9 +44,9 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     /// <summary>The connection that brought each peer's last replication message.</summary>
     private readonly ConcurrentDictionary<NodeId, LoopConnection> _inbound = new();
-    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _askers = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _replyTargets = new(ReferenceEqualityComparer.Instance);
     private readonly WireSerializer _wire = new(system);
-    private readonly Passport _passport = Passport.Of(system);
+    private readonly MessageAuthenticator _authenticator = MessageAuthenticator.Of(system);
     private volatile Router? _router;
 
     private sealed record Router(NodeId Node, byte[] Head);
@@ -62,10 +62,10 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     public Action<Request, IActorRef> Asked { get; set; } = (_, _) => { };
 
     /// <summary>Receives the answer to a forwarded request, on the event loop.</summary>
-    public Action<Answer> Answered { get; set; } = _ => { };
+    public Action<Response> Answered { get; set; } = _ => { };
 
-    /// <inheritdoc cref="Passport.IsIsolated"/>
-    public bool IsIsolated => _passport.IsIsolated;
+    /// <inheritdoc cref="MessageAuthenticator.IsIsolated"/>
+    public bool IsIsolated => _authenticator.IsIsolated;
 
     public IAdvancedScheduler Scheduler => system.Scheduler.Advanced;
 
@@ -103,8 +103,8 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         && connection.Write(FrameKind.Request, Encode(request, router.Head));
 
     /// <returns>False unless the receiver's requests come through this channel, and their connection is open.</returns>
-    public bool TryAnswer(IActorRef receiver, Answer answer) =>
-        _askers.TryGetValue(receiver, out var connection) && connection.Write(FrameKind.Answer, Encode(answer));
+    public bool TryAnswer(IActorRef receiver, Response answer) =>
+        _replyTargets.TryGetValue(receiver, out var connection) && connection.Write(FrameKind.Answer, Encode(answer));
 
     /// <summary>Delivers a message, or drops it if its sender is not admitted.</summary>
     /// <returns>False on a malformed message.</returns>
@@ -138,7 +138,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
             case Request request:
                 Asked(request, AskerOn(from, frame[1..head]));
                 break;
-            case Answer answer:
+            case Response answer:
                 Answered(answer);
                 break;
         }
@@ -150,15 +150,15 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     public void Remove(Address peer, LoopConnection connection)
     {
         _dialed.TryRemove(new((peer.Host, peer.Port), connection));
-        RemoveAll(_askers, connection);
+        RemoveAll(_replyTargets, connection);
     }
 
-    private static void RemoveAll(ConcurrentDictionary<IActorRef, LoopConnection> askers, LoopConnection? connection)
+    private static void RemoveAll(ConcurrentDictionary<IActorRef, LoopConnection> replyTargets, LoopConnection? connection)
     {
-        foreach (var asker in askers)
+        foreach (var replyTo in replyTargets)
         {
-            if (asker.Value == connection)
-                askers.TryRemove(asker);
+            if (replyTo.Value == connection)
+                replyTargets.TryRemove(replyTo);
         }
     }
 
@@ -183,10 +183,10 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     private IActorRef AskerOn(LoopConnection connection, ReadOnlySpan<byte> path)
     {
-        if (connection.Asker is not { } asker || !path.SequenceEqual(asker.Path))
-            connection.Asker = asker = (path.ToArray(), system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path)));
-        if (_askers.GetValueOrDefault(asker.Actor) != connection)
-            _askers[asker.Actor] = connection;
-        return asker.Actor;
+        if (connection.ReplyTo is not { } replyTo || !path.SequenceEqual(replyTo.Path))
+            connection.ReplyTo = replyTo = (path.ToArray(), system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path)));
+        if (_replyTargets.GetValueOrDefault(replyTo.Actor) != connection)
+            _replyTargets[replyTo.Actor] = connection;
+        return replyTo.Actor;
     }
 }

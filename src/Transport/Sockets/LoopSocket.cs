@@ -102,7 +102,7 @@ internal sealed class LoopSocket : IDisposable
     }
 
     /// <param name="hold">With TLS, only encrypts the bytes, and leaves them for <see cref="Flush"/>.</param>
-    /// <returns>The bytes accepted. If that is not all, or <see cref="HasUnsent"/>, call <see cref="WatchRoom"/>.</returns>
+    /// <returns>The bytes accepted. If that is not all, or <see cref="HasUnsent"/>, call <see cref="WatchCapacity"/>.</returns>
     public int Send(ReadOnlySpan<byte> bytes, out SocketError error, bool hold = false)
     {
         if (_tls is null || _records is null)
@@ -138,10 +138,10 @@ internal sealed class LoopSocket : IDisposable
     }
 
     /// <summary>Calls back once, when the accepted bytes have left and the socket has room.</summary>
-    public void WatchRoom(Action onWritable)
+    public void WatchCapacity(Action onWritable)
     {
         _onWritable = onWritable;
-        _loop.WatchRoom(_socket, OnRoom);
+        _loop.WatchCapacity(_socket, OnCapacity);
     }
 
     /// <summary>Sends the accepted bytes that are left, after the loop has let go of the connection.</summary>
@@ -157,11 +157,11 @@ internal sealed class LoopSocket : IDisposable
         _socket.Dispose();
     }
 
-    private void OnRoom()
+    private void OnCapacity()
     {
         _records?.Flush();
         if (HasUnsent)
-            _loop.WatchRoom(_socket, OnRoom);
+            _loop.WatchCapacity(_socket, OnCapacity);
         else
             _onWritable?.Invoke();
     }

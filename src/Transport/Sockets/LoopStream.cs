@@ -16,7 +16,7 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
 
     private ManualResetValueTaskSourceCore<int> _read;
     private Memory<byte>? _destination;
-    private int _allowance;
+    private int _latencyMargin;
     private ArrayBufferWriter<byte>? _unsent;
     private ArrayBufferWriter<byte>? _held;
     private int _sent;
@@ -50,7 +50,7 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     /// <summary>Completes the pending read. Its continuations run before this returns.</summary>
     public void OnReadable()
     {
-        _allowance = BytesPerTurn;
+        _latencyMargin = BytesPerTurn;
         if (_destination is not { } destination || TryReceive(destination) is not { } count)
             return;
         _destination = null;
@@ -84,7 +84,7 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     {
         Write(buffer.Span);
         for (; HasUnsent && !_isOnLoop; Flush())
-            await Until(loop.WatchRoom, cancellationToken).ConfigureAwait(false);
+            await Until(loop.WatchCapacity, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends as much as the socket has room for.</summary>
@@ -123,7 +123,7 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
         while (true)
         {
             await Until(loop.Watch, cancellation).ConfigureAwait(false);
-            _allowance = BytesPerTurn;
+            _latencyMargin = BytesPerTurn;
             if (TryReceive(buffer) is { } count)
                 return count;
         }
@@ -151,14 +151,14 @@ internal sealed class LoopStream(Socket socket, ActorLoop loop) : Stream, IValue
     /// <returns>Null if the caller must wait.</returns>
     private int? TryReceive(Memory<byte> buffer)
     {
-        if (_allowance <= 0)
+        if (_latencyMargin <= 0)
             return null;
         if (buffer.IsEmpty)
             return 0;
         var count = socket.Receive(buffer.Span, SocketFlags.None, out var error);
         HasReadOneRecord = IsOneRecord(buffer.Span[..count]);
         // A short read has emptied the socket, and another call would only confirm that.
-        _allowance = count < buffer.Length ? 0 : _allowance - count;
+        _latencyMargin = count < buffer.Length ? 0 : _latencyMargin - count;
         if (error == SocketError.WouldBlock)
             return null;
         if (Error == SocketError.Success)

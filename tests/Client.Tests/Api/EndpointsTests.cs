@@ -27,6 +27,6 @@ public sealed class EndpointsTests
     private static FormationClient Connect(string[] given, string? variable)
     {
         using var console = new TestConsole();
-        return Endpoints.Connect(given, null, default, CommandRun.Surroundings(console, endpoints: variable));
+        return Endpoints.Connect(given, null, default, CommandRun.Environment(console, endpoints: variable));
     }
 }

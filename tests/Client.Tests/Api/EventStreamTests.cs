@@ -41,9 +41,9 @@ public sealed class EventStreamTests
     {
         await using var node = await FakeNode.StartAsync(_ => FakeAnswer.Problem(401, "unknown token", "unauthorized"));
         using var client = new FormationClient([node.Endpoint, await FakeNode.GoneAsync()]);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
 
-        await Assert.ThrowsAsync<CommandException>(() => EventStream.FollowAsync(client, _ => { }, patience.Token));
+        await Assert.ThrowsAsync<CommandException>(() => EventStream.FollowAsync(client, _ => { }, timeout.Token));
     }
 
     [Fact]
@@ -51,12 +51,12 @@ public sealed class EventStreamTests
     {
         await using var node = await FakeNode.StartAsync("event: role\ndata: {}\n\n");
         using var client = new FormationClient([node.Endpoint, await FakeNode.GoneAsync()]);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
 
         await Assert.ThrowsAsync<IOException>(() =>
-            EventStream.FollowAsync(client, _ => throw new IOException("No space left on device"), patience.Token)
+            EventStream.FollowAsync(client, _ => throw new IOException("No space left on device"), timeout.Token)
         );
 
-        Assert.False(patience.IsCancellationRequested);
+        Assert.False(timeout.IsCancellationRequested);
     }
 }

@@ -23,7 +23,7 @@ public sealed class ClosedOutputTests
                 _ => """{"events":[{"number":1,"level":"INFO","source":"test","message":"joined"}]}""",
             }
         );
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         using var process = Process.Start(
             new ProcessStartInfo(
                 NodeProgram.BesideThisOne.Dotnet!,
@@ -38,13 +38,13 @@ public sealed class ClosedOutputTests
         {
             for (var events = 0; events < 2; )
             {
-                var line = await process.StandardOutput.ReadLineAsync(patience.Token);
+                var line = await process.StandardOutput.ReadLineAsync(timeout.Token);
                 Assert.NotNull(line);
                 events += line.EndsWith("joined", StringComparison.Ordinal) ? 1 : 0;
             }
 
             process.StandardOutput.Close();
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
 
             Assert.Equal((0, ""), (process.ExitCode, await process.StandardError.ReadToEndAsync()));
         }

@@ -10,7 +10,7 @@ namespace Failover.Client.Tests.Commands;
 /// <summary><c>tail -F app.log | failover logs post</c>: a real process, whose input does not end.</summary>
 public sealed class LogPostTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly Channel<string> _messages = Channel.CreateUnbounded<string>();
 
@@ -88,11 +88,11 @@ public sealed class LogPostTests
         Volatile.Write(ref isAway, true);
         await WriteAsync(post, "last\n"u8.ToArray());
         post.StandardInput.Close();
-        var notice = await post.StandardError.ReadLineAsync().WaitAsync(Patience);
+        var notice = await post.StandardError.ReadLineAsync().WaitAsync(Timeout);
         Volatile.Write(ref isAway, false);
 
         Assert.Equal("failover: too much waits; retrying until the events are accepted", notice);
-        await post.WaitForExitAsync().WaitAsync(Patience);
+        await post.WaitForExitAsync().WaitAsync(Timeout);
         Assert.Equal((0, "2 accepted\n"), (post.ExitCode, await post.StandardOutput.ReadToEndAsync()));
     }
 
@@ -105,8 +105,8 @@ public sealed class LogPostTests
 
     private async Task<string> NextAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
-        return await _messages.Reader.ReadAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(Timeout);
+        return await _messages.Reader.ReadAsync(timeout.Token);
     }
 
     private static Process Start(Uri endpoint) =>
@@ -131,11 +131,11 @@ public sealed class LogPostTests
     /// <summary>Its input stays open.</summary>
     private static async Task<(int ExitCode, string Output, string Error)> EndAsync(Process post)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         NodeProcess.Terminate(post.Id);
         try
         {
-            await post.WaitForExitAsync(patience.Token);
+            await post.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {

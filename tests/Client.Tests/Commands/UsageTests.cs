@@ -82,10 +82,10 @@ public sealed class UsageTests
     {
         using var console = new TestConsole();
         using var error = new StringWriter();
-        var surroundings = CommandRun.Surroundings(console, error);
-        surroundings.Interruption.Signal();
+        var environment = CommandRun.Environment(console, error);
+        environment.Interruption.Signal();
 
-        var exitCode = await Application.RunAsync(["status", "--endpoint", "127.0.0.1:1"], surroundings);
+        var exitCode = await Application.RunAsync(["status", "--endpoint", "127.0.0.1:1"], environment);
 
         Assert.Equal((1, "failover: interrupted\n"), (exitCode, error.ToString()));
     }

@@ -19,7 +19,7 @@ public sealed class ConsoleTests
         using var directory = new TemporaryDirectory();
         directory.Write(".failover/formation.json", """{"nodes":[{"name":"app1","roles":[],"http":"http://h:1"}]}""");
         using var console = new TestConsole();
-        var completion = new Completion(CommandRun.Surroundings(console, workingDirectory: directory.Path));
+        var completion = new Completion(CommandRun.Environment(console, workingDirectory: directory.Path));
 
         var all = completion.Of(line).ToArray();
 
@@ -36,7 +36,7 @@ public sealed class ConsoleTests
         await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1}""");
         using var console = new TestConsole();
         await using var session = new ConsoleSession(
-            CommandRun.Surroundings(console, endpoints: node.Endpoint.ToString())
+            CommandRun.Environment(console, endpoints: node.Endpoint.ToString())
         );
 
         Assert.True(await session.ExecuteAsync(line));
@@ -52,7 +52,7 @@ public sealed class ConsoleTests
         await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1,"updated":4}""");
         using var console = new TestConsole();
         await using var session = new ConsoleSession(
-            CommandRun.Surroundings(console, endpoints: node.Endpoint.ToString())
+            CommandRun.Environment(console, endpoints: node.Endpoint.ToString())
         );
 
         await session.ExecuteAsync("""update a='Jo' b="x y" "c=1 2" d=3""");
@@ -66,7 +66,7 @@ public sealed class ConsoleTests
         await using var node = await FakeNode.StartAsync("""{"version":1,"epoch":1}""");
         using var console = new TestConsole();
         await using var session = new ConsoleSession(
-            CommandRun.Surroundings(console, endpoints: node.Endpoint.ToString())
+            CommandRun.Environment(console, endpoints: node.Endpoint.ToString())
         );
 
         Assert.False(await session.ExecuteAsync("put a it's\r\n\nput b '{\n}'\nexit\nput c 1"));
@@ -82,15 +82,15 @@ public sealed class ConsoleTests
     {
         using var console = new TestConsole();
         var typed = new Dictionary<string, string> { ["COMP_LINE"] = "./failover swi --to x", ["COMP_POINT"] = "14" };
-        var surroundings = CommandRun.Surroundings(console);
+        var environment = CommandRun.Environment(console);
 
         await Application.RunCommandAsync(
             ["completion", "./failover", "swi", "./failover"],
             new()
             {
-                Console = surroundings.Console,
-                Error = surroundings.Error,
-                WorkingDirectory = surroundings.WorkingDirectory,
+                Console = environment.Console,
+                Error = environment.Error,
+                WorkingDirectory = environment.WorkingDirectory,
                 Variable = typed.GetValueOrDefault,
             }
         );

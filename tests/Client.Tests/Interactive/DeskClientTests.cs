@@ -4,7 +4,7 @@ using Akka.Cluster.Tools.Client;
 using Failover.Client.Interactive;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Client.Tests.Interactive;
@@ -134,18 +134,18 @@ public sealed class DeskClientTests : IAsyncLifetime
         Assert.Equal(3, (await _states.Reader.ReadAsync()).Version);
     }
 
-    private DeskClient Connect(Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal = null)
+    private GatewayClient Connect(Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal = null)
     {
-        var desk = _cluster.ActorOf(Props.Create(() => new FakeDesk(_asked, answer, stateRefusal)), ActorNames.Desk);
+        var desk = _cluster.ActorOf(Props.Create(() => new FakeGateway(_asked, answer, stateRefusal)), ActorNames.Desk);
         ClusterClientReceptionist.Get(_cluster).RegisterService(desk);
-        return new DeskClient([$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"], state =>
+        return new GatewayClient([$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"], state =>
             _states.Writer.TryWrite(state)
         );
     }
 
-    private sealed class FakeDesk : ReceiveActor
+    private sealed class FakeGateway : ReceiveActor
     {
-        public FakeDesk(List<IWireMessage> asked, Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal)
+        public FakeGateway(List<IWireMessage> asked, Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal)
         {
             Receive<Request.CopyMap>(m =>
             {
@@ -156,9 +156,9 @@ public sealed class DeskClientTests : IAsyncLifetime
             {
                 asked.Add(m);
                 if (answer(m) is { } outcome)
-                    Sender.Tell(new Answer(m.Id, outcome));
+                    Sender.Tell(new Response(m.Id, outcome));
             });
-            Receive<RegisterEnvelope>(_ => Sender.Tell(new Answer(0, stateRefusal!)), _ => stateRefusal is not null);
+            Receive<RegisterEnvelope>(_ => Sender.Tell(new Response(0, stateRefusal!)), _ => stateRefusal is not null);
             Receive<RegisterEnvelope>(_ =>
                 Sender.Tell(
                     new RegisterEnvelope(

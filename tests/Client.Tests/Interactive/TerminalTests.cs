@@ -48,7 +48,7 @@ public sealed class TerminalTests
     private static async Task RunConsole(FakeNode node, string awaited, string input)
     {
         var console = $"'{NodeProgram.BesideThisOne.Dotnet}' '{typeof(Application).Assembly.Location}'";
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var terminal = Process.Start(
             new ProcessStartInfo("script", ["-qec", $"stty cols 120 rows 40; exec {console}", "/dev/null"])
             {
@@ -62,7 +62,7 @@ public sealed class TerminalTests
             await ReadUntil(awaited);
             await terminal.StandardInput.WriteAsync(input);
             await ReadUntil(null);
-            await terminal.WaitForExitAsync(patience.Token);
+            await terminal.WaitForExitAsync(timeout.Token);
         }
         finally
         {
@@ -72,7 +72,7 @@ public sealed class TerminalTests
         async Task ReadUntil(string? wanted)
         {
             var (screen, next) = ("", new char[1]);
-            while (await terminal.StandardOutput.ReadAsync(next, patience.Token) > 0)
+            while (await terminal.StandardOutput.ReadAsync(next, timeout.Token) > 0)
             {
                 screen += next[0];
                 // A terminal reports its cursor position on request.

@@ -39,7 +39,7 @@ public sealed class LoadGeneratorTests
 
         Assert.Equal(100, Targets("PUT").Count);
         Assert.Equal(Targets("PUT"), Targets("DELETE"));
-        Assert.Equal((0, TimeSpan.Zero), (load.Writes, load.LongestWriteGap));
+        Assert.Equal((0, TimeSpan.Zero), (load.Writes, load.MaxWriteGap));
 
         SortedSet<string> Targets(string method) =>
             [.. requests.Where(request => request.Method == method).Select(request => request.Target)];

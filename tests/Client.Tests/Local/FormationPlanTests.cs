@@ -77,29 +77,29 @@ public sealed class FormationPlanTests : IDisposable
     [Fact]
     public void A_second_start_keeps_the_nodes_and_every_remoting_port_that_is_still_free()
     {
-        var former = Make(AnyPorts with { Nodes = 3, Partitions = 2 }, null);
-        using var stranger = new TcpListener(IPAddress.Loopback, former.Nodes[1].RemotePort);
+        var previous = Make(AnyPorts with { Nodes = 3, Partitions = 2 }, null);
+        using var stranger = new TcpListener(IPAddress.Loopback, previous.Nodes[1].RemotePort);
         stranger.Start();
 
-        var plan = Make(AnyPorts, former);
+        var plan = Make(AnyPorts, previous);
 
         Assert.Equal(2, plan.Partitions);
-        Assert.Equal(former.Nodes.Select(node => node.Name), plan.Nodes.Select(node => node.Name));
+        Assert.Equal(previous.Nodes.Select(node => node.Name), plan.Nodes.Select(node => node.Name));
         Assert.Equal(
             [true, false, true, true],
-            plan.Nodes.Zip(former.Nodes, (now, before) => now.RemotePort == before.RemotePort)
+            plan.Nodes.Zip(previous.Nodes, (now, before) => now.RemotePort == before.RemotePort)
         );
     }
 
     [Fact]
     public void A_second_start_keeps_the_ports_that_clients_know()
     {
-        var former = Make(AnyPorts with { Garnet = "garnet" }, null);
+        var previous = Make(AnyPorts with { Garnet = "garnet" }, null);
 
-        var plan = Make(new UpRequest(Garnet: "garnet"), former);
+        var plan = Make(new UpRequest(Garnet: "garnet"), previous);
 
         Assert.Equal(
-            former.Nodes.Select(node => (node.Http, node.Redis, node.Garnet)),
+            previous.Nodes.Select(node => (node.Http, node.Redis, node.Garnet)),
             plan.Nodes.Select(node => (node.Http, node.Redis, node.Garnet))
         );
     }
@@ -107,23 +107,23 @@ public sealed class FormationPlanTests : IDisposable
     [Fact]
     public void A_second_start_is_refused_while_clients_of_Redis_would_find_another_program()
     {
-        var former = Make(AnyPorts, null);
-        var port = new Uri($"redis://{former.Nodes[1].Redis}").Port;
+        var previous = Make(AnyPorts, null);
+        var port = new Uri($"redis://{previous.Nodes[1].Redis}").Port;
         using var stranger = new TcpListener(IPAddress.Loopback, port);
         stranger.Start();
 
-        var failure = Assert.Throws<CommandException>(() => Make(new(), former));
+        var failure = Assert.Throws<CommandException>(() => Make(new(), previous));
 
         Assert.StartsWith($"port {port}, the Redis port of app1, is in use", failure.Message, StringComparison.Ordinal);
-        Assert.NotEqual(former.Nodes[1].Redis, Make(AnyPorts, former).Nodes[1].Redis);
+        Assert.NotEqual(previous.Nodes[1].Redis, Make(AnyPorts, previous).Nodes[1].Redis);
     }
 
     [Fact]
     public void A_second_start_does_not_change_what_the_data_was_made_for()
     {
-        var former = Make(AnyPorts, null);
+        var previous = Make(AnyPorts, null);
 
-        var failure = Assert.Throws<CommandException>(() => Make(new(Nodes: 3), former));
+        var failure = Assert.Throws<CommandException>(() => Make(new(Nodes: 3), previous));
 
         Assert.StartsWith("--nodes 3 does not match", failure.Message, StringComparison.Ordinal);
     }
@@ -183,8 +183,8 @@ public sealed class FormationPlanTests : IDisposable
         Assert.True(SpinWait.SpinUntil(() => others.TryReserve(port), TimeSpan.FromSeconds(10)));
     }
 
-    private FormationDocument Make(UpRequest request, FormationDocument? former) =>
-        FormationPlan.Make(request, former, _ports);
+    private FormationDocument Make(UpRequest request, FormationDocument? previous) =>
+        FormationPlan.Make(request, previous, _ports);
 
     private int FreeRange(int length, PortReservations? ports = null) =>
         Enumerable

@@ -49,7 +49,7 @@ public sealed class NodeProgramTests
               "settings": []
             }
             """;
-        var formation = JsonSerializer.Deserialize(written, FormationContext.Default.FormationDocument)!;
+        var formation = JsonSerializer.Deserialize(written, FormationJsonContext.Default.FormationDocument)!;
 
         var arguments = Arguments(formation, "/d");
 

@@ -17,7 +17,7 @@ public sealed class SurfaceTests
     {
         using var console = new TestConsole();
 
-        SurfaceList.Check("commands.txt", Lines(Application.Commands(CommandRun.Surroundings(console)), "failover"));
+        SurfaceList.Check("commands.txt", Lines(Application.Commands(CommandRun.Environment(console)), "failover"));
     }
 
     [Fact]

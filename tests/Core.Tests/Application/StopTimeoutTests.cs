@@ -5,7 +5,7 @@ namespace Failover.Core.Tests.Application;
 
 public sealed class StopTimeoutTests
 {
-    private readonly RoleKeeper _keeper = new(new RoleKeeperOptions(Timeout: Ms(1_000), Ms(55), Ms(2_000)));
+    private readonly RoleReconciler _reconciler = new(new RoleReconcilerOptions(Timeout: Ms(1_000), Ms(55), Ms(2_000)));
 
     [Fact]
     public void A_successor_waits_for_the_longer_stop_timeout_of_the_former_primary()
@@ -21,9 +21,9 @@ public sealed class StopTimeoutTests
     /// <summary>Node a is the new primary, and b does not report that its service has stopped.</summary>
     private bool StartsService(FormationState state, Instant now)
     {
-        var primary = new RoleWish(ApplicationRole.Primary, new Epoch(2), A);
-        List<RoleKeeperEffect> effects = [];
-        _keeper.Step(new RoleKeeperInput.Looked(primary, [B], []) { State = state, Self = A }, now, effects);
-        return effects.Contains(new RoleKeeperEffect.Run(primary));
+        var primary = new DesiredRole(ApplicationRole.Primary, new Epoch(2), A);
+        List<RoleReconcilerEffect> effects = [];
+        _reconciler.Step(new RoleReconcilerInput.Observed(primary, [B], []) { State = state, Self = A }, now, effects);
+        return effects.Contains(new RoleReconcilerEffect.Run(primary));
     }
 }

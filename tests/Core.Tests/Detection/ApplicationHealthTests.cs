@@ -10,10 +10,10 @@ public sealed class ApplicationHealthTests
     public void So_many_failures_in_a_row_are_trouble_and_fewer_are_not()
     {
         Fails(2);
-        Assert.Null(_health.Trouble);
+        Assert.Null(_health.Fault);
 
         Fails(1);
-        Assert.Equal("the application's health check failed 3 times: exit 1: 'disk on fire'", _health.Trouble);
+        Assert.Equal("the application's health check failed 3 times: exit 1: 'disk on fire'", _health.Fault);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class ApplicationHealthTests
         _health.Passed();
         Fails(2);
 
-        Assert.Null(_health.Trouble);
+        Assert.Null(_health.Fault);
     }
 
     [Fact]
@@ -33,10 +33,10 @@ public sealed class ApplicationHealthTests
         _health.Passed();
         Fails(1);
         _health.Passed();
-        Assert.NotNull(_health.Trouble);
+        Assert.NotNull(_health.Fault);
 
         _health.Passed();
-        Assert.Null(_health.Trouble);
+        Assert.Null(_health.Fault);
     }
 
     [Fact]
@@ -44,14 +44,14 @@ public sealed class ApplicationHealthTests
     {
         Fails(3);
         _health.Failed("exit 2");
-        Assert.Contains("disk on fire", _health.Trouble, StringComparison.Ordinal);
+        Assert.Contains("disk on fire", _health.Fault, StringComparison.Ordinal);
 
         _health.Passed();
         _health.Passed();
         for (var i = 0; i < 3; i++)
             _health.Failed("exit 2");
 
-        Assert.Equal("the application's health check failed 3 times: exit 2", _health.Trouble);
+        Assert.Equal("the application's health check failed 3 times: exit 2", _health.Fault);
     }
 
     [Fact]
@@ -60,10 +60,10 @@ public sealed class ApplicationHealthTests
         var strict = new ApplicationHealth(failures: 1, recoveries: 1);
 
         strict.Failed("exit 1");
-        Assert.Equal("the application's health check failed once: exit 1", strict.Trouble);
+        Assert.Equal("the application's health check failed once: exit 1", strict.Fault);
 
         strict.Passed();
-        Assert.Null(strict.Trouble);
+        Assert.Null(strict.Fault);
     }
 
     private void Fails(int times)

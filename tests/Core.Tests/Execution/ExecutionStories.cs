@@ -86,7 +86,7 @@ public abstract class ExecutionStories : ReplicaStories
         Assert.Equal(
             expected,
             effects
-                .OfType<ReplicaEffect.Answer>()
+                .OfType<ReplicaEffect.Response>()
                 .Select(answer =>
                     answer.Outcome switch
                     {

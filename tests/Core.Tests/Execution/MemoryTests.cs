@@ -32,7 +32,7 @@ public sealed class MemoryTests : ExecutionStories
 
         _other.Set(MemoryUse.Data, 4_000);
 
-        Assert.Equal(Obstacle.Full, Replica.Status(Now).Obstacle);
+        Assert.Equal(UnavailabilityCause.Full, Replica.Status(Now).Unavailability);
         Replies(["Full"], Submits(Put("b", 1)));
         Submits(Put("a", 60_000));
         Replies(["Stored"], Commits());
@@ -58,7 +58,7 @@ public sealed class MemoryTests : ExecutionStories
 
         _node.PeerLimits = _node.PeerLimits.Add(B, 10_000);
 
-        var refusal = Assert.Single(Submits(Put("b", 1)).OfType<ReplicaEffect.Answer>()).Outcome;
+        var refusal = Assert.Single(Submits(Put("b", 1)).OfType<ReplicaEffect.Response>()).Outcome;
         Assert.Equal(new RequestOutcome.Refused(RefusalKind.Full, $"{B} has 0 MiB of memory left for data"), refusal);
     }
 

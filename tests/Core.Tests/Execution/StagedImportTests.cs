@@ -25,7 +25,7 @@ public sealed class StagedImportTests : ExecutionStories
         Replies(["Updated"], Uploads("c", isLast: true));
 
         Assert.Equal(("""["a","b","c"]""", TimeSpan.Zero), (Value, Replica.Committed["k"].Ttl));
-        Assert.Equal(0, Replica.Committed.Mortals);
+        Assert.Equal(0, Replica.Committed.ExpiringKeys);
     }
 
     [Fact]

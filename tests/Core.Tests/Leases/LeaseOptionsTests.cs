@@ -25,11 +25,11 @@ public sealed class LeaseOptionsTests
     )
     {
         var options = new LeaseOptions { Interval = Ms(interval), Duration = Ms(duration) };
-        var longest = options.Reliance * (1 + LeaseOptions.ClockRateTolerance);
+        var max = options.ValidFor * (1 + LeaseOptions.ClockRateTolerance);
 
-        Assert.True(longest < options.GraceAfterDeath);
-        Assert.True(longest < options.GrantDuration);
-        Assert.True(options.Reliance > options.ClaimEvery * 2, "one claim may be lost on its way");
+        Assert.True(max < options.GraceAfterDeath);
+        Assert.True(max < options.GrantDuration);
+        Assert.True(options.ValidFor > options.ClaimEvery * 2, "one claim may be lost on its way");
     }
 
     [Fact]

@@ -4,17 +4,17 @@ using Failover.Core.Membership;
 namespace Failover.Core.Tests.Membership;
 
 /// <summary>Two processes with one name: somebody copied a configuration, or a whole disk.</summary>
-public sealed class NamesakeTests : DoorkeeperStories
+public sealed class NamesakeTests : PeerAdmissionStories
 {
-    private static readonly Objection InUse = new(ObjectionKind.NameInUse, "the name a is in use by the node at first");
+    private static readonly Rejection InUse = new(RejectionKind.NameInUse, "the name a is in use by the node at first");
 
     [Fact]
     public void While_the_first_one_lives_the_second_is_refused_and_told_where_the_first_one_is()
     {
         GivenMember();
 
-        Assert.Equal("the name b is in use by the node at at-b", Refused(Greets(Process(B, run: 9, at: "elsewhere"))));
-        Assert.True(Door.Guests.Hears(new Sender(Process(B).Process, Formation)));
+        Assert.Equal("the name b is in use by the node at at-b", Refused(ReceivesHandshake(Process(B, run: 9, at: "elsewhere"))));
+        Assert.True(Admission.Peers.Accepts(new Sender(Process(B).Process, Formation)));
     }
 
     [Theory]
@@ -23,7 +23,7 @@ public sealed class NamesakeTests : DoorkeeperStories
     [InlineData(Verdict.Suspected, 1_100, false, true)]
     [InlineData(Verdict.Suspected, 1_100, true, false)]
     [InlineData(Verdict.Suspected, 10_100, true, true)]
-    public void A_replacement_is_let_in_once_the_first_one_is_gone(
+    internal void A_replacement_is_let_in_once_the_first_one_is_gone(
         Verdict verdict,
         double silentFor,
         bool wasTurnedAway,
@@ -34,18 +34,18 @@ public sealed class NamesakeTests : DoorkeeperStories
         After(20_000);
         Sees(B, verdict, silentFor);
 
-        var effects = Greets(Process(B, run: 9, at: "elsewhere") with { Waits = wasTurnedAway });
+        var effects = ReceivesHandshake(Process(B, run: 9, at: "elsewhere") with { Waits = wasTurnedAway });
 
-        Assert.Equal(isLetIn, effects.OfType<DoorEffect.Met>().Any());
+        Assert.Equal(isLetIn, effects.OfType<AdmissionEffect.Met>().Any());
     }
 
     [Fact]
     public void A_namesake_of_another_formation_is_a_stranger_and_keeps_nobody_out()
     {
         GivenMember();
-        var stranger = Process(A, run: 9, at: "elsewhere") with { Formation = Other, TakesPart = false };
+        var stranger = Process(A, run: 9, at: "elsewhere") with { Formation = Other, IsAdmitted = false };
 
-        Assert.StartsWith("formation e0000000", Refused(Greets(stranger)), StringComparison.Ordinal);
+        Assert.StartsWith("formation e0000000", Refused(ReceivesHandshake(stranger)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class NamesakeTests : DoorkeeperStories
 
         Assert.Equal(
             "the name a is in use by the node at at-a",
-            Refused(Greets(Process(A, run: 9, at: "elsewhere") with { TakesPart = false }))
+            Refused(ReceivesHandshake(Process(A, run: 9, at: "elsewhere") with { IsAdmitted = false }))
         );
     }
 
@@ -64,9 +64,9 @@ public sealed class NamesakeTests : DoorkeeperStories
     {
         GivenStarted(Formation);
 
-        var waiting = Process(A, run: 0, at: "elsewhere") with { TakesPart = false, Waits = true };
+        var waiting = Process(A, run: 0, at: "elsewhere") with { IsAdmitted = false, Waits = true };
 
-        Assert.NotNull(Refused(Greets(waiting)));
+        Assert.NotNull(Refused(ReceivesHandshake(waiting)));
     }
 
     [Fact]
@@ -74,12 +74,12 @@ public sealed class NamesakeTests : DoorkeeperStories
     {
         GivenStarted();
 
-        Greets(Process(B), InUse);
-        Greets(Process(C), InUse);
+        ReceivesHandshake(Process(B), InUse);
+        ReceivesHandshake(Process(C), InUse);
 
         After(9_999);
-        Assert.False(Door.TakesPart);
-        Assert.Contains(DoorEffect.Entered.Instance, After(1));
+        Assert.False(Admission.IsAdmitted);
+        Assert.Contains(AdmissionEffect.Entered.Instance, After(1));
     }
 
     [Fact]
@@ -87,24 +87,24 @@ public sealed class NamesakeTests : DoorkeeperStories
     {
         GivenStarted(Formation);
 
-        var said = Said(Greets(Process(B), InUse));
+        var said = Said(ReceivesHandshake(Process(B), InUse));
 
         Assert.Contains(said, s => s.StartsWith("a will not join", StringComparison.Ordinal));
         After(60_000);
-        Assert.True(Door.StaysOut);
-        Assert.False(Door.TakesPart);
-        Assert.StartsWith("a will not join", Door.Refusals[0], StringComparison.Ordinal);
+        Assert.True(Admission.IsExcluded);
+        Assert.False(Admission.IsAdmitted);
+        Assert.StartsWith("a will not join", Admission.Refusals[0], StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_node_that_stays_out_does_not_spin_on_a_past_deadline()
     {
         GivenStarted(Formation);
-        Greets(Process(B), InUse);
+        ReceivesHandshake(Process(B), InUse);
 
         After(60_000);
 
-        Assert.True(Door.NextDeadline > Now);
+        Assert.True(Admission.NextDeadline > Now);
     }
 
     [Fact]
@@ -112,21 +112,21 @@ public sealed class NamesakeTests : DoorkeeperStories
     {
         GivenMember();
 
-        Greets(Process(B), InUse);
+        ReceivesHandshake(Process(B), InUse);
 
-        Assert.True(Door.TakesPart);
+        Assert.True(Admission.IsAdmitted);
     }
 
     [Fact]
     public void A_node_that_lost_its_disk_while_its_clock_is_behind_is_told_what_to_outgrow()
     {
         GivenMember();
-        Greets(Process(B, run: 9));
+        ReceivesHandshake(Process(B, run: 9));
         Sees(B, Verdict.Dead);
 
-        var told = Greets(Process(B, run: 3)).OfType<DoorEffect.Greet>().Single(g => g.Greeting.Objection is not null);
+        var told = ReceivesHandshake(Process(B, run: 3)).OfType<AdmissionEffect.SendHandshake>().Single(g => g.Handshake.Rejection is not null);
 
-        Assert.Equal(new Incarnation(9), told.Greeting.Objection!.Known);
+        Assert.Equal(new Incarnation(9), told.Handshake.Rejection!.Known);
     }
 
     [Fact]
@@ -134,8 +134,8 @@ public sealed class NamesakeTests : DoorkeeperStories
     {
         GivenStarted(Formation);
 
-        var effects = Greets(Process(B), new Objection(ObjectionKind.Outdated, "", new Incarnation(9)));
+        var effects = ReceivesHandshake(Process(B), new Rejection(RejectionKind.Outdated, "", new Incarnation(9)));
 
-        Assert.Contains(new DoorEffect.StartAbove(new Incarnation(9)), effects);
+        Assert.Contains(new AdmissionEffect.RestartWithIncarnation(new Incarnation(9)), effects);
     }
 }

@@ -31,12 +31,12 @@ public sealed class EligibilityTests : ExecutionStories
         Assert.Equal([Remove(ReplicaB, $"b {Timeout}") with { MinInSync = 2 }], Proposals(After(500)));
         Assert.Empty(Proposals([.. Learns(3, ReplicaC), .. Checked(isolation: null), .. After(5_000)]));
         Assert.Equal(1, Replica.Commit);
-        Assert.Equal(Obstacle.TooFewInSync, Replica.Status(Now).ToReport(Now, null).Obstacle);
+        Assert.Equal(UnavailabilityCause.TooFewInSync, Replica.Status(Now).ToReport(Now, null).Unavailability);
         Replies(["NotEnoughReplicas"], Submits("+"));
         Replies(["0"], Submits("?"));
 
         Replies(["1"], Acks(ReplicaC, 2));
-        Assert.Equal(Obstacle.None, Replica.Status(Now).Obstacle);
+        Assert.Equal(UnavailabilityCause.None, Replica.Status(Now).Unavailability);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class EligibilityTests : ExecutionStories
 
         Replies(["NotPrimary"], Checked("no link works"));
 
-        Assert.Equal((ReplicaRole.Candidate, Obstacle.Isolated), (Replica.Role, Replica.Status(Now).Obstacle));
+        Assert.Equal((ReplicaRole.Candidate, UnavailabilityCause.Isolated), (Replica.Role, Replica.Status(Now).Unavailability));
         Replies(["NotPrimary"], Submits("?"));
     }
 

@@ -82,7 +82,7 @@ public sealed class ExactlyOnceTests : ReplicaStories
         Writes(7, "k", Session(1));
         Flushes();
         Persisted(1, 2);
-        var lease = new LeaseSlot();
+        var lease = new PublishedLease();
         var restarted = new Replica(Options, Replica.TakeSnapshot(), [], lease);
         List<ReplicaEffect> effects = [];
 
@@ -167,7 +167,7 @@ public sealed class ExactlyOnceTests : ReplicaStories
 
         Spelled.Equal(
             [Answer(10, new RequestOutcome.Written(CommandResult.SessionExpired.Instance, new(1))), Created(11, 5)],
-            Flushes().Concat(Persisted(1, 5)).OfType<ReplicaEffect.Answer>()
+            Flushes().Concat(Persisted(1, 5)).OfType<ReplicaEffect.Response>()
         );
         Assert.Equal(4, Replica.Committed["k"].Version);
     }

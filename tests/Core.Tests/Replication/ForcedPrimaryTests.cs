@@ -22,7 +22,7 @@ public sealed class ForcedPrimaryTests : ReplicaStories
     {
         Spelled.Equal(
             [
-                new ReplicaEffect.KeepTail(new Tail(P0, 1, [], [Put(1, 2), Put(1, 3)])),
+                new ReplicaEffect.KeepTail(new DivergedTail(P0, 1, [], [Put(1, 2), Put(1, 3)])),
                 new ReplicaEffect.Lost(2),
                 GivesUp,
                 StartsOver,

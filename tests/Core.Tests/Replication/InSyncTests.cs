@@ -287,7 +287,7 @@ public sealed class InSyncTests : ReplicaStories
         Writes(7);
         Flushes();
         Persisted(1, 2);
-        Spelled.Equal([], Acks(NewReplicaB, 1).OfType<ReplicaEffect.Answer>());
+        Spelled.Equal([], Acks(NewReplicaB, 1).OfType<ReplicaEffect.Response>());
         Assert.Equal(1, Replica.Commit);
     }
 

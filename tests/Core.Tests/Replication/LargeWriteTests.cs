@@ -142,7 +142,7 @@ public sealed class LargeWriteTests : ReplicaStories
         Step(new ReplicaInput.Write(new(7), Large, null));
         Step(new ReplicaInput.Write(new(8), Large, null));
 
-        Assert.Equal([7, 8], Flushes().OfType<ReplicaEffect.Answer>().Select(answer => answer.Token.Value));
+        Assert.Equal([7, 8], Flushes().OfType<ReplicaEffect.Response>().Select(answer => answer.Token.Value));
     }
 
     [Fact]

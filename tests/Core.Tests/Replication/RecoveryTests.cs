@@ -24,7 +24,7 @@ public sealed class RecoveryTests : ReplicaStories
     [Theory]
     [InlineData(6, ReplicaRole.Candidate)]
     [InlineData(7, ReplicaRole.Promoting)]
-    public void A_promotion_holds_only_for_the_process_that_it_names(long run, ReplicaRole role)
+    internal void A_promotion_holds_only_for_the_process_that_it_names(long run, ReplicaRole role)
     {
         Sees(ViewOf(2, ReplicaA, ReplicaB) with { PrimaryRun = new(run) });
 
@@ -37,7 +37,7 @@ public sealed class RecoveryTests : ReplicaStories
         Sees(ViewOf(2, ReplicaC).AsUnclean());
 
         Spelled.Equal<ReplicaEffect>(
-            [new ReplicaEffect.KeepTail(new Tail(P0, 2, [], [Put(1, 3)])), new ReplicaEffect.TruncateAfter(2)],
+            [new ReplicaEffect.KeepTail(new DivergedTail(P0, 2, [], [Put(1, 3)])), new ReplicaEffect.TruncateAfter(2)],
             Receives(C, Replicate(2, Pos(1, 2), [Barrier(2, 3)], 0)).Take(2)
         );
     }

@@ -117,7 +117,7 @@ public sealed class RefusalTests : ReplicaStories
             ],
             Step(new ReplicaInput.StorageFailed("no space left"))
         );
-        Assert.Equal("no space left", Replica.Trouble);
+        Assert.Equal("no space left", Replica.Fault);
     }
 
     [Fact]
@@ -144,6 +144,6 @@ public sealed class RefusalTests : ReplicaStories
         Spelled.Equal([], Sees(ViewOf(2, ReplicaA)));
         Spelled.Equal([NotPrimary(7)], Writes(7));
         Spelled.Equal([], Step(new ReplicaInput.StorageFailed("again")));
-        Assert.Equal("I/O error", Replica.Trouble);
+        Assert.Equal("I/O error", Replica.Fault);
     }
 }

@@ -24,7 +24,7 @@ public abstract class ReplicaStories
 
     private protected Replica Replica { get; private set; } = null!;
 
-    private protected LeaseSlot Lease { get; } = new();
+    private protected PublishedLease Lease { get; } = new();
 
     private protected static SessionStamp Session(long request, string client = "x") => new(client, request, 0);
 
@@ -150,7 +150,7 @@ public abstract class ReplicaStories
     private protected static ReplicaEffect Became(ReplicaRole role, long epoch) =>
         new ReplicaEffect.Became(role, new(epoch));
 
-    private protected static ReplicaEffect Noted(string message) => new ReplicaEffect.Noted(message);
+    private protected static ReplicaEffect Noted(string message) => new ReplicaEffect.LogMessage(message);
 
     private protected static ReplicaEffect Propose(Change change) => new ReplicaEffect.Propose(change);
 
@@ -168,7 +168,7 @@ public abstract class ReplicaStories
         Answer(token, new RequestOutcome.Refused(kind, reason));
 
     private protected static ReplicaEffect Answer(long token, RequestOutcome outcome) =>
-        new ReplicaEffect.Answer(new(token), outcome);
+        new ReplicaEffect.Response(new(token), outcome);
 
     private protected static ReplicaEffect AckTo(NodeId to, long epoch, long through) =>
         Send(to, new ReplicaMessage.Ack(new(epoch), ReplicaA, through));

@@ -67,10 +67,10 @@ public sealed class ReplyTests : ReplicaStories
     {
         After(milliseconds);
         Persisted(1, Replica.Last.Sequence);
-        var reply = Assert.Single(ReadsKey(8).OfType<ReplicaEffect.Answer>());
+        var reply = Assert.Single(ReadsKey(8).OfType<ReplicaEffect.Response>());
         return Assert.IsType<RequestOutcome.ReadOne>(reply.Outcome).Value;
     }
 
     private static void Replies(ReplicaEffect[] expected, ImmutableArray<ReplicaEffect> effects) =>
-        Spelled.Equal(expected, effects.OfType<ReplicaEffect.Answer>());
+        Spelled.Equal(expected, effects.OfType<ReplicaEffect.Response>());
 }

@@ -171,11 +171,11 @@ public sealed class SessionTableTests
         table.Trim(maxBytes: 20_000);
         var kept = table.Snapshot();
 
-        var stored = ForgottenSessions.Expand(kept, capacity: 1_000);
+        var stored = EvictedSessions.Expand(kept, capacity: 1_000);
 
         Assert.Equal(1_000, stored.DistinctBy(session => session.Client).Count());
         Assert.Equal(kept[1].LastUsed.Sequence - 10, stored.Min(session => session.LastUsed.Sequence));
-        Assert.Equal(kept.Select(s => s.LastUsed), ForgottenSessions.Collapse(stored).Select(s => s.LastUsed));
+        Assert.Equal(kept.Select(s => s.LastUsed), EvictedSessions.Collapse(stored).Select(s => s.LastUsed));
     }
 
     /// <summary>A hundred clients, one after the other, with ten requests each.</summary>

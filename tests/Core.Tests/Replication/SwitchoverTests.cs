@@ -244,7 +244,7 @@ public sealed class SwitchoverTests : ReplicaStories
                 Became(ReplicaRole.Primary, 1),
                 NotFound(10),
             ],
-            After(0).Where(e => e is not (ReplicaEffect.Send or ReplicaEffect.Noted or ReplicaEffect.Propose))
+            After(0).Where(e => e is not (ReplicaEffect.Send or ReplicaEffect.LogMessage or ReplicaEffect.Propose))
         );
         Persisted(1, 2);
         Spelled.Same(AppendBehind(2, Put(1, 3)), Assert.Single(Acks(ReplicaB, 2).OfType<ReplicaEffect.Append>()));

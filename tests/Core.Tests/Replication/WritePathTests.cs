@@ -116,7 +116,7 @@ public sealed class WritePathTests : ReplicaStories
         Persisted(1, 3);
         Spelled.Equal(
             [AppendBehind(3, Put(1, 4)), Send(B, Replicate(1, Pos(1, 3), [Put(1, 4)], 3))],
-            Acks(ReplicaB, 3).Where(effect => effect is not ReplicaEffect.Answer)
+            Acks(ReplicaB, 3).Where(effect => effect is not ReplicaEffect.Response)
         );
     }
 

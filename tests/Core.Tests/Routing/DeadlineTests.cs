@@ -81,7 +81,7 @@ public sealed class DeadlineTests
 
             Assert.Empty(Step(new RouterInput.Answered(write.Id, failure)));
 
-            Assert.Equal(new RoutedAnswer.Outcome(Done), EndOf(Step(new RouterInput.Answered(write.Id, Done))));
+            Assert.Equal(new RoutingResult.Outcome(Done), EndOf(Step(new RouterInput.Answered(write.Id, Done))));
         }
     }
 
@@ -94,7 +94,7 @@ public sealed class DeadlineTests
         Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(RefusalKind.Full, "full")));
 
         Assert.Equal(
-            new RoutedAnswer.TimedOut("the write may have been applied; one attempt was refused: full"),
+            new RoutingResult.TimedOut("the write may have been applied; one attempt was refused: full"),
             EndOf(After(9_000))
         );
     }
@@ -105,7 +105,7 @@ public sealed class DeadlineTests
     [InlineData(RefusalKind.StandbySite, false)]
     [InlineData(RefusalKind.Full, true)]
     [InlineData(RefusalKind.Conflict, true)]
-    public void After_a_primary_was_deposed_only_a_refusal_that_follows_deduplication_is_reported(
+    internal void After_a_primary_was_deposed_only_a_refusal_that_follows_deduplication_is_reported(
         RefusalKind kind,
         bool isReported
     )
@@ -117,7 +117,7 @@ public sealed class DeadlineTests
 
         var end = EndOf(Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(kind, "no"))));
 
-        Assert.Equal(isReported, end is RoutedAnswer.Outcome);
+        Assert.Equal(isReported, end is RoutingResult.Outcome);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class DeadlineTests
 
         var end = EndOf(Step(new RouterInput.Answered(write.Id, new RequestOutcome.Refused(RefusalKind.Full, "full"))));
 
-        Assert.IsType<RoutedAnswer.TimedOut>(end);
+        Assert.IsType<RoutingResult.TimedOut>(end);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class DeadlineTests
     {
         var write = Submit(new Write());
 
-        Assert.Equal(new RoutedAnswer.Outcome(Full), EndOf(Step(new RouterInput.Answered(write.Id, Full))));
+        Assert.Equal(new RoutingResult.Outcome(Full), EndOf(Step(new RouterInput.Answered(write.Id, Full))));
     }
 
     [Fact]
@@ -160,14 +160,14 @@ public sealed class DeadlineTests
 
         var effects = Step(new RouterInput.Learned(State(2, ViewOf(2, ReplicaC))));
 
-        Assert.Same(pop, Assert.Single(effects.OfType<RouterEffect.End>()).Errand);
+        Assert.Same(pop, Assert.Single(effects.OfType<RouterEffect.End>()).Request);
         Assert.Equal(new RouterEffect.Ask(C, other), Assert.Single(effects.OfType<RouterEffect.Ask>()));
     }
 
     private void GivenExecutingPrimary() =>
-        Step(new RouterInput.Learned(State(2, ViewOf(1, ReplicaA, ReplicaB)) with { Level = Level.Newest }));
+        Step(new RouterInput.Learned(State(2, ViewOf(1, ReplicaA, ReplicaB)) with { Level = ProtocolLevel.Newest }));
 
-    private static RoutedAnswer EndOf(List<RouterEffect> effects) =>
+    private static RoutingResult EndOf(List<RouterEffect> effects) =>
         Assert.IsType<RouterEffect.End>(Assert.Single(effects)).Answer;
 
     private Write Submit(Write write)
@@ -189,7 +189,7 @@ public sealed class DeadlineTests
         return effects;
     }
 
-    private sealed class Write(bool isBlocking = false) : Errand(ErrandKind.Write, P0, Ms(10_000))
+    private sealed class Write(bool isBlocking = false) : PendingRequest(RequestKind.Write, P0, Ms(10_000))
     {
         public bool HasLeft { get; set; }
 

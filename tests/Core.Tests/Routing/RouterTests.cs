@@ -1,5 +1,5 @@
 using Failover.Core.Routing;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 
 namespace Failover.Core.Tests.Routing;
 
@@ -23,10 +23,10 @@ public sealed class RouterTests
         );
     }
 
-    private sealed class Write : Errand
+    private sealed class Write : PendingRequest
     {
         public Write(int size)
-            : base(ErrandKind.Write, new PartitionId(0), TimeSpan.FromMinutes(1)) => (Node, Size) = (Primary, size);
+            : base(RequestKind.Write, new PartitionId(0), TimeSpan.FromMinutes(1)) => (Node, Size) = (Primary, size);
     }
 
     private static List<RouterEffect> Step(Router router, RouterInput input, int at)

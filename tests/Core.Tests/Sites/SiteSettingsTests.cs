@@ -10,7 +10,7 @@ public sealed class SiteSettingsTests
     private static readonly SiteState Active = new("a", 1, "a", Formation) { Witness = new(Agreed, 1) };
     private static readonly SiteState Following = Active with { Name = "b" };
     private static readonly WitnessRecord OfA = new(7, 1, "a") { Witness = Agreed };
-    private static readonly SiteHolds ThirtySeconds = new([new SiteHold(7, Ms(30_000))]);
+    private static readonly SiteLeases ThirtySeconds = new([new SiteLease(7, Ms(30_000))]);
 
     /// <summary>The correct settings of site b. It takes over after 10 s.</summary>
     private static readonly SiteOptions AtB = new()
@@ -21,7 +21,7 @@ public sealed class SiteSettingsTests
         IsAutomatic = true,
     };
 
-    private SiteKeeper _keeper = null!;
+    private SiteCoordinator _coordinator = null!;
 
     [Fact]
     public void A_takeover_waits_for_a_longer_hold_in_the_register()
@@ -44,7 +44,7 @@ public sealed class SiteSettingsTests
     [Fact]
     public void A_shorter_hold_does_not_end_a_longer_one()
     {
-        Given(AtB, Following, OfA with { Number = 8, Holds = ThirtySeconds.With(new SiteHold(8, Ms(10_000))) });
+        Given(AtB, Following, OfA with { Number = 8, Holds = ThirtySeconds.With(new SiteLease(8, Ms(10_000))) });
 
         Assert.Null(ClaimAt(29_999));
         Assert.NotNull(ClaimAt(30_000));
@@ -76,10 +76,10 @@ public sealed class SiteSettingsTests
     {
         Given(AtB with { Name = "a", IsFirst = true, HasWitness = false, IsAutomatic = false }, Active, witness: null);
 
-        Assert.Null(_keeper.HeldUntil(At(60_000)));
+        Assert.Null(_coordinator.HeldUntil(At(60_000)));
 
         Step(new SiteInput.OtherAnswered(At(60_000), Report(Following), Granted: 1), At(60_000));
-        Assert.Equal(At(60_000) + AtB.Reliance, _keeper.HeldUntil(At(60_000)));
+        Assert.Equal(At(60_000) + AtB.ValidFor, _coordinator.HeldUntil(At(60_000)));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class SiteSettingsTests
 
     private void Given(SiteOptions options, SiteState state, WitnessRecord? witness)
     {
-        _keeper = new SiteKeeper(options, At(0));
+        _coordinator = new SiteCoordinator(options, At(0));
         Step(new SiteInput.Observed(Report(state)), At(0));
         if (!state.IsActive)
             Step(
@@ -121,7 +121,7 @@ public sealed class SiteSettingsTests
     private List<SiteEffect> Step(SiteInput input, Instant now)
     {
         List<SiteEffect> effects = [];
-        _keeper.Step(input, now, effects);
+        _coordinator.Step(input, now, effects);
         return effects;
     }
 

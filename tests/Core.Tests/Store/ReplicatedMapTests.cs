@@ -186,7 +186,7 @@ public sealed class ReplicatedMapTests
         {
             _map.Entries.Time = Ms(i).Ticks;
             // What is left was read some time before.
-            var left = TimeToLive.GoingOn(Ms(301 - i));
+            var left = TimeToLive.KeepTtl(Ms(301 - i));
             Apply(new Command.Put("k", "2", Ttl: left));
             Apply(new Command.Transaction([], [new("k", "3", left), new("stays", "2", left)]));
             Apply(new Command.Put("stays", "3"));
@@ -196,7 +196,7 @@ public sealed class ReplicatedMapTests
 
         // Where its time is over already, it begins with what was left.
         Apply(new Command.Delete("k"));
-        Apply(new Command.Put("k", "4", Ttl: TimeToLive.GoingOn(Ms(100))));
+        Apply(new Command.Put("k", "4", Ttl: TimeToLive.KeepTtl(Ms(100))));
         Assert.InRange(_map.Entries.ItemOf("k").Deadline, Ms(300).Ticks, Ms(301).Ticks);
     }
 
@@ -206,14 +206,14 @@ public sealed class ReplicatedMapTests
         foreach (var ticks in (long[])[1, 9_998, 9_999, 10_000, 12_345_678, 29_999, TimeSpan.MaxValue.Ticks - 20_000])
         {
             var left = new TimeSpan(ticks);
-            Assert.True(TimeToLive.GoesOn(TimeToLive.GoingOn(left)));
-            Assert.InRange(TimeToLive.GoingOn(left), left, left + Ms(1));
-            Assert.False(TimeToLive.GoesOn(TimeToLive.Anew(left)));
-            Assert.InRange(TimeToLive.Anew(left), left, left + Ms(1));
+            Assert.True(TimeToLive.KeepsTtl(TimeToLive.KeepTtl(left)));
+            Assert.InRange(TimeToLive.KeepTtl(left), left, left + Ms(1));
+            Assert.False(TimeToLive.KeepsTtl(TimeToLive.Reset(left)));
+            Assert.InRange(TimeToLive.Reset(left), left, left + Ms(1));
         }
 
-        Assert.Equal(default, TimeToLive.GoingOn(default));
-        Assert.False(TimeToLive.GoesOn(default));
+        Assert.Equal(default, TimeToLive.KeepTtl(default));
+        Assert.False(TimeToLive.KeepsTtl(default));
     }
 
     private void Answers(CommandResult expected, Command command) => Assert.Equal(expected, Apply(command));

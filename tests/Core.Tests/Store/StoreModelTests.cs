@@ -31,10 +31,10 @@ public sealed class StoreModelTests
         foreach (var (map, model) in copies)
         {
             Expire(map, model, 21 * TimeSpan.TicksPerSecond);
-            Assert.Equal((model.Count, model.Values.Count(item => item.Deadline != 0)), (map.Count, map.Mortals));
+            Assert.Equal((model.Count, model.Values.Count(item => item.Deadline != 0)), (map.Count, map.ExpiringKeys));
             Assert.Equal(model.Count, map.Items.Count(item => model[item.Key] == item && map.ItemOf(item.Key) == item));
             var items = model.Values.Sum(item => item.Size);
-            Assert.Equal(items, Enumerable.Range(0, KeyList.Databases).Sum(n => map.Database(n)?.ItemBytes));
+            Assert.Equal(items, Enumerable.Range(0, Databases.Count).Sum(n => map.Database(n)?.ItemBytes));
             // The indexes add what they take beyond the items' estimate, which depends on the map's history.
             Assert.InRange(map.At(1).Size, items, items + (items / 4) + 8_192);
         }
@@ -122,7 +122,7 @@ public sealed class StoreModelTests
     )
     {
         var number = random.Next(keys);
-        Bytes key = $"{KeyList.PrefixOf(number % 20 == 0 ? 3 : 0)}k{number}";
+        Bytes key = $"{Databases.PrefixOf(number % 20 == 0 ? 3 : 0)}k{number}";
         Assert.True(model.GetValueOrDefault(key) == map.ItemOf(key));
         if (random.Next(10) < removals)
         {

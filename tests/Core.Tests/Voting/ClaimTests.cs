@@ -13,7 +13,7 @@ public sealed class ClaimTests
     [InlineData(ReplicaRole.Candidate, false)]
     [InlineData(ReplicaRole.Standby, false)]
     [InlineData(ReplicaRole.Failed, false)]
-    public void A_replica_that_leads_claims_the_lease(ReplicaRole role, bool claims) =>
+    internal void A_replica_that_leads_claims_the_lease(ReplicaRole role, bool claims) =>
         Assert.Equal(claims, Reports(role, idle: TimeSpan.Zero).Claims(HungAfter));
 
     [Fact]
@@ -37,6 +37,6 @@ public sealed class ClaimTests
             0,
             Released: false,
             idle,
-            Trouble: null
+            Fault: null
         );
 }

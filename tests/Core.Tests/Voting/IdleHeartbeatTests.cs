@@ -15,7 +15,7 @@ public sealed class IdleHeartbeatTests : VoterStories
         7,
         Released: false,
         TimeSpan.Zero,
-        Trouble: null
+        Fault: null
     );
 
     private readonly List<Instant> _beats = [];
@@ -119,7 +119,7 @@ public sealed class IdleHeartbeatTests : VoterStories
         };
         var schedule = new HeartbeatSchedule(options, At(0));
 
-        schedule.Advance(reliance: null, Now);
+        schedule.Advance(validFor: null, Now);
 
         Assert.Equal(Ms(gap), schedule.Next - Now);
     }

@@ -19,7 +19,7 @@ public sealed class ManyPartitionsTests : VoterStories
 
     public ManyPartitionsTests()
     {
-        Board = new StatusBoard(Count);
+        Board = new SharedNodeStatus(Count);
         GivenStarted(new AcceptorState(new Ballot(1, B, new(1)), new Ballot(1, B, new(1)), First), Formation);
         for (var i = 0; i < Count; i++)
             Post(new(i), ReplicaRole.Standby);

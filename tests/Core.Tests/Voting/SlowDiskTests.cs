@@ -117,7 +117,7 @@ public sealed class SlowDiskTests : VoterStories
         var slow = After(1_000);
         Assert.Equal(Ms(500), SyncTimeIn(slow));
         Assert.Contains(
-            new VoterEffect.Noted(
+            new VoterEffect.LogMessage(
                 "disk",
                 "the disk of a is slow: a sync takes 500 ms or more, which delays writes and failovers"
             ),
@@ -127,7 +127,7 @@ public sealed class SlowDiskTests : VoterStories
         Saved();
         var later = After(25);
         Assert.Equal(Ms(500), SyncTimeIn(later));
-        Assert.DoesNotContain(later, effect => effect is VoterEffect.Noted { Kind: "disk" });
+        Assert.DoesNotContain(later, effect => effect is VoterEffect.LogMessage { Kind: "disk" });
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class SlowDiskTests : VoterStories
 
         Assert.Equal(
             "the formation's state cannot be read yet: the voters did not store the decision in time: a disk sync takes 2000 ms or more on a",
-            Assert.Single(WhileSyncing(25_000, B).OfType<VoterEffect.Noted>(), n => n.Kind == "membership").Message
+            Assert.Single(WhileSyncing(25_000, B).OfType<VoterEffect.LogMessage>(), n => n.Kind == "membership").Message
         );
     }
 

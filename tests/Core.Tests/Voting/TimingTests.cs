@@ -11,13 +11,13 @@ public sealed class TimingTests : VoterStories
     [InlineData(1, 34)]
     [InlineData(80, 184)]
     [InlineData(400, 500)] // More would have to be recorded in the register first.
-    public void The_claim_follows_the_round_trip(int roundTrip, int reliance)
+    public void The_claim_follows_the_round_trip(int roundTrip, int validFor)
     {
         for (var i = 0; i < 3; i++)
             RepliesAfter(roundTrip);
 
-        Assert.Equal(Ms(roundTrip), Voter.SightOf(B, Now)?.RoundTrip);
-        Assert.Equal(reliance, (int?)NextBeat().Terms?.Reliance.TotalMilliseconds);
+        Assert.Equal(Ms(roundTrip), Voter.StatusOf(B, Now)?.RoundTrip);
+        Assert.Equal(validFor, (int?)NextBeat().Terms?.ValidFor.TotalMilliseconds);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class TimingTests : VoterStories
         for (var age = 1_000; age > 500; age -= 10)
             Grants(B, Now - Ms(age));
 
-        Assert.Equal(Ms(1), Voter.SightOf(B, Now)?.RoundTrip);
+        Assert.Equal(Ms(1), Voter.StatusOf(B, Now)?.RoundTrip);
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class TimingTests : VoterStories
     {
         Hears(Of(B) with { Timing = new NodeTiming(Ms(500), 7, Ms(3_000)) }, LinkB);
 
-        Assert.Equal(Verdict.Alive, Voter.SightOf(B, Now + Ms(3_999))?.Verdict);
-        Assert.Equal(Verdict.Suspected, Voter.SightOf(B, Now + Ms(4_000))?.Verdict);
+        Assert.Equal(Verdict.Alive, Voter.StatusOf(B, Now + Ms(3_999))?.Verdict);
+        Assert.Equal(Verdict.Suspected, Voter.StatusOf(B, Now + Ms(4_000))?.Verdict);
     }
 
     [Theory]
@@ -47,9 +47,9 @@ public sealed class TimingTests : VoterStories
     [InlineData(11_000, 1)]
     public void A_peer_whose_clock_rate_is_off_raises_a_warning(int elapsedThere, int warnings)
     {
-        Step(new VoterInput.VotesReceived(new Votes(B, Now, []) { Run = new(1), AnsweredAt = At(0) }));
+        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(0) }));
         Now += Ms(10_000);
-        Step(new VoterInput.VotesReceived(new Votes(B, Now, []) { Run = new(1), AnsweredAt = At(elapsedThere) }));
+        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(elapsedThere) }));
 
         Assert.Equal(warnings, NextBeat().Report.Warnings.Length);
     }

@@ -7,7 +7,7 @@ namespace Failover.Core.Tests.Voting;
 /// <summary>How the voters of a formation let a primary serve. Three claims after a death its lease is another's.</summary>
 public sealed class VoterLeaseTests : VoterStories
 {
-    private static readonly TimeSpan Reliance = new LeaseOptions().Reliance;
+    private static readonly TimeSpan ValidFor = new LeaseOptions().ValidFor;
 
     [Fact]
     public void A_majorities_grants_count_from_when_the_heartbeat_was_sent()
@@ -19,7 +19,7 @@ public sealed class VoterLeaseTests : VoterStories
 
         Grants(B, sentAt);
 
-        Assert.Equal(new Lease(new(1), sentAt + Reliance), Lease);
+        Assert.Equal(new Lease(new(1), sentAt + ValidFor), Lease);
     }
 
     [Fact]

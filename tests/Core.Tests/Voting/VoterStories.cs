@@ -14,7 +14,7 @@ public abstract class VoterStories
 
     private double _sent;
 
-    private protected StatusBoard Board { get; init; } = new(1);
+    private protected SharedNodeStatus Board { get; init; } = new(1);
 
     private protected Voter Voter { get; private set; } = null!;
 
@@ -57,7 +57,7 @@ public abstract class VoterStories
     private protected ImmutableArray<VoterEffect> Commits(FormationState state) =>
         Step(new VoterInput.Received(B, new RegisterMessage.Committed(state)));
 
-    private protected void Meets(NodeId node, long run = 1) => Step(new VoterInput.NodeMet(node, new(run)));
+    private protected void Meets(NodeId node, long run = 1) => Step(new VoterInput.PeerAdmitted(node, new(run)));
 
     /// <param name="sentAt">On the sender's clock; by default later than all before.</param>
     private protected ImmutableArray<VoterEffect> Hears(NodeReport report, object link, double? sentAt = null) =>
@@ -71,7 +71,7 @@ public abstract class VoterStories
     ) => new(node, new(run), version == 0 ? null : Formation, version, false, [.. replicas]);
 
     private protected ImmutableArray<VoterEffect> Grants(NodeId voter, Instant sentAt, long epoch = 1) =>
-        Step(new VoterInput.VotesReceived(new Votes(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)])));
+        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)])));
 
     private protected ImmutableArray<VoterEffect> After(double milliseconds)
     {

@@ -102,7 +102,7 @@ public sealed class VoterTests : VoterStories
         Step(Ask(Round));
 
         Spelled.Equal(
-            [new VoterEffect.Noted("membership", "a has stopped voting: disk full")],
+            [new VoterEffect.LogMessage("membership", "a has stopped voting: disk full")],
             Step(new VoterInput.VotesLost("disk full"))
         );
 
@@ -126,7 +126,7 @@ public sealed class VoterTests : VoterStories
         var other = State(9, ViewOf(5, ReplicaB)) with { Formation = new(Guid.Empty) };
         Assert.Contains(
             "does not participate",
-            Assert.IsType<VoterEffect.Noted>(Assert.Single(Commits(other))).Message
+            Assert.IsType<VoterEffect.LogMessage>(Assert.Single(Commits(other))).Message
         );
         Assert.Empty(Commits(other));
         Assert.Equal(3, Voter.State!.Version);
@@ -137,7 +137,7 @@ public sealed class VoterTests : VoterStories
     {
         GivenStarted();
         Spelled.Equal(
-            [new VoterEffect.Send(B, RegisterMessage.Wanted.Instance)],
+            [new VoterEffect.Send(B, RegisterMessage.StateRequest.Instance)],
             Hears(Of(B, version: 4), LinkB).OfType<VoterEffect.Send>()
         );
         var state = State(4, ViewOf(1, ReplicaB));
@@ -145,7 +145,7 @@ public sealed class VoterTests : VoterStories
 
         Spelled.Equal(
             [new VoterEffect.Send(C, new RegisterMessage.Committed(state))],
-            Step(new VoterInput.Received(C, RegisterMessage.Wanted.Instance))
+            Step(new VoterInput.Received(C, RegisterMessage.StateRequest.Instance))
         );
         Assert.Empty(Hears(Of(B, version: 4), LinkB).OfType<VoterEffect.Send>());
     }
@@ -158,7 +158,7 @@ public sealed class VoterTests : VoterStories
         {
             Now += Ms(after);
             return Hears(Of(B, version: version), LinkB)
-                .Any(effect => effect is VoterEffect.Send { Message: RegisterMessage.Wanted });
+                .Any(effect => effect is VoterEffect.Send { Message: RegisterMessage.StateRequest });
         }
 
         Assert.True(Asks(after: 1, version: 4));
@@ -185,10 +185,10 @@ public sealed class VoterTests : VoterStories
         Assert.Equal([Gone(B)], effects.OfType<VoterEffect.TellReplica>());
         Assert.StartsWith(
             "b is gone: ",
-            Assert.Single(effects.OfType<VoterEffect.Noted>()).Message,
+            Assert.Single(effects.OfType<VoterEffect.LogMessage>()).Message,
             StringComparison.Ordinal
         );
-        Assert.Equal(Verdict.Dead, Voter.Sights(Now)[B].Verdict);
+        Assert.Equal(Verdict.Dead, Voter.PeerStatuses(Now)[B].Verdict);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal static class DeploymentTools
         CommandLine.Run(
             "sh",
             ["-ec", $"cd \"$0\"; export PATH=\"$1:$PATH\" KUBECONFIG=\"$2\"\n{commands}", Repository, Bin, kubeconfig],
-            Patience
+            MaxWait
         );
 
     private static string Root([CallerFilePath] string here = "") => Path.GetFullPath($"{here}/../../../..");

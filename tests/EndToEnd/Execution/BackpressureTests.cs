@@ -28,7 +28,7 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
         using var writer = await shared.Connect(node);
         Assert.Equal("+OK", writer.Ask("SET", key, value));
 
-        await Task.WhenAll(Enumerable.Range(0, clients).Select(_ => Task.Run(Read))).WaitAsync(Patience);
+        await Task.WhenAll(Enumerable.Range(0, clients).Select(_ => Task.Run(Read))).WaitAsync(MaxWait);
 
         Assert.Equal(":1", writer.Ask("DEL", key));
         Assert.All(cluster.InSync(), name => Assert.DoesNotContain("OutOfMemory", shared.Formation.LogOf(name)));
@@ -58,7 +58,7 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
         try
         {
             var url = $"{shared.Formation.Node(Entry).Http}/events?prefix={{b}}watched";
-            var escapes = await Task.WhenAll(CountEscapes(url), CountEscapes(url)).WaitAsync(Patience);
+            var escapes = await Task.WhenAll(CountEscapes(url), CountEscapes(url)).WaitAsync(MaxWait);
 
             Assert.All(escapes, count => Assert.Equal(Elements * element.Length, count));
             Assert.All(shared.Formation.Nodes, node =>

@@ -28,7 +28,7 @@ public sealed class CommandTests(SmallHeapFormation shared)
         for (var n = 1; !reading.IsCompleted && n < 100_000; n++)
             Write(n);
 
-        await reading.WaitAsync(Patience);
+        await reading.WaitAsync(MaxWait);
     }
 
     [Fact]

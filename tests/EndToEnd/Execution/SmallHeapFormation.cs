@@ -39,12 +39,12 @@ public sealed class SmallHeapFormation : IAsyncLifetime, ICollectionFixture<Smal
     /// <summary>Starts stopped nodes, and waits until every partition is in sync.</summary>
     public async Task<JsonElement> Whole()
     {
-        await Formation.Whole(Patience);
+        await Formation.Whole(MaxWait);
         return await Formation.Until(
             Entry,
             c => Partitions.All(p => c.Serves(p) && c.InSync(p).Length == 2),
             "all partitions are in sync",
-            Patience
+            MaxWait
         );
     }
 

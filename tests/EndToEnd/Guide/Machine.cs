@@ -54,8 +54,8 @@ internal sealed class Machine : IAsyncDisposable
         );
         await _shell.StandardInput.FlushAsync();
         var said = new List<string>();
-        using var patience = new CancellationTokenSource(Patience);
-        while (await _shell.StandardOutput.ReadLineAsync(patience.Token) is { } line)
+        using var timeout = new CancellationTokenSource(MaxWait);
+        while (await _shell.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
         {
             // The output may lack a final newline.
             if (line.Split(End) is [var last, var code])

@@ -22,7 +22,7 @@ internal static class TlsGuide
 
     /// <returns>The output of the commands, all of which must succeed.</returns>
     public static async Task<string> Shell(string folder, string commands) =>
-        (await CommandLine.Run("sh", ["-ec", $"cd {folder}\n{commands}"], Patience)).Succeeded().Output;
+        (await CommandLine.Run("sh", ["-ec", $"cd {folder}\n{commands}"], MaxWait)).Succeeded().Output;
 
     public static SocketsHttpHandler Trusting(string authority)
     {

@@ -26,7 +26,7 @@ public sealed class MixedSettingsTests
             await formation.Roles();
         }
 
-        await formation.Until(Entry, c => c.List("notices").Length == 2, "both differences show", Patience);
+        await formation.Until(Entry, c => c.List("notices").Length == 2, "both differences show", MaxWait);
         var status = await formation.Status(Entry);
         Assert.Matches($"notice: failover.heartbeat.lease differs: .*5000 ms on {slow}", status);
         Assert.Matches(@"round trip to app1 [\d.]+ ms, app2 [\d.]+ ms", status);
@@ -59,7 +59,7 @@ public sealed class MixedSettingsTests
         async Task<string?> Get()
         {
             client.Client.Send("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n"u8);
-            Assert.Equal("$3", await replies.ReadLineAsync().WaitAsync(Patience));
+            Assert.Equal("$3", await replies.ReadLineAsync().WaitAsync(MaxWait));
             return await replies.ReadLineAsync();
         }
     }

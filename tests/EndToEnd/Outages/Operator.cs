@@ -14,7 +14,7 @@ internal static class Operator
                 node.Name,
                 c => c.AllAreMembers() && c.Serves() && c.InSync().Length == 2 && c.Problems() is [],
                 "healthy",
-                Patience
+                MaxWait
             );
         var cluster = (await formation.ClusterFrom(Entry))!.Value;
         return (cluster.Primary()!, cluster.InSync().Single(node => node != cluster.Primary()));
@@ -61,7 +61,7 @@ internal static class Operator
                     node,
                     c => c.List("outages").Any(o => o.GetProperty("cause").ValueEquals(cause)),
                     cause,
-                    Patience
+                    MaxWait
                 )
             )
         );
@@ -76,7 +76,7 @@ internal static class Operator
                 node,
                 c => c.Problems().Any(p => p.Contains(text, StringComparison.Ordinal)),
                 text,
-                Patience
+                MaxWait
             );
             var health = await formation.Get(node, "/health");
             Assert.Equal(cause == "full" ? 200 : 503, health.Status);

@@ -148,7 +148,7 @@ public sealed class OutageTests(ITestOutputHelper output)
             "--dir",
             formation.Directory,
         ];
-        (await CommandLine.Run("env", start, Patience)).Succeeded();
+        (await CommandLine.Run("env", start, MaxWait)).Succeeded();
         await formation.Roles();
         (await formation.Run("switchover", "--to", small)).Succeeded();
 

@@ -68,7 +68,7 @@ public sealed class RecoveryTests
             (await formation.Run("failover")).Succeeded();
         }
 
-        await formation.Until(Entry, c => c.Primary() == damaged && c.Serves(), "promoted", Patience);
+        await formation.Until(Entry, c => c.Primary() == damaged && c.Serves(), "promoted", MaxWait);
         await formation.StartNode(intact);
         await formation.Roles();
 
@@ -156,7 +156,7 @@ public sealed class RecoveryTests
         for (var i = 0; i < Writes; i++)
         {
             if (i == Writes / 2 && damage == Damage.OlderCopy)
-                (await CommandLine.Run("cp", ["-a", data, $"{data}.old"], Patience)).Succeeded();
+                (await CommandLine.Run("cp", ["-a", data, $"{data}.old"], MaxWait)).Succeeded();
             Assert.Equal(HttpStatusCode.Created, await formation.Put($"k{i}", new string('v', 100)));
         }
 

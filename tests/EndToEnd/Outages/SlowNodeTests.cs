@@ -13,11 +13,11 @@ public sealed class SlowNodeTests
     public async Task One_slow_node_of_three_leaves_the_write_path_and_is_named(bool isPrimary, string shortage)
     {
         await using var formation = await LocalFormation.Start("--nodes", "3");
-        var before = await formation.Until(Entry, c => c.InSync().Length == 3 && c.Serves(), "all in sync", Patience);
+        var before = await formation.Until(Entry, c => c.InSync().Length == 3 && c.Serves(), "all in sync", MaxWait);
         var slow = formation.Node(before.InSync().First(node => (node == before.Primary()) == isPrimary));
         var http = formation.Node(Entry).Http;
         await using var writer = new SteadyWriter(http);
-        await writer.More(20, Patience);
+        await writer.More(20, MaxWait);
 
         await using (await Shortage.Begin(shortage, slow.Pid!.Value))
         {
@@ -25,9 +25,9 @@ public sealed class SlowNodeTests
                 Entry,
                 c => !c.InSync().Contains(slow.Name) && c.NamesAsSlow(slow.Name),
                 "the slow node is out of the in-sync set, with an alarm",
-                Patience
+                MaxWait
             );
-            await writer.More(100, Patience);
+            await writer.More(100, MaxWait);
 
             var history = await formation.Http.GetFromJsonAsync<JsonElement>($"{http}/history");
             var events = history

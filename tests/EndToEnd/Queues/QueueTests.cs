@@ -4,15 +4,15 @@ namespace Failover.EndToEnd.Queues;
 
 /// <summary>Blocked clients and subscribers at different nodes, through failovers.</summary>
 [Trait("Tier", "Slow")]
-[Collection(UsualFormation.Name)]
-public sealed class QueueTests(UsualFormation usual)
+[Collection(StandardFormation.Name)]
+public sealed class QueueTests(StandardFormation standard)
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Blocked_clients_keep_waiting_through_a_failover_and_keep_their_order(bool freezes)
     {
-        var (formation, before) = await usual.Whole();
+        var (formation, before) = await standard.Whole();
         var (primary, queue) = (before.Primary()!, $"ordered-{freezes}");
         string[] nodes = [Entry, before.InSync().Single(node => node != primary)];
         var clients = new List<RedisConversation>();
@@ -27,7 +27,7 @@ public sealed class QueueTests(UsualFormation usual)
             formation.Freeze(primary);
         else
             formation.Kill(primary);
-        await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", Patience);
+        await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", MaxWait);
         using var producer = await Collections.Connect(formation, Entry);
         Assert.Equal(":4", producer.Ask("RPUSH", queue, "a", "b", "c", "d"));
         if (freezes)
@@ -40,7 +40,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task Every_element_is_popped_once_and_in_order_while_primaries_are_killed()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var producer = await Collections.Connect(formation, Entry);
         using var stop = new CancellationTokenSource();
         var consumers = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => OnThread(Consume)));
@@ -58,13 +58,13 @@ public sealed class QueueTests(UsualFormation usual)
 
         for (var kill = 0; kill < 3; kill++)
         {
-            var (before, goal) = ((await usual.Whole()).Cluster, Volatile.Read(ref pushed) + 200);
+            var (before, goal) = ((await standard.Whole()).Cluster, Volatile.Read(ref pushed) + 200);
             await Until(
                 () => Task.FromResult(Volatile.Read(ref pushed) > goal || producing.IsCompleted),
                 "more pushes"
             );
             formation.Kill(before.Primary()!);
-            await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", Patience);
+            await formation.Until(Entry, c => c.Epoch() > before.Epoch() && c.Serves(), "a successor", MaxWait);
         }
 
         await stop.CancelAsync();
@@ -88,7 +88,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task A_client_of_a_dead_node_takes_nothing()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var standby = cluster.InSync().Single(node => node != cluster.Primary());
         using var first = await Collections.Connect(formation, standby);
         using var second = await Collections.Connect(formation, Entry);
@@ -106,7 +106,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task A_client_that_left_while_its_node_was_frozen_takes_nothing()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var node = cluster.Primary()!;
         using var producer = await Collections.Connect(formation, node);
         producer.Ask("RPUSH", "abandoned", "job");
@@ -127,7 +127,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task Of_the_pops_that_a_worker_retries_at_a_frozen_node_only_the_one_still_awaited_executes()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         var node = cluster.InSync().Single(replica => replica != cluster.Primary());
         using var producer = await Collections.Connect(formation, Entry);
         producer.Ask("RPUSH", "retried", "a", "b", "c", "d");
@@ -150,7 +150,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task Subscribers_on_all_nodes_are_counted_and_get_each_notification_once()
     {
-        var (formation, _) = await usual.Whole();
+        var (formation, _) = await standard.Whole();
         using var client = await Collections.Connect(formation, Entry);
         Assert.Equal("+OK", client.Ask("CONFIG", "SET", "notify-keyspace-events", "KA"));
         var listeners = await Task.WhenAll(formation.Nodes.Select(node => Collections.Connect(formation, node.Name)));
@@ -174,7 +174,7 @@ public sealed class QueueTests(UsualFormation usual)
     [Fact]
     public async Task Sentinel_names_the_master_of_each_replica()
     {
-        var (formation, cluster) = await usual.Whole();
+        var (formation, cluster) = await standard.Whole();
         using var client = await Collections.Connect(formation, Entry);
         var (host, port) = formation.Node(cluster.Primary()!).Redis.Split(':') is [var h, var p] ? (h, p) : default;
 

@@ -26,7 +26,7 @@ public sealed class TraceTests
             "OTEL_BSP_SCHEDULE_DELAY=100",
             .. (string[])["dotnet", formation.Command, "start", traced, "--dir", formation.Directory],
         ];
-        (await CommandLine.Run("env", start, Patience)).Succeeded();
+        (await CommandLine.Run("env", start, MaxWait)).Succeeded();
         var (primary, _) = await formation.Roles();
         var node = formation.Node(traced);
 

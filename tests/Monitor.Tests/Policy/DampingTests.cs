@@ -188,7 +188,7 @@ public sealed class DampingTests : PolicyStories
     [Fact]
     public void A_stand_in_leaves_the_alarm_to_the_monitor()
     {
-        Given(OptionsOf(B, Mandate.StandIn));
+        Given(OptionsOf(B, PolicyRole.StandIn));
         Learns(State(1, ViewOf(1, ReplicaA, ReplicaB)));
 
         for (var i = 0; i < 5; i++)
@@ -234,7 +234,7 @@ public sealed class DampingTests : PolicyStories
     private ImmutableArray<PolicyEffect> Commits(ImmutableArray<PolicyEffect> decisions)
     {
         var change = Assert.IsType<PolicyEffect.Propose>(Assert.Single(decisions)).Change;
-        _state = Assert.IsType<ChangeResult.Next>(change.ApplyTo(_state, new Signature(new(Wall), M))).State;
+        _state = Assert.IsType<ChangeResult.Next>(change.ApplyTo(_state, new ChangeAuthor(new(Wall), M))).State;
         // Who fell out of the in-sync set is back at once, or the stories would run out of nodes.
         var view = _state.Views[P0];
         _state = _state with
@@ -251,13 +251,13 @@ public sealed class DampingTests : PolicyStories
         var view = _state.Views[P0];
         var target = view.Primary == ReplicaA ? ReplicaB : ReplicaA;
         var change = new Change.Promote(P0, view.Epoch, target, DecisionKind.Failover, [], "it is gone", []);
-        _state = Assert.IsType<ChangeResult.Next>(change.ApplyTo(_state, new Signature(new(Wall), M))).State;
+        _state = Assert.IsType<ChangeResult.Next>(change.ApplyTo(_state, new ChangeAuthor(new(Wall), M))).State;
         return Learns(_state);
     }
 
     private void Inherits(long wall)
     {
-        Given(OptionsOf(M, Mandate.Monitor));
+        Given(OptionsOf(M, PolicyRole.Monitor));
         Step(new PolicyInput.StateLearned(_state, new WallTime(wall)));
         HearsAll();
     }

@@ -113,7 +113,7 @@ public sealed class FailoverTests : PolicyStories
 
         Spelled.Equal(
             [Propose(Promote(ReplicaB, "a gave up its role", [ReplicaA], "no space left"))],
-            Hears(With(Report(ReplicaA, ReplicaRole.Failed), r => r with { Trouble = "no space left" }))
+            Hears(With(Report(ReplicaA, ReplicaRole.Failed), r => r with { Fault = "no space left" }))
         );
     }
 
@@ -160,7 +160,7 @@ public sealed class FailoverTests : PolicyStories
                     r with
                     {
                         Idle = Ms(3_000),
-                        Trouble = "its disk is not responding",
+                        Fault = "its disk is not responding",
                     }
                 )
             )
@@ -196,7 +196,7 @@ public sealed class FailoverTests : PolicyStories
     [Theory]
     [InlineData(ReplicaRole.Starting)]
     [InlineData(ReplicaRole.Failed)]
-    public void A_standby_that_takes_no_part_is_no_candidate(ReplicaRole role)
+    internal void A_standby_that_takes_no_part_is_no_candidate(ReplicaRole role)
     {
         GivenFormation();
         Hears(Report(ReplicaB, role, last: 99));
@@ -208,10 +208,10 @@ public sealed class FailoverTests : PolicyStories
     public void A_standby_in_trouble_or_hanging_is_no_candidate()
     {
         GivenFormation();
-        Hears(With(Report(ReplicaB, ReplicaRole.Standby, last: 99), r => r with { Trouble = "disk is slow" }));
+        Hears(With(Report(ReplicaB, ReplicaRole.Standby, last: 99), r => r with { Fault = "disk is slow" }));
         Assert.Equal(ReplicaC, Promoted(FindsDead(A)));
 
-        Given(OptionsOf(M, Mandate.Monitor));
+        Given(OptionsOf(M, PolicyRole.Monitor));
         GivenFormation();
         Hears(With(Report(ReplicaB, ReplicaRole.Standby, last: 99), r => r with { Idle = Ms(3_000) }));
         Assert.Equal(ReplicaC, Promoted(FindsDead(A)));

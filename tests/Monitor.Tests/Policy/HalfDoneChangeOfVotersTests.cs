@@ -23,7 +23,7 @@ public sealed class HalfDoneChangeOfVotersTests : PolicyStories
 
         var settled = Next(leasesAsked, new Change.SettleVoters());
         Spelled.Equal([], Ended(new Change.SettleVoters(), new ProposalOutcome.Done(settled)));
-        Assert.Empty(settled.Former);
+        Assert.Empty(settled.Previous);
         Spelled.Equal([], After(60_000));
         Assert.Null(NextDeadline);
     }
@@ -66,7 +66,7 @@ public sealed class HalfDoneChangeOfVotersTests : PolicyStories
     [Fact]
     public void A_stand_in_does_it_only_where_no_monitor_acts()
     {
-        Given(OptionsOf(B, Mandate.StandIn));
+        Given(OptionsOf(B, PolicyRole.StandIn));
         Learns(Next(GivenFormation(), new Change.AddVoter(M)));
 
         Spelled.Equal([], After(1_999));

@@ -62,7 +62,7 @@ public sealed class HealthTests : PolicyStories
 
         Assert.IsType<PolicyEffect.Alarm>(Assert.Single(FallsIll(ReplicaA, ReplicaRole.Primary)));
 
-        Given(OptionsOf(M, Mandate.Monitor));
+        Given(OptionsOf(M, PolicyRole.Monitor));
         Learns(State(1, ViewOf(1, ReplicaA)));
         Hears(Report(ReplicaB, ReplicaRole.Joining));
         Assert.IsType<PolicyEffect.Alarm>(Assert.Single(FallsIll(ReplicaA, ReplicaRole.Primary)));
@@ -78,11 +78,11 @@ public sealed class HealthTests : PolicyStories
     }
 
     [Theory]
-    [InlineData(Mandate.StandIn)]
-    [InlineData(Mandate.Operator)]
-    public void A_standby_does_not_move_an_ill_primary(Mandate mandate)
+    [InlineData(PolicyRole.StandIn)]
+    [InlineData(PolicyRole.Operator)]
+    internal void A_standby_does_not_move_an_ill_primary(PolicyRole policyRole)
     {
-        Given(OptionsOf(B, mandate));
+        Given(OptionsOf(B, policyRole));
         GivenFormation();
 
         Spelled.Equal([], FallsIll(ReplicaA, ReplicaRole.Primary));
@@ -92,7 +92,7 @@ public sealed class HealthTests : PolicyStories
     [Fact]
     public void The_stand_in_of_an_ill_primary_moves_it_once_no_monitor_has_been_seen_for_long_enough()
     {
-        Given(OptionsOf(A, Mandate.StandIn));
+        Given(OptionsOf(A, PolicyRole.StandIn));
         GivenFormation();
         Hears(Report(ReplicaC, ReplicaRole.Standby) with { Monitoring = true });
         Spelled.Equal([], FallsIll(ReplicaA, ReplicaRole.Primary));
@@ -106,7 +106,7 @@ public sealed class HealthTests : PolicyStories
     [Fact]
     public void A_stand_in_observes_the_back_off_after_a_move_that_another_node_ordered()
     {
-        Given(OptionsOf(B, Mandate.StandIn));
+        Given(OptionsOf(B, PolicyRole.StandIn));
         GivenFormation();
         After(60_000);
         HandsOverTo(ReplicaB);
@@ -222,7 +222,7 @@ public sealed class HealthTests : PolicyStories
     private static PolicyEffect.MoveAway MovesTo(NodeId target) => new(P0, new(1), A, target, "a is unhealthy", [Ill]);
 
     private ImmutableArray<PolicyEffect> FallsIll(ReplicaId replica, ReplicaRole role, long epoch = 1, long last = 9) =>
-        Hears(With(Report(replica, role, epoch, last), r => r with { Trouble = Ill }));
+        Hears(With(Report(replica, role, epoch, last), r => r with { Fault = Ill }));
 
     private FormationState Moved(ReplicaId to, DecisionKind kind) =>
         _state = Next(_state, new Change.Promote(P0, _state.Views[P0].Epoch, to, kind, [], "", []));

@@ -11,7 +11,7 @@ public sealed class JoiningVoterTests : PolicyStories
 
     private static readonly FormationState Replacing = State(5, ViewOf(1, ReplicaA, ReplicaB)) with
     {
-        Level = Level.Newest,
+        Level = ProtocolLevel.Newest,
         Members = ImmutableSortedDictionary<NodeId, MemberRecord>
             .Empty.Add(A, Data.As(MemberStage.Active))
             .Add(B, Data.As(MemberStage.Active))
@@ -21,14 +21,14 @@ public sealed class JoiningVoterTests : PolicyStories
 
     [Fact]
     public void The_replacement_is_allowed_before_the_new_node_can_vote() =>
-        Assert.Null(new Roster(Replacing, ReportOf).WhyNotRemove(C, allowFewVoters: false));
+        Assert.Null(new MemberDirectory(Replacing, ReportOf).WhyNotRemove(C, allowFewVoters: false));
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Nothing_changes_until_the_new_node_can_vote(bool oldNodeIsUp)
     {
-        Given(OptionsOf(A, Mandate.Monitor));
+        Given(OptionsOf(A, PolicyRole.Monitor));
         NodeId[] live = oldNodeIsUp ? [A, B, C, M] : [A, B, M];
         PolicyEffect[] effects = [.. live.SelectMany(n => Hears(ReportOf(n))), .. Learns(Replacing), .. After(1_000)];
         Assert.Empty(effects.OfType<PolicyEffect.Propose>());

@@ -10,7 +10,7 @@ public sealed class ManyPartitionsTests : PolicyStories
 
     private FormationState _state = State(1, ViewOf(1, ReplicaA, ReplicaB, ReplicaC)) with
     {
-        Level = Level.Newest,
+        Level = ProtocolLevel.Newest,
         Views = Enumerable
             .Range(0, Count)
             .ToImmutableSortedDictionary(i => new PartitionId(i), _ => ViewOf(1, ReplicaA, ReplicaB, ReplicaC)),
@@ -63,7 +63,7 @@ public sealed class ManyPartitionsTests : PolicyStories
     [Fact]
     public void A_bootstrap_waits_for_a_node_whose_replicas_are_partly_started()
     {
-        Given(OptionsOf(M, Mandate.Monitor, Count));
+        Given(OptionsOf(M, PolicyRole.Monitor, Count));
         Learns(null);
         Hears(Empty(ReplicaA, Count));
         Hears(Empty(ReplicaC, Count));

@@ -146,7 +146,7 @@ public sealed class OperatorTests : PolicyStories
     public void A_replica_whose_application_is_ill_is_passed_over_while_there_is_another()
     {
         Learns(GivenFormation() with { Version = 2, Paused = true });
-        Hears(With(Report(ReplicaB, ReplicaRole.Standby, last: 10), r => r with { Trouble = "ill" }));
+        Hears(With(Report(ReplicaB, ReplicaRole.Standby, last: 10), r => r with { Fault = "ill" }));
         FindsDead(A);
 
         Forces(ReplicaC, DecisionKind.ForcedInSync, Forced(acceptDataLoss: false), "refused", NotAccepted);

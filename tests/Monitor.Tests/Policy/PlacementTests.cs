@@ -38,7 +38,7 @@ public sealed class PlacementTests
         _partitionBytes = mebibytes << 20;
         Apply(new Change.ChangeMembers(null, Node(3)));
 
-        Assert.Equal(refusal, Roster.WhyNoRoom(null, Node(3))?.Split(';')[0]);
+        Assert.Equal(refusal, MemberDirectory.WhyNoCapacity(null, Node(3))?.Split(';')[0]);
     }
 
     [Fact]
@@ -65,13 +65,13 @@ public sealed class PlacementTests
         Settle();
 
         Assert.Equal(0, _added);
-        Assert.StartsWith("no node has room for 6 copies", Roster.Shortage(), StringComparison.Ordinal);
+        Assert.StartsWith("no node has room for 6 copies", MemberDirectory.Shortage(), StringComparison.Ordinal);
 
         Apply(new Change.ChangeMembers((Node(4), Profile(4, zones: 1)), null));
         Settle();
 
         Assert.Equal(6, Loads[Node(4)]);
-        Assert.Null(Roster.Shortage());
+        Assert.Null(MemberDirectory.Shortage());
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class PlacementTests
         Settle();
 
         Assert.All(Loads.Values, load => Assert.Equal(7, load));
-        Assert.StartsWith("no node has room for 8 copies", Roster.Shortage(), StringComparison.Ordinal);
+        Assert.StartsWith("no node has room for 8 copies", MemberDirectory.Shortage(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class PlacementTests
         (_partitionBytes, _limits[Node(4)]) = (17 << 20, mebibytes << 20);
         Apply(new Change.ChangeMembers((Node(4), Profile(4, zones: 1)), Node(3)));
 
-        Assert.Equal(isAccepted, Roster.WhyNoRoom(Node(4), Node(3)) is null);
+        Assert.Equal(isAccepted, MemberDirectory.WhyNoCapacity(Node(4), Node(3)) is null);
     }
 
     /// <summary>With five nodes one zone has a single node, which an even load alone would not give every partition.</summary>
@@ -155,11 +155,11 @@ public sealed class PlacementTests
         Given(nodes: 2, partitions: 16, copies: 2);
         Apply(new Change.ChangeMembers((Node(2), Profile(2, 1)), null));
 
-        var plan = new PlacementPlan(Roster, _ => false, concurrentMoves: 3);
+        var plan = new PlacementPlan(MemberDirectory, _ => false, concurrentMoves: 3);
         Apply(new Change.Place([.. plan.Steps], ""));
 
         Assert.Equal((3, 10), (plan.Added, plan.Moving.Count));
-        Assert.Empty(new PlacementPlan(Roster, _ => false, concurrentMoves: 3).Steps);
+        Assert.Empty(new PlacementPlan(MemberDirectory, _ => false, concurrentMoves: 3).Steps);
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class PlacementTests
 
         Assert.Contains(
             "only copy of 1 of 4 partitions",
-            Roster.WhyNotRemove(Node(3), allowFewVoters: true),
+            MemberDirectory.WhyNotRemove(Node(3), allowFewVoters: true),
             StringComparison.Ordinal
         );
     }
@@ -213,13 +213,13 @@ public sealed class PlacementTests
         Given(nodes, partitions: 1, copies: 2, zones: 3);
         _state = _state with { Voters = [Node(0), Node(3)] };
 
-        var wanted = Roster.WantedVoters();
+        var wanted = MemberDirectory.WantedVoters();
 
         Assert.Equal(voters, wanted.Length);
-        Assert.All(wanted.CountBy(Roster.ZoneOf), zone => Assert.True(zone.Value <= voters / 2));
+        Assert.All(wanted.CountBy(MemberDirectory.ZoneOf), zone => Assert.True(zone.Value <= voters / 2));
     }
 
-    private Roster Roster => new(_state, ReportOf);
+    private MemberDirectory MemberDirectory => new(_state, ReportOf);
 
     private Dictionary<NodeId, int> Loads =>
         _state.Views.Values.SelectMany(v => v.InSync).CountBy(r => r.Node).ToDictionary();
@@ -231,7 +231,7 @@ public sealed class PlacementTests
     private static NodeProfile Profile(int number, int zones) =>
         new($"z{number % zones}", HasData: true, MayMonitor: true);
 
-    private int Zones(View view) => view.InSync.DistinctBy(r => Roster.ZoneOf(r.Node)).Count();
+    private int Zones(View view) => view.InSync.DistinctBy(r => MemberDirectory.ZoneOf(r.Node)).Count();
 
     private void Given(int nodes, int partitions, int copies, int zones = 1)
     {
@@ -242,7 +242,7 @@ public sealed class PlacementTests
         var state = State(1, [.. Enumerable.Repeat(everywhere, partitions)]);
         _state = state with
         {
-            Level = Level.Newest,
+            Level = ProtocolLevel.Newest,
             Voters = [.. members.Keys.Take(3)],
             Members = members,
             Copies = copies,
@@ -307,7 +307,7 @@ public sealed class PlacementTests
             foreach (var (partition, view) in _state.Views)
                 CatchUp(partition, view);
 
-            var plan = new PlacementPlan(Roster, node => isLost && _down.Contains(node), concurrentMoves: 2);
+            var plan = new PlacementPlan(MemberDirectory, node => isLost && _down.Contains(node), concurrentMoves: 2);
             _added += plan.Added;
             Apply(new Change.Place([.. plan.Steps], ""));
             foreach (var move in plan.HandOvers)

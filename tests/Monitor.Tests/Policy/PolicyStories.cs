@@ -7,22 +7,22 @@ namespace Failover.Monitor.Tests.Policy;
 /// <summary>A policy, what it hears of the nodes, and what it decides.</summary>
 public abstract class PolicyStories
 {
-    private MonitorPolicy _policy = new(OptionsOf(M, Mandate.Monitor));
+    private MonitorPolicy _policy = new(OptionsOf(M, PolicyRole.Monitor));
 
     private protected Instant Now = At(10_000);
 
     private protected Instant? NextDeadline => _policy.NextDeadline;
 
-    private protected static PolicyOptions OptionsOf(NodeId self, Mandate mandate, int partitions = 1) =>
+    private protected static PolicyOptions OptionsOf(NodeId self, PolicyRole policyRole, int partitions = 1) =>
         new()
         {
             Self = self,
             Voters = [A, B, C],
             NewFormation = Formation,
-            Mandate = mandate,
+            PolicyRole = policyRole,
             Partitions = partitions,
             Detection = new DetectionOptions { HungAfter = Ms(3_000) },
-            FoundingPatience = Ms(2_000),
+            BootstrapTimeout = Ms(2_000),
             AbsenceTimeout = Ms(2_000),
             BackOffMin = Ms(1_000),
             HealthBackOff = Ms(10_000),
@@ -76,7 +76,7 @@ public abstract class PolicyStories
             ]
         )
         {
-            Speaks = new(default, Core.Membership.Level.Minimum),
+            SupportedLevels = new(default, Core.Membership.ProtocolLevel.Minimum),
         };
 
     private protected static NodeReport With(NodeReport report, Func<ReplicaReport, ReplicaReport> change) =>

@@ -70,7 +70,7 @@ public sealed class RecoveryTests : PolicyStories
     [InlineData(true)]
     public void The_only_replica_may_lack_writes_unless_it_was_stopped_gracefully(bool wasStopped)
     {
-        Given(OptionsOf(M, Mandate.Monitor));
+        Given(OptionsOf(M, PolicyRole.Monitor));
         Learns(State(1, ViewOf(1, ReplicaA)));
         var restarted = With(Report(ReplicaA, ReplicaRole.Candidate), report => report with { IsUnconfirmed = true });
 

@@ -39,7 +39,7 @@ public sealed class RemovalTests : PolicyStories
             Voters = [A, B],
             Limits = state.Limits.Add(C, new NodeLimits(Ms(300), Ms(55), StopsWithin: Ms(30_000))),
         };
-        Given(OptionsOf(A, Mandate.Monitor));
+        Given(OptionsOf(A, PolicyRole.Monitor));
 
         Assert.DoesNotContain(
             Propose(Finish),
@@ -52,7 +52,7 @@ public sealed class RemovalTests : PolicyStories
     private static FormationState Leaving(View view) =>
         State(5, view) with
         {
-            Level = Level.Newest,
+            Level = ProtocolLevel.Newest,
             Copies = 2,
             Members = new[] { A, B, C }.ToImmutableSortedDictionary(
                 node => node,
@@ -72,7 +72,7 @@ public sealed class RemovalTests : PolicyStories
 
     private static ReplicaId[] InSyncAfterPlan(FormationState state)
     {
-        var plan = new PlacementPlan(new Roster(state, ReportOf), _ => false, concurrentMoves: 2);
+        var plan = new PlacementPlan(new MemberDirectory(state, ReportOf), _ => false, concurrentMoves: 2);
         var result = new Change.Place([.. plan.Steps], "").ApplyTo(state, SignedByM);
         return [.. (result is ChangeResult.Next next ? next.State : state).Views[P0].InSync];
     }

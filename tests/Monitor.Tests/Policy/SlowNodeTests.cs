@@ -75,7 +75,7 @@ public sealed class SlowNodeTests : PolicyStories
         IsSlow(ReplicaB, ReplicaRole.Standby);
         Assert.Equal(ReplicaC, Proposed<Change.Promote>(FindsDead(A)).Target);
 
-        Given(OptionsOf(M, Mandate.Monitor));
+        Given(OptionsOf(M, PolicyRole.Monitor));
         GivenFormation();
         IsSlow(ReplicaB, ReplicaRole.Standby);
         FindsDead(C);
@@ -85,7 +85,7 @@ public sealed class SlowNodeTests : PolicyStories
     [Fact]
     public void The_history_gets_one_entry_when_a_node_becomes_slow_and_one_when_it_recovers()
     {
-        var state = _state with { Version = 2, Level = Level.Newest };
+        var state = _state with { Version = 2, Level = ProtocolLevel.Newest };
         Learns(state);
 
         var slow = Proposed<Change.RecordSlowness>(IsSlow(ReplicaB, ReplicaRole.Standby));

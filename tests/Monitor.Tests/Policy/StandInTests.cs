@@ -11,7 +11,7 @@ public sealed class StandInTests : PolicyStories
         Promote(ReplicaB, "the process of a is gone", [ReplicaA], "refused", "no Monitor has been seen for 2 s")
     );
 
-    public StandInTests() => Given(OptionsOf(B, Mandate.StandIn));
+    public StandInTests() => Given(OptionsOf(B, PolicyRole.StandIn));
 
     [Fact]
     public void It_acts_only_when_no_monitor_was_heard_of_for_long_enough()
@@ -93,7 +93,7 @@ public sealed class StandInTests : PolicyStories
     [Fact]
     public void An_operators_hand_decides_nothing_by_itself()
     {
-        Given(OptionsOf(B, Mandate.Operator));
+        Given(OptionsOf(B, PolicyRole.Operator));
         GivenFormation();
 
         Spelled.Equal([], FindsDead(A));

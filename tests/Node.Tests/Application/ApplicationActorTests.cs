@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using Failover.Core.Application;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Application;
@@ -24,14 +24,14 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Settle = TimeSpan.FromMilliseconds(55);
     private static readonly TimeSpan Repeat = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly BlockingCollection<Run> _runs = [];
     private readonly FakeTimeProvider _time = new();
     private readonly MonotonicClock _clock;
-    private readonly StatusBoard _board = new(1);
-    private readonly Knowledge _knowledge = new();
-    private readonly PeerSights _sights = new();
+    private readonly SharedNodeStatus _board = new(1);
+    private readonly FormationStateCache _stateCache = new();
+    private readonly PeerStatusTable _peerStatuses = new();
     private readonly TestProbe _heartbeat;
     private readonly TestProbe _other;
     private readonly IActorRef _actor;
@@ -50,14 +50,14 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         Sys.ActorOf(Props.Create(() => new Forwarder(other)), ActorNames.Application);
         var setup = new ApplicationSetup(
             App1,
-            new RoleKeeperOptions(Timeout, Settle, Repeat),
+            new RoleReconcilerOptions(Timeout, Settle, Repeat),
             new ApplicationHealth(2, 2, "the application's handler"),
             Lease,
             Started,
             _clock,
             _board,
-            _knowledge,
-            _sights,
+            _stateCache,
+            _peerStatuses,
             directory,
             _heartbeat.Ref,
             new FailoverMetrics(new MetricsRegistry())
@@ -69,16 +69,16 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     public void An_application_leads_where_the_primary_serves_once_the_others_have_stepped_aside()
     {
         var first = Take();
-        Assert.Equal(new RoleWish(ApplicationRole.Standby, Epoch.None, null), first.Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Standby, Epoch.None, null), first.Desired);
         first.Ended.SetResult(null);
 
         Leads(epoch: 2);
-        Assert.Equal(new StepAside(App1, new Epoch(2)), _other.FishForMessage<StepAside>(_ => true));
+        Assert.Equal(new Demote(App1, new Epoch(2)), _other.FishForMessage<Demote>(_ => true));
         Assert.Empty(_runs);
-        _actor.Tell(new SteppedAside(App2, new Epoch(2)));
+        _actor.Tell(new Demoted(App2, new Epoch(2)));
 
         var second = Take();
-        Assert.Equal(new RoleWish(ApplicationRole.Primary, new Epoch(2), App1), second.Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Primary, new Epoch(2), App1), second.Desired);
         Assert.Equal(("changing", false), (_board.Application, _board.ApplicationHasStarted));
         second.Ended.SetResult(null);
         AwaitAssert(() => Assert.Equal(("primary", true), (_board.Application, _board.ApplicationHasStarted)));
@@ -96,22 +96,22 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
 
         _time.Advance(Lease);
         Look();
-        Assert.Equal(ApplicationRole.Standby, Take().Wish.Role);
+        Assert.Equal(ApplicationRole.Standby, Take().Desired.Role);
     }
 
     [Fact]
     public void The_other_node_is_told_when_this_ones_application_is_standby_and_not_before()
     {
         BecomesPrimary();
-        _actor.Tell(new StepAside(App2, new Epoch(3)));
+        _actor.Tell(new Demote(App2, new Epoch(3)));
         Follows(epoch: 3);
 
         var run = Take();
-        Assert.Equal(new RoleWish(ApplicationRole.Standby, new Epoch(3), App2), run.Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Standby, new Epoch(3), App2), run.Desired);
         _other.ExpectNoMsg(TimeSpan.Zero);
         run.Ended.SetResult(null);
 
-        Assert.Equal(new SteppedAside(App1, new Epoch(3)), _other.FishForMessage<SteppedAside>(_ => true));
+        Assert.Equal(new Demoted(App1, new Epoch(3)), _other.FishForMessage<Demoted>(_ => true));
     }
 
     [Fact]
@@ -120,24 +120,24 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         Take().Ended.SetResult(null);
         Follows(epoch: 2);
         Take().Ended.SetResult(null);
-        _sights.Publish(Sight(Verdict.Dead));
+        _peerStatuses.Publish(PeerStatus(Verdict.Dead));
 
         Learn(App1, epoch: 3);
         Look();
         Leads(epoch: 3);
-        _other.FishForMessage<StepAside>(_ => true);
+        _other.FishForMessage<Demote>(_ => true);
         Look(Settle);
 
-        Assert.Equal(new RoleWish(ApplicationRole.Primary, new Epoch(3), App1), Take().Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Primary, new Epoch(3), App1), Take().Desired);
     }
 
     [Fact]
     public void A_run_that_makes_a_primary_is_ended_when_the_role_is_lost()
     {
         Take().Ended.SetResult(null);
-        _sights.Publish(Sight(Verdict.Dead));
+        _peerStatuses.Publish(PeerStatus(Verdict.Dead));
         Leads(epoch: 2);
-        _other.FishForMessage<StepAside>(_ => true);
+        _other.FishForMessage<Demote>(_ => true);
         Look(Settle);
         var run = Take();
 
@@ -145,31 +145,31 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
 
         AwaitAssert(() => Assert.True(run.Abort.IsCancellationRequested));
         run.Ended.SetResult("killed by signal 9");
-        Assert.Equal(ApplicationRole.Standby, Take().Wish.Role);
+        Assert.Equal(ApplicationRole.Standby, Take().Desired.Role);
     }
 
     [Fact]
     public async Task At_a_site_that_takes_over_it_leads_only_when_the_other_sites_application_must_have_ended()
     {
         Take().Ended.SetResult(null);
-        _sights.Publish(Sight(Verdict.Dead));
+        _peerStatuses.Publish(PeerStatus(Verdict.Dead));
         Learn(App1, epoch: 2, activeSite: "b");
         Leads(epoch: 2);
         var run = Take();
-        Assert.Equal(new RoleWish(ApplicationRole.Standby, new Epoch(2), null), run.Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Standby, new Epoch(2), null), run.Desired);
         run.Ended.SetResult(null);
 
         Learn(App1, epoch: 3, activeSite: "a");
         _board.LeaseOf(Zero).Publish(new(new Epoch(3), _clock.Now + (Timeout * 2)));
         Post(ReplicaRole.Primary, epoch: 3);
         Look();
-        await _actor.Ask<ActorIdentity>(new Identify(null), Patience);
+        await _actor.Ask<ActorIdentity>(new Identify(null), MaxWait);
         _other.ExpectNoMsg(TimeSpan.Zero);
 
         Look(Timeout + Lease);
-        _other.FishForMessage<StepAside>(_ => true);
+        _other.FishForMessage<Demote>(_ => true);
         Look(Settle);
-        Assert.Equal(new RoleWish(ApplicationRole.Primary, new Epoch(3), App1), Take().Wish);
+        Assert.Equal(new DesiredRole(ApplicationRole.Primary, new Epoch(3), App1), Take().Desired);
     }
 
     [Fact]
@@ -179,12 +179,12 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         TakeRepeated().Ended.SetResult("exit 1: 'no such database'");
 
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Equal("the application's handler failed 2 times: exit 1: 'no such database'", _board.Ailment);
+        Assert.Equal("the application's handler failed 2 times: exit 1: 'no such database'", _board.Fault);
 
         TakeRepeated().Ended.SetResult(null);
         TakeRepeated().Ended.SetResult(null);
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Null(_board.Ailment);
+        Assert.Null(_board.Fault);
     }
 
     [Theory]
@@ -210,21 +210,21 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         ExpectMsg<ApplicationActor.IsDown>();
     }
 
-    private sealed record Run(RoleWish Wish, TaskCompletionSource<string?> Ended, CancellationToken Abort);
+    private sealed record Run(DesiredRole Desired, TaskCompletionSource<string?> Ended, CancellationToken Abort);
 
     private sealed class Forwarder : ReceiveActor
     {
         public Forwarder(IActorRef to) => ReceiveAny(to.Forward);
     }
 
-    private Task<string?> Started(RoleWish wish, CancellationToken abort)
+    private Task<string?> Started(DesiredRole desired, CancellationToken abort)
     {
-        var run = new Run(wish, new(), abort);
+        var run = new Run(desired, new(), abort);
         _runs.Add(run, CancellationToken.None);
         return run.Ended.Task;
     }
 
-    private Run Take() => _runs.TryTake(out var run, Patience) ? run : throw new TimeoutException("no run was started");
+    private Run Take() => _runs.TryTake(out var run, MaxWait) ? run : throw new TimeoutException("no run was started");
 
     /// <summary>Time passes until the handler is called again.</summary>
     private Run TakeRepeated()
@@ -236,7 +236,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
                 Look(Repeat);
                 return _runs.TryTake(out run, TimeSpan.FromMilliseconds(10));
             },
-            Patience,
+            MaxWait,
             interval: TimeSpan.FromMilliseconds(10)
         );
         return run!;
@@ -245,9 +245,9 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     private void BecomesPrimary()
     {
         Take().Ended.SetResult(null);
-        _sights.Publish(Sight(Verdict.Dead));
+        _peerStatuses.Publish(PeerStatus(Verdict.Dead));
         Leads(epoch: 2);
-        _other.FishForMessage<StepAside>(_ => true);
+        _other.FishForMessage<Demote>(_ => true);
         Look(Settle);
         Take().Ended.SetResult(null);
         AwaitAssert(() => Assert.Equal("primary", _board.Application));
@@ -268,7 +268,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     }
 
     private void Learn(NodeId primary, long epoch, string? activeSite = null) =>
-        _knowledge.Learn(
+        _stateCache.Learn(
             new FormationState(
                 new FormationId(Guid.Empty),
                 epoch,
@@ -304,12 +304,12 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
             Position.Zero,
             0,
             Released: false,
-            Trouble: null,
+            Fault: null,
             Instant.Zero
         );
 
-    private static Dictionary<NodeId, PeerSight> Sight(Verdict verdict) =>
-        new() { [App2] = new PeerSight(null, null, 0, ProbeState.Unknown, verdict) };
+    private static Dictionary<NodeId, PeerStatus> PeerStatus(Verdict verdict) =>
+        new() { [App2] = new PeerStatus(null, null, 0, ProbeState.Unknown, verdict) };
 
     private NodeInfo Info(NodeId node) =>
         new(

@@ -29,7 +29,7 @@ public sealed class ApplicationHandlerTests : TestKit
         );
 
         var failure = await new ApplicationHandler(self, settings, "", directory).Run(
-            new RoleWish(ApplicationRole.Standby, new Epoch(1), other),
+            new DesiredRole(ApplicationRole.Standby, new Epoch(1), other),
             CancellationToken.None
         );
 

@@ -13,16 +13,16 @@ namespace Failover.Node.Tests.Application;
 public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly BlockingCollection<TaskCompletionSource<string?>> _checks = [];
-    private readonly StatusBoard _board = new(1);
+    private readonly SharedNodeStatus _board = new(1);
     private readonly TestProbe _heartbeat;
-    private readonly TestProbe _happenings;
+    private readonly TestProbe _operatorEvents;
 
     public HealthActorTests()
         : base("akka.loglevel = ERROR")
     {
         _heartbeat = CreateTestProbe();
-        _happenings = CreateTestProbe();
-        Sys.EventStream.Subscribe(_happenings, typeof(Happening));
+        _operatorEvents = CreateTestProbe();
+        Sys.EventStream.Subscribe(_operatorEvents, typeof(OperatorEvent));
         _board.Post(ApplicationActorTests.Line(ReplicaRole.Primary, epoch: 1));
     }
 
@@ -31,32 +31,32 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
     {
         Start();
         Answers("exit 1", "exit 1");
-        Assert.Null(Trouble);
+        Assert.Null(Fault);
 
         Answers("exit 1: 'disk on fire'");
         const string expected = "the application's health check failed 3 times: exit 1: 'disk on fire'";
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Equal(new Happening("health", expected), _happenings.ExpectMsg<Happening>());
-        Assert.Equal(expected, Trouble);
+        Assert.Equal(new OperatorEvent("health", expected), _operatorEvents.ExpectMsg<OperatorEvent>());
+        Assert.Equal(expected, Fault);
 
         Answers(null, "exit 1", null);
-        Assert.Equal(expected, Trouble);
+        Assert.Equal(expected, Fault);
 
         Answers((string?)null);
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Equal("the application's health check passes again", _happenings.ExpectMsg<Happening>().Message);
-        Assert.Null(Trouble);
+        Assert.Equal("the application's health check passes again", _operatorEvents.ExpectMsg<OperatorEvent>().Message);
+        Assert.Null(Fault);
     }
 
     [Fact]
     public void A_replicas_own_trouble_is_told_rather_than_the_applications()
     {
         Start();
-        _board.Post(_board.Of(new PartitionId(0))! with { Trouble = "no space left" });
+        _board.Post(_board.Of(new PartitionId(0))! with { Fault = "no space left" });
         Answers("exit 1", "exit 1", "exit 1");
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
 
-        Assert.Equal("no space left", Trouble);
+        Assert.Equal("no space left", Fault);
     }
 
     [Fact]
@@ -65,17 +65,17 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
         Start(hasHandler: true);
         Answers("stopped", "stopped", "stopped");
         var overlapping = _checks.Take();
-        Assert.Null(Trouble);
+        Assert.Null(Fault);
 
         _board.ApplicationHasStarted = true;
         overlapping.SetResult("stopped");
         Answers("first", "second", "third");
 
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Equal("the application's health check failed 3 times: third", Trouble);
+        Assert.Equal("the application's health check failed 3 times: third", Fault);
     }
 
-    private string? Trouble => Assert.Single(_board.Report(Instant.Zero)).Trouble;
+    private string? Fault => Assert.Single(_board.Report(Instant.Zero)).Fault;
 
     private void Start(bool hasHandler = false)
     {

@@ -27,7 +27,7 @@ public sealed class SettingsTests
         );
         Assert.Equal((null, TimeSpan.FromSeconds(10)), (settings.Health, settings.HealthBackOff));
         Assert.Equal(
-            (true, Core.Views.InSyncMinimum.Auto),
+            (true, Core.Consensus.InSyncMinimum.Auto),
             (settings.Replication.Durable, settings.Replication.MinInSync)
         );
         Assert.True(settings is { HasData: true, MayMonitor: false });

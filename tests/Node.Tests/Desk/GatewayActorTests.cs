@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Gateway;
@@ -30,8 +30,8 @@ public sealed class GatewayActorTests()
 
         desk.Tell(new Request.Write(1, default, put, first));
         Assert.Equal(
-            new Answer(1, new RequestOutcome.Written(new CommandResult.Stored(1, true), new(3))),
-            ExpectMsg<Answer>()
+            new Response(1, new RequestOutcome.Written(new CommandResult.Stored(1, true), new(3))),
+            ExpectMsg<Response>()
         );
         Assert.Equal(
             (put, "c", 7L, null),
@@ -44,7 +44,7 @@ public sealed class GatewayActorTests()
         );
 
         desk.Tell(new Request.Write(1, default, put, first with { Since = Position.Zero }));
-        ExpectMsg<Answer>();
+        ExpectMsg<Response>();
         Assert.Equal(Position.Zero, _service.LastSession!.SinceIn(default));
     }
 
@@ -68,7 +68,7 @@ public sealed class GatewayActorTests()
 
         Start().Tell(new Request.Write(1, default, write, null));
 
-        Assert.Equal(new Answer(1, new RequestOutcome.Refused(RefusalKind.Conflict, reason)), ExpectMsg<Answer>());
+        Assert.Equal(new Response(1, new RequestOutcome.Refused(RefusalKind.Conflict, reason)), ExpectMsg<Response>());
         Assert.Null(_service.LastCommand);
     }
 
@@ -84,13 +84,13 @@ public sealed class GatewayActorTests()
         _service.Refusal = new(RefusalReason.NoPrimary, "no primary");
         desk.Tell(new Request.Read(1, default, "k"));
         Assert.Equal(
-            new Answer(1, new RequestOutcome.Refused(RefusalKind.Conflict, "no primary")),
-            ExpectMsg<Answer>()
+            new Response(1, new RequestOutcome.Refused(RefusalKind.Conflict, "no primary")),
+            ExpectMsg<Response>()
         );
 
         _service.Failure = new InvalidOperationException("broken");
         desk.Tell(new Request.Read(2, default, "k"));
-        Assert.Equal(new Answer(2, new RequestOutcome.Refused(RefusalKind.Conflict, "broken")), ExpectMsg<Answer>());
+        Assert.Equal(new Response(2, new RequestOutcome.Refused(RefusalKind.Conflict, "broken")), ExpectMsg<Response>());
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class GatewayActorTests()
     public void A_client_that_wants_the_state_hears_of_every_change()
     {
         var desk = Start();
-        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance));
+        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.StateRequest.Instance));
         var state = new FormationState(
             new(Guid.NewGuid()),
             2,
@@ -134,13 +134,13 @@ public sealed class GatewayActorTests()
         using var tokens = new AccessTokens(settings, saved.Time, NullLogger<AccessTokens>.Instance);
         var desk = Sys.ActorOf(GatewayActor.Props(_service, settings.Http.Checked, tokens));
 
-        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.Wanted.Instance) { Token = "revoked" });
+        desk.Tell(new RegisterEnvelope(new("console"), RegisterMessage.StateRequest.Instance) { Token = "revoked" });
 
         var refusal = new RequestOutcome.Refused(
             RefusalKind.Conflict,
             "the formation requires a valid token; set FAILOVER_TOKEN"
         );
-        Assert.Equal(new Answer(0, refusal), ExpectMsg<Answer>());
+        Assert.Equal(new Response(0, refusal), ExpectMsg<Response>());
     }
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class GatewayActorTests()
         bool IsAdmitted(Request request)
         {
             desk.Tell(RequestPart.Joined(RequestPart.Whole(request with { Token = token })));
-            return ExpectMsg<Answer>().Outcome is not RequestOutcome.Refused refused
+            return ExpectMsg<Response>().Outcome is not RequestOutcome.Refused refused
                 || !refused.Reason.Contains("token", StringComparison.Ordinal);
         }
     }

@@ -81,9 +81,9 @@ public sealed class IncomingBatchTests : IDisposable
         _directory.UnixFileMode = UnixFileMode.UserRead | UnixFileMode.UserExecute;
 
         // Permissions do not apply to root, so this thread accesses files as another user.
-        int? former = Environment.IsPrivilegedProcess ? SetFileSystemUser(Nobody) : null;
+        int? previous = Environment.IsPrivilegedProcess ? SetFileSystemUser(Nobody) : null;
         var failure = Record.Exception(() => batch.Add(new byte[1 << 20]));
-        if (former is { } user)
+        if (previous is { } user)
             _ = SetFileSystemUser(user);
 
         Assert.Contains("denied", Assert.IsType<IOException>(failure).Message, StringComparison.Ordinal);

@@ -12,10 +12,10 @@ public sealed class PeerLimitUpdaterTests
 
     private readonly NodeMemory _memory = new(new MemoryBudget(384 << 20));
     private readonly PeerLimitUpdater _updater;
-    private readonly Dictionary<NodeId, PeerSight> _sights = new()
+    private readonly Dictionary<NodeId, PeerStatus> _peerStatuses = new()
     {
-        [Self] = Sight(Self, limit: 1000),
-        [Peer] = Sight(Peer, limit: 600),
+        [Self] = PeerStatus(Self, limit: 1000),
+        [Peer] = PeerStatus(Peer, limit: 600),
     };
 
     public PeerLimitUpdaterTests()
@@ -27,7 +27,7 @@ public sealed class PeerLimitUpdaterTests
     [Fact]
     public void A_change_within_the_update_interval_is_applied_after_it()
     {
-        _sights[Peer] = Sight(Peer, limit: 500);
+        _peerStatuses[Peer] = PeerStatus(Peer, limit: 500);
 
         UpdateAt(50);
         Assert.Equal(600, _memory.PeerLimits[Peer]);
@@ -38,7 +38,7 @@ public sealed class PeerLimitUpdaterTests
     [Fact]
     public void A_dead_peer_limits_nothing()
     {
-        _sights[Peer] = _sights[Peer] with { Verdict = Verdict.Dead };
+        _peerStatuses[Peer] = _peerStatuses[Peer] with { Verdict = Verdict.Dead };
 
         UpdateAt(100);
 
@@ -49,16 +49,16 @@ public sealed class PeerLimitUpdaterTests
     public void Unchanged_reports_are_not_compared_again()
     {
         var before = _memory.PeerLimits;
-        _sights[Peer] = Sight(Peer, limit: 600);
+        _peerStatuses[Peer] = PeerStatus(Peer, limit: 600);
 
         UpdateAt(100);
 
         Assert.Same(before, _memory.PeerLimits);
     }
 
-    private static PeerSight Sight(NodeId node, long limit) =>
+    private static PeerStatus PeerStatus(NodeId node, long limit) =>
         new(new(node, new(1), null, 1, false, []) { DataLimit = limit }, null, 0, ProbeState.Connected, Verdict.Alive);
 
     private void UpdateAt(int milliseconds) =>
-        _updater.Update(_sights, new Instant(TimeSpan.FromMilliseconds(milliseconds)));
+        _updater.Update(_peerStatuses, new Instant(TimeSpan.FromMilliseconds(milliseconds)));
 }

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.TestKit;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Heartbeats;
@@ -14,8 +14,8 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly Incarnation First = new(1);
-    private static readonly byte[] Ack = ProbeCodec.Encode(new Votes(App1, Instant.Zero, []));
-    private static readonly byte[] Beat = ProbeCodec.Encode(
+    private static readonly byte[] Ack = HeartbeatCodec.Encode(new LeaseResponses(App1, Instant.Zero, []));
+    private static readonly byte[] Beat = HeartbeatCodec.Encode(
         new Heartbeat(new NodeReport(App1, First, null, 0, false, []), Instant.Zero)
     );
 
@@ -38,10 +38,10 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         Expect(ProbeState.Connected);
 
         Assert.True(dialer.TrySend(Beat));
-        var link = (ProbeConnection)_there.ExpectMsg<VoterInput.HeartbeatReceived>().Link;
+        var link = (HeartbeatConnection)_there.ExpectMsg<VoterInput.HeartbeatReceived>().Link;
         Assert.True(link.TrySend(Ack));
 
-        _here.ExpectMsg<VoterInput.VotesReceived>();
+        _here.ExpectMsg<VoterInput.LeaseResponsesReceived>();
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         Expect(ProbeState.Connected);
         var vote = Committed(historyBytes: 900_000);
 
-        Assert.True(dialer.TrySend(ProbeCodec.Encode(vote)));
+        Assert.True(dialer.TrySend(HeartbeatCodec.Encode(vote)));
 
         var received = Assert.IsType<RegisterMessage.Committed>(_there.ExpectMsg<VoterInput.Received>().Message);
         Assert.Equal(
@@ -68,7 +68,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         using var dialer = Dialling(listener.Port);
         Expect(ProbeState.Connected);
 
-        Assert.False(dialer.TrySend(ProbeCodec.Encode(Committed(historyBytes: ProbeCodec.MaxFrameBytes))));
+        Assert.False(dialer.TrySend(HeartbeatCodec.Encode(Committed(historyBytes: HeartbeatCodec.MaxFrameBytes))));
 
         Assert.True(dialer.TrySend(Beat));
         _there.ExpectMsg<VoterInput.HeartbeatReceived>();
@@ -86,7 +86,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         Expect(ProbeState.Refused);
         Assert.False(dialer.TrySend(Beat));
 
-        using var again = new ProbeListener(IPAddress.Loopback, listener.Port, _there, _loop);
+        using var again = new HeartbeatListener(IPAddress.Loopback, listener.Port, _there, _loop);
         again.Start();
         _here.FishForMessage(m => m is VoterInput.LinkChanged { State: ProbeState.Connected });
     }
@@ -118,7 +118,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 
         await stranger.GetStream().WriteAsync(System.Text.Encoding.Latin1.GetBytes(garbage));
 
-        _there.ExpectMsg<ProbeGarbage>();
+        _there.ExpectMsg<InvalidHeartbeatFrame>();
         // Closed, or reset because not all was read.
         var end = await Record.ExceptionAsync(async () =>
             Assert.Equal(0, await stranger.GetStream().ReadAsync(new byte[1]))
@@ -144,7 +144,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 
         using var held = await dying.AcceptTcpClientAsync();
         await held.GetStream().WriteAsync(Ack);
-        _here.FishForMessage(m => m is VoterInput.VotesReceived);
+        _here.FishForMessage(m => m is VoterInput.LeaseResponsesReceived);
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
                 (await dying.AcceptSocketAsync()).Dispose();
         });
         // The same pace, as a clock: the tenth refusal comes after nine pauses.
-        using var refused = new ProbeDialer(
+        using var refused = new HeartbeatDialer(
             new NodeInfo(new NodeId("app2"), First, [], "akka://test", "", "127.0.0.1", PortOf(taken), "1"),
             _there,
             _loop,
@@ -209,7 +209,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
             while (!stop.IsCancellationRequested)
                 await flooding.GetStream().WriteAsync(flood);
         });
-        _there.FishForMessage(m => m is VoterInput.VotesReceived);
+        _there.FishForMessage(m => m is VoterInput.LeaseResponsesReceived);
 
         Assert.True(dialer.TrySend(Beat));
 
@@ -227,8 +227,8 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         using var dialer = Dialling(((IPEndPoint)stuck.LocalEndpoint).Port);
         using var peer = await stuck.AcceptTcpClientAsync();
         Expect(ProbeState.Connected);
-        var frame = ProbeCodec.Encode(
-            new Heartbeat(new NodeReport(App1, First, null, 0, false, Troubled(50_000)), Instant.Zero)
+        var frame = HeartbeatCodec.Encode(
+            new Heartbeat(new NodeReport(App1, First, null, 0, false, Faulty(50_000)), Instant.Zero)
         );
 
         var sent = 0;
@@ -259,7 +259,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 
         await client.GetStream().WriteAsync("SSH-2.0-OpenSSH\r\n"u8.ToArray());
 
-        _here.ExpectMsg<ProbeGarbage>();
+        _here.ExpectMsg<InvalidHeartbeatFrame>();
         Expect(ProbeState.Lost);
     }
 
@@ -278,7 +278,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
             await client.GetStream().WriteAsync(piece);
 
         _there.ExpectMsg<VoterInput.HeartbeatReceived>();
-        _there.ExpectMsg<VoterInput.VotesReceived>();
+        _there.ExpectMsg<VoterInput.LeaseResponsesReceived>();
     }
 
     [Fact]
@@ -303,16 +303,16 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         _loop.Dispose();
     }
 
-    private ProbeListener Listening()
+    private HeartbeatListener Listening()
     {
-        var listener = new ProbeListener(IPAddress.Loopback, 0, _there, _loop);
+        var listener = new HeartbeatListener(IPAddress.Loopback, 0, _there, _loop);
         listener.Start();
         return listener;
     }
 
-    private ProbeDialer Dialling(int port, TimeSpan? retryEvery = null)
+    private HeartbeatDialer Dialling(int port, TimeSpan? retryEvery = null)
     {
-        var dialer = new ProbeDialer(
+        var dialer = new HeartbeatDialer(
             new NodeInfo(App1, First, [], "akka://test", "", "127.0.0.1", port, "1"),
             _here,
             _loop,
@@ -352,7 +352,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     private static int PortOf(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
 
     /// <summary>A report that is as long as its reason is.</summary>
-    private static System.Collections.Immutable.ImmutableArray<ReplicaReport> Troubled(int bytes) =>
+    private static System.Collections.Immutable.ImmutableArray<ReplicaReport> Faulty(int bytes) =>
         [
             new ReplicaReport(
                 new(0),

@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Heartbeats;
 using Failover.Node.Tests.Storage;
 using Microsoft.Extensions.Time.Testing;
@@ -36,7 +36,7 @@ public sealed class VoteWriterTests : Akka.TestKit.Xunit.TestKit
         using var path = new TemporaryDirectory();
         var disk = new SimulatedDisk();
         using var directory = NodeDirectory.Open(path.Path, new NodeId("app1"), new FakeTimeProvider(), disk);
-        using var writer = new VoteWriter(new VoterMemory(directory), TestActor);
+        using var writer = new VoteWriter(new AcceptorStore(directory), TestActor);
         var failures = 3;
         disk.Before = (operation, _) =>
         {
@@ -48,6 +48,6 @@ public sealed class VoteWriterTests : Akka.TestKit.Xunit.TestKit
         var written = ExpectMsg<VoteWriter.FormationWritten>();
 
         disk.Before = null;
-        return (written.Failure, new VoterMemory(directory).Formation);
+        return (written.Failure, new AcceptorStore(directory).Formation);
     }
 }

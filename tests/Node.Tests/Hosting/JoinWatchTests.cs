@@ -22,7 +22,7 @@ public sealed class JoinWatchTests : IAsyncLifetime
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly List<ActorSystem> _systems = [];
 
@@ -37,7 +37,7 @@ public sealed class JoinWatchTests : IAsyncLifetime
         Watch(known, 10, canBeSpared: true);
         Watch(needed, 10, canBeSpared: false);
         Watch(lost, 30, canBeSpared: true);
-        await lost.WhenTerminated.WaitAsync(Patience);
+        await lost.WhenTerminated.WaitAsync(Timeout);
 
         Assert.Equal(
             [null, null, CoordinatedShutdown.ClusterDowningReason.Instance],
@@ -67,7 +67,7 @@ public sealed class JoinWatchTests : IAsyncLifetime
         var listener = system.ActorOf(actor => actor.Receive<ClusterEvent.MemberUp>((_, _) => joined.TrySetResult()));
         cluster.Subscribe(listener, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberUp));
         cluster.Join(Cluster.Get(through ?? system).SelfAddress);
-        await joined.Task.WaitAsync(Patience);
+        await joined.Task.WaitAsync(Timeout);
         return system;
     }
 }

@@ -102,9 +102,9 @@ public sealed class LoadingListenerTests : IDisposable
         progress.Advance(1 << 20);
         var listener = new LoadingListener(settings, address, progress, time, NullLogger.Instance);
         time.Advance(TimeSpan.FromSeconds(1));
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!await IsAlive())
-            await Task.Delay(10, patience.Token);
+            await Task.Delay(10, timeout.Token);
         return listener;
     }
 

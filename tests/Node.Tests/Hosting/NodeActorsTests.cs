@@ -11,7 +11,7 @@ namespace Failover.Node.Tests.Hosting;
 
 public sealed class NodeActorsTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("failover-").FullName;
     private readonly NodeSettings _settings;
@@ -42,7 +42,7 @@ public sealed class NodeActorsTests : IAsyncLifetime
     public async Task No_node_is_met_before_the_heartbeat_listens_or_it_would_never_be_dialled()
     {
         using var busy = new ManualResetEventSlim();
-        LoopDispatcher.LoopOf(_system).Post(() => busy.Wait(Patience));
+        LoopDispatcher.LoopOf(_system).Post(() => busy.Wait(Timeout));
         var metrics = new FailoverMetrics(new MetricsRegistry());
         var services = new PrimaryServices([], null!, TimeProvider.System, NullLogger<PrimaryServices>.Instance);
         using var actors = new NodeActors(_settings, _disk, _system, metrics, services, NullLoggerFactory.Instance);
@@ -52,6 +52,6 @@ public sealed class NodeActorsTests : IAsyncLifetime
         Assert.Empty(actors.Parts.Directory.Nodes);
 
         busy.Set();
-        await introduced.WaitAsync(Patience);
+        await introduced.WaitAsync(Timeout);
     }
 }

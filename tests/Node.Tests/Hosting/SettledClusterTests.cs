@@ -14,8 +14,8 @@ public sealed class SettledClusterTests()
     [Fact]
     public async Task It_is_settled_only_while_every_known_node_is_a_live_member()
     {
-        var (cluster, sights) = (Cluster.Get(Sys), new PeerSights());
-        var settled = new SettledCluster(() => cluster.State, sights);
+        var (cluster, peerStatuses) = (Cluster.Get(Sys), new PeerStatusTable());
+        var settled = new SettledCluster(() => cluster.State, peerStatuses);
         Sees(Verdict.Alive);
         Assert.False(settled.IsSettled());
 
@@ -28,12 +28,12 @@ public sealed class SettledClusterTests()
         Assert.False(settled.IsSettled());
 
         void Sees(params Verdict[] verdicts) =>
-            sights.Publish(
+            peerStatuses.Publish(
                 verdicts
                     .Index()
                     .ToDictionary(
                         v => new NodeId($"n{v.Index}"),
-                        v => new PeerSight(null, null, 0, ProbeState.Connected, v.Item)
+                        v => new PeerStatus(null, null, 0, ProbeState.Connected, v.Item)
                     )
             );
     }

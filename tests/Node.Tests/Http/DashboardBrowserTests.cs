@@ -27,7 +27,7 @@ public sealed class DashboardBrowserTests : HttpTests, IDisposable
     [Fact]
     public async Task It_marks_the_primary_offers_only_applicable_actions_and_shows_HTML_as_text()
     {
-        Service.Current = Service.Current with { Level = Core.Membership.Level.Newest.Value };
+        Service.Current = Service.Current with { Level = Core.Membership.ProtocolLevel.Newest.Value };
         Service.Put(HtmlKey, JsonSerializer.Serialize(HtmlValue));
         Service.Put("..", "9007199254740993");
         for (var i = 10; i < 35; i++)

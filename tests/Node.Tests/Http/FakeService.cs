@@ -26,17 +26,17 @@ internal sealed class FakeService : INodeService
         set;
     } = Formations.Serving();
 
-    public ServiceAnswer<MembersDocument> Members { get; set; } = new Refusal(RefusalReason.NoPrimary, "not known");
+    public ServiceResult<MembersDocument> Members { get; set; } = new RequestError(RefusalReason.NoPrimary, "not known");
 
-    public ServiceAnswer<RecoveryPlan> Recovery { get; set; } = RecoveryPlan.NotNeeded;
+    public ServiceResult<RecoveryPlan> Recovery { get; set; } = RecoveryPlan.NotNeeded;
 
     /// <summary>What <see cref="Current"/> is after each look at it.</summary>
     public ConcurrentQueue<NodeSnapshot> Next { get; } = [];
 
     public ChangeFeed Feed => _map.Feed;
 
-    public Task<ServiceAnswer<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation) =>
-        Task.FromResult<ServiceAnswer<Watcher>>(new Watcher(new FakeSources(Feed), Feed.Time, filter, default, 1));
+    public Task<ServiceResult<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult<ServiceResult<Watcher>>(new Watcher(new FakeSources(Feed), Feed.Time, filter, default, 1));
 
     public Topology? Topology { get; set; }
 
@@ -49,7 +49,7 @@ internal sealed class FakeService : INodeService
     public string? ReachedIn(PartitionId partition) => $"{partition}/2=9:9";
 
     /// <summary>When set, what every request is refused with.</summary>
-    public Refusal? Refusal { get; set; }
+    public RequestError? Refusal { get; set; }
 
     /// <summary>When set, thrown by every request.</summary>
     public Exception? Failure { get; set; }
@@ -150,7 +150,7 @@ internal sealed class FakeService : INodeService
         PartitionId partition,
         Command command,
         TimeSpan timeout,
-        Action<ServiceAnswer<Bytes>> done,
+        Action<ServiceResult<Bytes>> done,
         Failover.Redis.Routing.Requester? requester = null
     )
     {
@@ -161,7 +161,7 @@ internal sealed class FakeService : INodeService
         void Send()
         {
             if (requester is { IsBlocked: true } && requester.HasLeft())
-                done(new Refusal(RefusalReason.NoPrimary, "the client has disconnected"));
+                done(new RequestError(RefusalReason.NoPrimary, "the client has disconnected"));
             else if (Refusal is { } refusal)
                 done(refusal);
             else if (Failover.Redis.Execution.Polls.IsPoll(command))
@@ -173,12 +173,12 @@ internal sealed class FakeService : INodeService
         }
     }
 
-    public Task<ServiceAnswer<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout) =>
-        Task.FromResult<ServiceAnswer<KeyPage>>(KeyPage.Decode(Run(partition, request)));
+    public Task<ServiceResult<KeyPage>> ListKeys(PartitionId partition, Command.ListKeys request, TimeSpan timeout) =>
+        Task.FromResult<ServiceResult<KeyPage>>(KeyPage.Decode(Run(partition, request)));
 
     public async Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
     {
-        var counts = new (long Keys, long Expiring)[KeyList.Databases];
+        var counts = new (long Keys, long Expiring)[Databases.Count];
         foreach (var partition in partitions)
         {
             for (var i = 0; i < counts.Length; i++)
@@ -195,7 +195,7 @@ internal sealed class FakeService : INodeService
 
     private CommandResult? Apply(Command command) => Primaries is null ? _map.Apply(command) : Primaries.Write(command);
 
-    public Task<ServiceAnswer<WriteDone>> Write(
+    public Task<ServiceResult<WriteDone>> Write(
         Command command,
         ClientStamp? session,
         TimeSpan timeout,
@@ -204,21 +204,21 @@ internal sealed class FakeService : INodeService
     {
         (LastCommand, LastSession, LastTimeout) = (command, session, timeout);
         if (Failure is { } failure)
-            return Task.FromException<ServiceAnswer<WriteDone>>(failure);
+            return Task.FromException<ServiceResult<WriteDone>>(failure);
         if (Refusal is { } refusal)
-            return Task.FromResult<ServiceAnswer<WriteDone>>(refusal);
+            return Task.FromResult<ServiceResult<WriteDone>>(refusal);
         BeforeWrite?.Invoke();
         lock (_gate)
         {
-            return Task.FromResult<ServiceAnswer<WriteDone>>(
+            return Task.FromResult<ServiceResult<WriteDone>>(
                 Apply(command) is { } result
                     ? new WriteDone(result, new Epoch(3))
-                    : new Refusal(RefusalReason.Conflict, "several partitions")
+                    : new RequestError(RefusalReason.Conflict, "several partitions")
             );
         }
     }
 
-    public async Task<ServiceAnswer<StoredValue?>> Read(
+    public async Task<ServiceResult<StoredValue?>> Read(
         Bytes key,
         bool stale,
         TimeSpan timeout,
@@ -242,14 +242,14 @@ internal sealed class FakeService : INodeService
             }
         }
         return Refusal is { } refusal
-            ? new ServiceAnswer<StoredValue?>(null, refusal)
-            : new ServiceAnswer<StoredValue?>(Find(key), null);
+            ? new ServiceResult<StoredValue?>(null, refusal)
+            : new ServiceResult<StoredValue?>(Find(key), null);
     }
 
-    public Task<ServiceAnswer<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation)
+    public Task<ServiceResult<StoredMap>> ReadAll(string replica, TimeSpan timeout, CancellationToken cancellation)
     {
         (LastReplica, LastTimeout) = (replica, timeout);
-        return Task.FromResult<ServiceAnswer<StoredMap>>(Refusal is { } refusal ? refusal : _map.Snapshot());
+        return Task.FromResult<ServiceResult<StoredMap>>(Refusal is { } refusal ? refusal : _map.Snapshot());
     }
 
     /// <summary>When set, replaces the single map.</summary>
@@ -257,7 +257,7 @@ internal sealed class FakeService : INodeService
 
     public IReadOnlyList<SnapshotGroup> SnapshotGroups { get; set; } = [];
 
-    public async Task<ServiceAnswer<(StoredValue? Value, StoredMap? Large)>> Find(
+    public async Task<ServiceResult<(StoredValue? Value, StoredMap? Large)>> Find(
         Bytes key,
         bool stale,
         TimeSpan timeout,
@@ -268,7 +268,7 @@ internal sealed class FakeService : INodeService
         return new((value, null), refusal);
     }
 
-    public async Task<ServiceAnswer<StoredMap[]>> ReadPartitions(
+    public async Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
         TimeSpan timeout,
         CancellationToken cancellation,
@@ -280,22 +280,22 @@ internal sealed class FakeService : INodeService
         return new(partitions is null ? all : Array.ConvertAll(partitions, p => all[p.Value]), refusal);
     }
 
-    public Task<ServiceAnswer<OperationDone>> Operate(
+    public Task<ServiceResult<OperationDone>> Operate(
         Operation operation,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
         (LastOperation, LastOperator, LastTimeout) = (operation with { By = null }, operation.By, timeout);
-        return Task.FromResult<ServiceAnswer<OperationDone>>(
+        return Task.FromResult<ServiceResult<OperationDone>>(
             Refusal is { } refusal ? refusal : new OperationDone(13, new Epoch(4), new NodeId("app2"), "done")
         );
     }
 
-    public void Tell(Core.Voting.NodeFigures figures) { }
+    public void Tell(Core.Voting.NodeCounters figures) { }
 
-    public Task<ServiceAnswer<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
-        Task.FromResult<ServiceAnswer<int>>(KnownPartitions);
+    public Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
+        Task.FromResult<ServiceResult<int>>(KnownPartitions);
 
     public IDisposable Observe(Action<NodeEvent> observer)
     {

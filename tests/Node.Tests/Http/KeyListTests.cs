@@ -1,6 +1,6 @@
 namespace Failover.Node.Tests.Http;
 
-public sealed class KeyListTests : HttpTests
+public sealed class KeyPageTests : HttpTests
 {
     [Theory]
     [InlineData(1_000)]

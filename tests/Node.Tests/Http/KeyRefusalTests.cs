@@ -96,7 +96,7 @@ public sealed class KeyRefusalTests : HttpTests
     [InlineData(RefusalReason.Conflict, 409, "conflict")]
     internal async Task A_refusal_says_why_in_a_word_and_a_sentence(RefusalReason why, int status, string reason)
     {
-        Service.Refusal = new Refusal(why, "because \"it\" is so");
+        Service.Refusal = new RequestError(why, "because \"it\" is so");
 
         foreach (
             var answer in (HttpResponseMessage[])
@@ -171,10 +171,10 @@ public sealed class KeyRefusalTests : HttpTests
     public async Task A_key_as_long_as_allowed_is_fine_and_one_byte_more_is_413()
     {
         // Two bytes of UTF-8 and six characters of escapes each.
-        var longest = string.Concat(Enumerable.Repeat("%C3%A9", 512));
+        var max = string.Concat(Enumerable.Repeat("%C3%A9", 512));
 
-        Assert.Equal(HttpStatusCode.Created, (await Put(Root + longest, """{"value":1}""")).StatusCode);
-        var problem = await IsProblem(await Put(Root + longest + "a", """{"value":1}"""), 413, "limit");
+        Assert.Equal(HttpStatusCode.Created, (await Put(Root + max, """{"value":1}""")).StatusCode);
+        var problem = await IsProblem(await Put(Root + max + "a", """{"value":1}"""), 413, "limit");
 
         Assert.Equal("key", problem.GetProperty("limit").GetString());
         Assert.Equal(1024, problem.GetProperty("allowed").GetInt32());

@@ -12,8 +12,8 @@ namespace Failover.Node.Tests.Http;
 
 public sealed class LargeBodiesTests : IDisposable
 {
-    private static readonly byte[] Largest = RandomNumberGenerator.GetBytes(8 << 20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly byte[] Max = RandomNumberGenerator.GetBytes(8 << 20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryDirectory _directory = new();
     private readonly NodeMemory _memory = new(new MemoryBudget(384 << 20));
@@ -35,10 +35,10 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task A_body_waits_until_an_earlier_response_has_ended()
     {
         var (first, second) = (new Upload(_bodies), new Upload(_bodies));
-        await first.Send(Largest, isLast: true);
+        await first.Send(Max, isLast: true);
         await first.Body;
 
-        await second.Send(Largest, isLast: true);
+        await second.Send(Max, isLast: true);
 
         Assert.False(second.Body.IsCompleted);
         Assert.Equal(8 << 20, _memory.UsedBy(MemoryUse.Clients));
@@ -52,16 +52,16 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task Stalled_uploads_hold_no_memory_and_delay_no_other_body()
     {
         var (stalled, other, fast) = (new Upload(_bodies), new Upload(_bodies), new Upload(_bodies));
-        await stalled.Send(Largest[..^1]);
-        await other.Send(Largest[..1000]);
+        await stalled.Send(Max[..^1]);
+        await other.Send(Max[..1000]);
         Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
 
-        await fast.Send(Largest, isLast: true);
+        await fast.Send(Max, isLast: true);
 
-        Assert.Equal(Largest, await fast.Body);
+        Assert.Equal(Max, await fast.Body);
         await fast.End();
-        await stalled.Send(Largest[^1..], isLast: true);
-        Assert.Equal(Largest, await stalled.Body);
+        await stalled.Send(Max[^1..], isLast: true);
+        Assert.Equal(Max, await stalled.Body);
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 
@@ -69,14 +69,14 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task A_body_that_exceeds_the_room_on_disk_is_refused_and_frees_its_share()
     {
         var (refused, small) = (new Upload(_bodies), new Upload(_bodies));
-        await new Upload(_bodies).Send(Largest);
-        await new Upload(_bodies).Send(Largest);
+        await new Upload(_bodies).Send(Max);
+        await new Upload(_bodies).Send(Max);
 
-        await refused.Send(Largest, isLast: true);
+        await refused.Send(Max, isLast: true);
 
         var problem = (await Assert.ThrowsAsync<ProblemException>(() => refused.Body)).Problem;
         Assert.Equal((503, "overloaded"), (problem.Status, problem.Reason));
-        await small.Send(Largest[..100_000], isLast: true);
+        await small.Send(Max[..100_000], isLast: true);
         Assert.Equal(100_000, (await small.Body).Length);
     }
 
@@ -89,7 +89,7 @@ public sealed class LargeBodiesTests : IDisposable
             var context = new DefaultHttpContext();
             context.Features.Set<IHttpResponseFeature>(this);
             context.Features.Set<IRequestBodyPipeFeature>(this);
-            Body = bodies.Read(context, body => body.ToArray()).WaitAsync(Patience);
+            Body = bodies.Read(context, body => body.ToArray()).WaitAsync(Timeout);
         }
 
         public new Task<byte[]> Body { get; }
@@ -101,7 +101,7 @@ public sealed class LargeBodiesTests : IDisposable
         /// <summary>Returns when the node has consumed the bytes.</summary>
         public async Task Send(byte[] bytes, bool isLast = false)
         {
-            await _pipe.Writer.WriteAsync(bytes).AsTask().WaitAsync(Patience);
+            await _pipe.Writer.WriteAsync(bytes).AsTask().WaitAsync(Timeout);
             if (isLast)
                 await _pipe.Writer.CompleteAsync();
         }

@@ -102,11 +102,11 @@ public sealed partial class RouteRoleTests : HttpTests, IDisposable
     public async Task A_stream_ends_when_its_token_is_removed()
     {
         using var events = (await Open(HttpMethod.Get, "/events", SavedTokens.Read)).EnsureSuccessStatusCode();
-        using var patience = new CancellationTokenSource(Client.Timeout);
+        using var timeout = new CancellationTokenSource(Client.Timeout);
 
         _file.Save($"alice admin {SavedTokens.Admin}");
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => events.Content.ReadAsStringAsync(patience.Token));
+        await Assert.ThrowsAsync<HttpRequestException>(() => events.Content.ReadAsStringAsync(timeout.Token));
         await IsProblem(await Open(HttpMethod.Get, "/events", SavedTokens.Read), 401, "unauthorized");
     }
 

@@ -32,7 +32,7 @@ public sealed class ViewTests : HttpTests
     [Fact]
     public async Task The_voters_are_told_with_the_former_ones_while_they_change()
     {
-        Service.Current = Service.Current with { FormerVoters = [new("app1"), new("app2")] };
+        Service.Current = Service.Current with { PreviousVoters = [new("app1"), new("app2")] };
 
         Assert.Equal(
             """{"version":12,"voters":["monitor1","app1","app2"],"former":["app1","app2"],"majority":2}""",

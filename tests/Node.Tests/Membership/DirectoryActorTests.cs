@@ -37,7 +37,7 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         _there = CreateTestProbe();
         _met = CreateTestProbe();
         _outgrown = CreateTestProbe();
-        Sys.EventStream.Subscribe(_met, typeof(NodeMet));
+        Sys.EventStream.Subscribe(_met, typeof(PeerAdmitted));
     }
 
     [Fact]
@@ -55,12 +55,12 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         var actor = Start(AddressOf(_other));
 
         // It does not answer at first: perhaps it is not there yet.
-        var greeting = _there.ExpectMsg<Introduction>();
-        Assert.Equal((App1, true), (greeting.Node.Node, greeting.Greeting.AnswerWanted));
-        _there.ExpectMsg<Introduction>();
+        var handshake = _there.ExpectMsg<HandshakeMessage>();
+        Assert.Equal((App1, true), (handshake.Node.Node, handshake.Handshake.AnswerWanted));
+        _there.ExpectMsg<HandshakeMessage>();
 
         Introduces(App2, answerWanted: false);
-        Assert.Equal(App2, _met.ExpectMsg<NodeMet>().Node.Node);
+        Assert.Equal(App2, _met.ExpectMsg<PeerAdmitted>().Node.Node);
         Assert.Equal(App2, _directory.Find(App2)!.Node);
         Drain();
         // Longer than it would take to greet once more.
@@ -77,10 +77,10 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         Introduces(App2, answerWanted: true);
         Introduces(App2, answerWanted: true);
 
-        Assert.All(_there.ReceiveN(2).Cast<Introduction>(), i =>
-            Assert.Equal((App1, false), (i.Node.Node, i.Greeting.AnswerWanted))
+        Assert.All(_there.ReceiveN(2).Cast<HandshakeMessage>(), i =>
+            Assert.Equal((App1, false), (i.Node.Node, i.Handshake.AnswerWanted))
         );
-        Assert.Equal(App2, _met.ExpectMsg<NodeMet>().Node.Node);
+        Assert.Equal(App2, _met.ExpectMsg<PeerAdmitted>().Node.Node);
         _met.ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -90,13 +90,13 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         Listens();
         Start();
         Introduces(App2, answerWanted: false, incarnation: 1);
-        _met.ExpectMsg<NodeMet>();
+        _met.ExpectMsg<PeerAdmitted>();
 
         Introduces(App2, answerWanted: false, incarnation: 2);
-        Assert.Equal(new Incarnation(2), _met.ExpectMsg<NodeMet>().Node.Incarnation);
+        Assert.Equal(new Incarnation(2), _met.ExpectMsg<PeerAdmitted>().Node.Incarnation);
 
         Introduces(App2, answerWanted: true, incarnation: 1);
-        _there.ExpectMsg<Introduction>();
+        _there.ExpectMsg<HandshakeMessage>();
         _met.ExpectNoMsg(TimeSpan.Zero);
         Assert.Equal(new Incarnation(2), _directory.Find(App2)!.Incarnation);
     }
@@ -107,7 +107,7 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         Listens();
         Start();
 
-        Introduces(App2, answerWanted: false, objection: new(ObjectionKind.Outdated, "", new Incarnation(9)));
+        Introduces(App2, answerWanted: false, rejection: new(RejectionKind.Outdated, "", new Incarnation(9)));
 
         _outgrown.ExpectMsg(new Incarnation(9));
         _met.ExpectNoMsg(TimeSpan.Zero);
@@ -119,11 +119,11 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         Listens();
         Start();
         var happened = CreateTestProbe();
-        Sys.EventStream.Subscribe(happened, typeof(Happening));
+        Sys.EventStream.Subscribe(happened, typeof(OperatorEvent));
 
         Introduces(App2, answerWanted: true, voters: [new("x")]);
 
-        Assert.StartsWith("app1 refuses app2 at", happened.ExpectMsg<Happening>().Message, StringComparison.Ordinal);
+        Assert.StartsWith("app1 refuses app2 at", happened.ExpectMsg<OperatorEvent>().Message, StringComparison.Ordinal);
         AwaitAssert(() => Assert.Single(_directory.Standing.Refusals));
     }
 
@@ -137,7 +137,7 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         await here.JoinAsync(here.SelfAddress);
         await Cluster.Get(_other).JoinAsync(here.SelfAddress);
 
-        Assert.Equal(App1, _there.ExpectMsg<Introduction>().Node.Node);
+        Assert.Equal(App1, _there.ExpectMsg<HandshakeMessage>().Node.Node);
     }
 
     protected override void AfterAll()
@@ -176,11 +176,11 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
             new RememberedPeers(
                 new Failover.Storage.Disk.DurableFile(Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid()}"))
             ),
-            new Core.Voting.StatusBoard(1)
+            new Core.Voting.SharedNodeStatus(1)
         );
         var actor = Sys.ActorOf(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
-        Assert.Equal(App1, _met.ExpectMsg<NodeMet>().Node.Node);
-        AwaitCondition(() => _directory.Standing.TakesPart);
+        Assert.Equal(App1, _met.ExpectMsg<PeerAdmitted>().Node.Node);
+        AwaitCondition(() => _directory.Standing.IsAdmitted);
         return actor;
     }
 
@@ -190,25 +190,25 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         bool answerWanted,
         long incarnation = 1,
         ImmutableArray<NodeId>? voters = null,
-        Objection? objection = null
+        Rejection? rejection = null
     )
     {
         var info = Info(node, _other, incarnation);
-        var caller = new Caller(node, info.Incarnation, info.Address)
+        var peer = new PeerIdentity(node, info.Incarnation, info.Address)
         {
-            Speaks = LevelRange.Own,
-            TakesPart = true,
+            SupportedLevels = ProtocolLevelRange.Own,
+            IsAdmitted = true,
             Voters = voters ?? [App1, App2],
         };
         _other
             .ActorSelection($"{AddressOf(Sys)}/user/{ActorNames.Directory}")
-            .Tell(new Introduction(info, new Greeting(caller, answerWanted) { Objection = objection }));
+            .Tell(new HandshakeMessage(info, new Handshake(peer, answerWanted) { Rejection = rejection }));
     }
 
     /// <summary>Greetings from before it was known that none are needed any more.</summary>
     private void Drain()
     {
         while (_there.HasMessages)
-            _there.ExpectMsg<Introduction>();
+            _there.ExpectMsg<HandshakeMessage>();
     }
 }

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Membership;

@@ -1,5 +1,5 @@
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Membership;
 using Failover.Node.Tests.Configuration;
 
@@ -40,7 +40,7 @@ public sealed class RemotingGuardTests : IDisposable
     )
     {
         using var guard = Start();
-        new Failover.Node.Heartbeats.VoterMemory(_disk).Save(new FormationId(Guid.NewGuid()));
+        new Failover.Node.Heartbeats.AcceptorStore(_disk).Save(new FormationId(Guid.NewGuid()));
 
         var state = new FormationState(
             default,
@@ -51,7 +51,7 @@ public sealed class RemotingGuardTests : IDisposable
             [],
             []
         );
-        guard.Learn(state with { Level = new Level(level), IsSigned = isSigned });
+        guard.Learn(state with { Level = new ProtocolLevel(level), IsSigned = isSigned });
         using var restarted = Start();
 
         Assert.Equal((isRequired, isRequired), (guard.Authentication.IsRequired, restarted.Authentication.IsRequired));

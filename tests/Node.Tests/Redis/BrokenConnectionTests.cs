@@ -12,7 +12,7 @@ public sealed class BrokenConnectionTests : IDisposable
     public async Task Writes_that_were_read_execute_after_a_reply_has_failed_and_are_marked_as_abandoned()
     {
         var unsent = _server.Node.Unsent = System.Threading.Channels.Channel.CreateUnbounded<Action>();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
 
         _server.Loop.Run(() =>
         {
@@ -21,7 +21,7 @@ public sealed class BrokenConnectionTests : IDisposable
             _ = link.Run(connection);
             connection.Received("CLIENT SETNAME a\r\nCLIENT SETNAME b\r\nINCR n\r\n"u8);
         });
-        var send = await unsent.Reader.ReadAsync(patience.Token);
+        var send = await unsent.Reader.ReadAsync(timeout.Token);
         _server.Node.Unsent = null;
         Assert.True(_server.Node.LastRequester?.HasLeft());
         send();
@@ -33,7 +33,7 @@ public sealed class BrokenConnectionTests : IDisposable
     public async Task Reads_are_skipped_when_nobody_can_receive_their_replies()
     {
         var unsent = _server.Node.Unsent = System.Threading.Channels.Channel.CreateUnbounded<Action>();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
 
         _server.Loop.Run(() =>
         {
@@ -41,7 +41,7 @@ public sealed class BrokenConnectionTests : IDisposable
             connection.Received("GET n\r\nCLIENT SETNAME a\r\nINCR n\r\n"u8);
             connection.Broken();
         });
-        (await unsent.Reader.ReadAsync(patience.Token))();
+        (await unsent.Reader.ReadAsync(timeout.Token))();
 
         Assert.Equal("$1|1", _server.Run("GET n"));
         Assert.Equal(1, _server.Node.LocalReads);

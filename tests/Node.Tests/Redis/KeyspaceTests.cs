@@ -108,10 +108,10 @@ public sealed class KeyspaceTests
         using var server = new TestServer();
         server.Run("SET committed 1|SELECT 3|SET kept 1|SELECT 0");
         var units = new PackedBuffer();
-        new Unit(UnitKind.Command).WriteTo(units, ["SET", "earlier", "1"]);
-        new Unit(UnitKind.Flush).WriteTo(units, [$"{DatabaseSet.Of(0).Bits}"]);
-        new Unit(UnitKind.Command).WriteTo(units, ["INCR", "committed"]);
-        new Unit(UnitKind.Command).WriteTo(units, ["APPEND", "earlier", "x"]);
+        new CommandUnit(UnitKind.Command).WriteTo(units, ["SET", "earlier", "1"]);
+        new CommandUnit(UnitKind.Flush).WriteTo(units, [$"{DatabaseSet.Of(0).Bits}"]);
+        new CommandUnit(UnitKind.Command).WriteTo(units, ["INCR", "committed"]);
+        new CommandUnit(UnitKind.Command).WriteTo(units, ["APPEND", "earlier", "x"]);
 
         // A busy machine may end the turn early, and the rest is then submitted again.
         for (var rest = new PackedReader(units.Written); !rest.IsAtEnd; )
@@ -121,11 +121,11 @@ public sealed class KeyspaceTests
             for (
                 var replies = ((CommandResult.Reply)result).Bytes.Memory;
                 !replies.IsEmpty;
-                UnitReply.Take(ref replies)
+                CommandUnitReply.Take(ref replies)
             )
             {
-                Unit.Read(ref rest);
-                Unit.ReadWords(ref rest, []);
+                CommandUnit.Read(ref rest);
+                CommandUnit.ReadWords(ref rest, []);
             }
         }
 

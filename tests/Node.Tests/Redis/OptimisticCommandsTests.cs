@@ -34,7 +34,7 @@ public sealed class OptimisticCommandsTests : IDisposable
         var transaction = Assert.IsType<Command.Transaction>(_server.Node.LastCommand);
         var ttl = transaction.Changes.Single(change => change.Key == "{t}a").Ttl;
         Assert.InRange(ttl.TotalSeconds, 7, 9.001);
-        Assert.Equal(isKept, TimeToLive.GoesOn(ttl));
+        Assert.Equal(isKept, TimeToLive.KeepsTtl(ttl));
     }
 
     [Fact]

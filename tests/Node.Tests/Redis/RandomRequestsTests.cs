@@ -140,10 +140,10 @@ public sealed class RandomRequestsTests(RedisAndNode servers) : IClassFixture<Re
         var news = new RandomRequests(seed + 1_000_000, RandomRequests.OfPublisher);
         for (var i = 0; i < Requests / 8; i++)
         {
-            var (wish, request) = (wishes.Next(), news.Next());
+            var (desired, request) = (wishes.Next(), news.Next());
             Assert.Equal(
-                [listeners.Redis.Ask(wish), .. Heard(listeners.Redis)],
-                (string[])[listeners.Node.Ask(wish), .. Heard(listeners.Node)]
+                [listeners.Redis.Ask(desired), .. Heard(listeners.Redis)],
+                (string[])[listeners.Node.Ask(desired), .. Heard(listeners.Node)]
             );
             Assert.Equal(Ask(publishers.Redis, request), Ask(publishers.Node, request));
             Assert.Equal(

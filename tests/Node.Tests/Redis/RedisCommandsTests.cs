@@ -119,7 +119,7 @@ public sealed class RedisCommandsTests : IDisposable
     [Fact]
     public void Without_a_primary_clients_are_told_to_try_again_unless_that_might_do_it_twice()
     {
-        Server.Node.Refusal = new Refusal(RefusalReason.NoPrimary, "no primary could answer");
+        Server.Node.Refusal = new RequestError(RefusalReason.NoPrimary, "no primary could answer");
 
         Assert.Equal("-TRYAGAIN no primary could answer|-ERR no primary could answer", Run("GET a|SET a x"));
     }

@@ -22,7 +22,7 @@ public sealed class TlsRedisTests() : RedisConnectionsTests(hasTls: true);
 /// <summary>The exact bytes that clients send and receive over real connections.</summary>
 public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly FakeLogCollector _log = new();
     private readonly TestServer _redis = new();
@@ -72,7 +72,7 @@ public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime
         using var client = await Connect(sent);
         using var reader = new StreamReader(client.Stream);
 
-        var all = await reader.ReadToEndAsync().WaitAsync(Patience);
+        var all = await reader.ReadToEndAsync().WaitAsync(Timeout);
         Assert.Equal(received, all.Replace("\r\n", "~", StringComparison.Ordinal));
     }
 
@@ -106,10 +106,10 @@ public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime
             hasty.Socket.Close(timeout: 0);
 
         // It would wait for its connections until this is over.
-        using var patience = new CancellationTokenSource(Patience);
-        await _server.StopAsync(patience.Token);
+        using var maxWait = new CancellationTokenSource(Timeout);
+        await _server.StopAsync(maxWait.Token);
 
-        Assert.False(patience.IsCancellationRequested);
+        Assert.False(maxWait.IsCancellationRequested);
         Assert.Empty(_log.GetSnapshot());
     }
 
@@ -132,7 +132,7 @@ public abstract class RedisConnectionsTests(bool hasTls) : IAsyncLifetime
     }
 
     private static async Task<string> NextLine(StreamReader reader) =>
-        await reader.ReadLineAsync().WaitAsync(Patience) ?? throw new EndOfStreamException();
+        await reader.ReadLineAsync().WaitAsync(Timeout) ?? throw new EndOfStreamException();
 
     private async Task Serve(ConnectionContext client)
     {

@@ -7,7 +7,7 @@ namespace Failover.Node.Tests.Redis;
 /// <summary>One connection to a server that speaks Redis' protocol. Answers are given as they came, each byte a character.</summary>
 internal sealed class RedisConversation : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly NetworkStream _output;
     private readonly BufferedStream _input;
@@ -35,7 +35,7 @@ internal sealed class RedisConversation : IDisposable
             server is UnixDomainSocketEndPoint ? ProtocolType.Unspecified : ProtocolType.Tcp
         );
         socket.Connect(server);
-        socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
+        socket.ReceiveTimeout = socket.SendTimeout = (int)Timeout.TotalMilliseconds;
         return new RedisConversation(socket);
     }
 

@@ -5,7 +5,7 @@ using Akka.TestKit;
 using Failover.Core.Leases;
 using Failover.Core.Memory;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Configuration;
@@ -31,11 +31,11 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     private readonly NodeMemory _memory = new(new(384 << 20));
     private readonly TestProbe _voter;
     private readonly TestProbe _peer;
-    private readonly StatusBoard _board = new(1);
+    private readonly SharedNodeStatus _board = new(1);
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly IActorRef _data;
-    private readonly StrongBox<Recovered?> _content;
+    private readonly StrongBox<RecoveredReplica?> _content;
 
     public DataActorTests()
         : base(
@@ -76,7 +76,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
             Limits = new(1024, 1 << 20, 8 << 20, _memory) { ScriptTime = TimeSpan.FromSeconds(1) },
             Feed = _feed,
         };
-        var nothing = new Recovered(Self.Data, Snapshot.Empty, [], [], null);
+        var nothing = new RecoveredReplica(Self.Data, Snapshot.Empty, [], [], null);
         var content = _content = new(nothing);
         _data = Sys.ActorOf(Props.Create(() => new DataActor(setup, null, content)));
     }
@@ -97,7 +97,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         ExpectRole(ReplicaRole.Joining, 0);
         Assert.Equal(ReplicaRole.Joining, _board.Of(P0)!.Role);
         _data.Tell(new Request.Write(1, P0, new Command.Put("k", "1"), null));
-        ExpectMsg(new Answer(1, RequestOutcome.NotPrimary.Instance));
+        ExpectMsg(new Response(1, RequestOutcome.NotPrimary.Instance));
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
         HoldsLease();
 
-        ExpectMsg(new Answer(7, new RequestOutcome.Written(new CommandResult.Stored(2, Created: true), new Epoch(1))));
+        ExpectMsg(new Response(7, new RequestOutcome.Written(new CommandResult.Stored(2, Created: true), new Epoch(1))));
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
         HoldsLease();
 
-        var answered = ReceiveN(23, TimeSpan.FromSeconds(30)).Select(answer => (int)((Answer)answer).Id);
+        var answered = ReceiveN(23, TimeSpan.FromSeconds(30)).Select(answer => (int)((Response)answer).Id);
         Assert.Equal([.. Enumerable.Range(1, 22), 41], answered.Order());
         Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
     }
@@ -157,14 +157,14 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         _data.Tell(new Request.Read(1, P0, "k"));
         ExpectNoMsg(TimeSpan.Zero);
         HoldsLease();
-        ExpectMsg<Answer>(a => Assert.Equal(1, a.Id));
+        ExpectMsg<Response>(a => Assert.Equal(1, a.Id));
 
         _board.LeaseOf(P0).Publish(new Lease(new Epoch(1), null));
         _data.Tell(new Request.Read(2, P0, "k"));
         ExpectNoMsg(TimeSpan.Zero);
         HoldsLease();
 
-        ExpectMsg<Answer>(a => Assert.Equal(2, a.Id));
+        ExpectMsg<Response>(a => Assert.Equal(2, a.Id));
     }
 
     [Fact]
@@ -174,13 +174,13 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         _data.Tell(new Request.Read(1, P0, "k"));
         ExpectNoMsg(TimeSpan.Zero);
         HoldsLease(1);
-        ExpectMsg<Answer>();
+        ExpectMsg<Response>();
 
         _board.LeaseOf(P0).Publish(new Lease(new Epoch(1), new Instant(TimeSpan.FromHours(1))));
         _time.Advance(TimeSpan.FromMinutes(1));
         _data.Tell(new Request.Read(2, P0, "k"));
 
-        ExpectMsg<Answer>(a => Assert.Equal(2, a.Id));
+        ExpectMsg<Response>(a => Assert.Equal(2, a.Id));
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         ExpectNoMsg(TimeSpan.Zero);
         Acknowledges(entry.Sequence);
 
-        ExpectMsg<Answer>(a => Assert.Equal(7, a.Id));
+        ExpectMsg<Response>(a => Assert.Equal(7, a.Id));
     }
 
     [Fact]
@@ -206,12 +206,12 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         Leads();
         HoldsLease();
         _data.Tell(new Request.Write(1, P0, new Command.Put("k", "1"), null));
-        ExpectMsg<Answer>();
+        ExpectMsg<Response>();
 
         _data.Tell(new Request.Peek(2, P0, "k"));
-        ExpectMsg(new Answer(2, new RequestOutcome.ReadOne(new StoredValue("1", 2))));
+        ExpectMsg(new Response(2, new RequestOutcome.ReadOne(new StoredValue("1", 2))));
         _data.Tell(new Request.CopyMap(3, P0));
-        var all = ExpectMsg<Answer>(answer => Assert.Equal(3, answer.Id)).Outcome;
+        var all = ExpectMsg<Response>(answer => Assert.Equal(3, answer.Id)).Outcome;
         Assert.Equal("k", Assert.Single(Assert.IsType<RequestOutcome.ReadMany>(all).Entries).Key);
     }
 
@@ -224,7 +224,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
             _data.Tell(readsAll ? new Request.CopyMap(EarlyWrites + 1, P0) : new Request.Peek(EarlyWrites + 1, P0, "k"))
         );
 
-        var read = ExpectMsg<Answer>().Outcome;
+        var read = ExpectMsg<Response>().Outcome;
         var value = readsAll
             ? Assert.Single(Assert.IsType<RequestOutcome.ReadMany>(read).Entries).Value
             : Assert.IsType<RequestOutcome.ReadOne>(read).Value;
@@ -259,7 +259,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         Assert.Equal(Peer, remove.Replica);
         _voter.Send(_data, new ReplicaInput.ProposalEnded(remove, new ProposalOutcome.Done(State(2, 1))));
         _data.Tell(new Request.Write(7, P0, new Command.Put("k", "1"), null));
-        ExpectMsg<Answer>(a => Assert.IsType<RequestOutcome.Written>(a.Outcome));
+        ExpectMsg<Response>(a => Assert.IsType<RequestOutcome.Written>(a.Outcome));
     }
 
     [Fact]
@@ -270,12 +270,12 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
         EventFilter
             .Exception<InvalidOperationException>()
-            .ExpectOne(() => _data.Tell(new OtherSiteAsks(_ => throw new InvalidOperationException())));
+            .ExpectOne(() => _data.Tell(new SiteRequestMessage(_ => throw new InvalidOperationException())));
 
         ExpectTerminated(_data);
         ExpectRole(ReplicaRole.Failed, 1);
         Assert.Equal(ReplicaRole.Failed, _board.Of(P0)!.Role);
-        Assert.NotNull(_board.Of(P0)!.Trouble);
+        Assert.NotNull(_board.Of(P0)!.Fault);
     }
 
     private static FormationState State(long version, long epoch, params ReplicaId[] others) =>
@@ -320,7 +320,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         Acknowledges(NextBatchEnd());
         Put(0);
         Acknowledges(NextBatchEnd());
-        ExpectMsg<Answer>();
+        ExpectMsg<Response>();
         Together(() =>
         {
             for (var id = 1; id <= EarlyWrites; id++)
@@ -334,7 +334,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
             meanwhile();
         });
 
-        Assert.All(ReceiveN(EarlyWrites), answer => Assert.IsType<RequestOutcome.Written>(((Answer)answer).Outcome));
+        Assert.All(ReceiveN(EarlyWrites), answer => Assert.IsType<RequestOutcome.Written>(((Response)answer).Outcome));
         return end;
 
         void Put(int id) => _data.Tell(new Request.Write(id, P0, new Command.Put("k", $"{id}"), null));

@@ -8,16 +8,16 @@ namespace Failover.Node.Tests.Replication;
 public sealed class WakeUpTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
-    private readonly WakeUp _wakeUp;
+    private readonly DeadlineTimer _timer;
 
     public WakeUpTests()
         : base("akka.scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\"") =>
-        _wakeUp = new WakeUp(Sys.Scheduler, new MonotonicClock(_time), TestActor, "due");
+        _timer = new DeadlineTimer(Sys.Scheduler, new MonotonicClock(_time), TestActor, "due");
 
     [Fact]
     public void It_tells_when_something_is_due_and_once()
     {
-        _wakeUp.At(Ms(100));
+        _timer.At(Ms(100));
 
         Pass(99);
         ExpectNoMsg(TimeSpan.Zero);
@@ -30,8 +30,8 @@ public sealed class WakeUpTests : Akka.TestKit.Xunit.TestKit
     [Fact]
     public void A_deadline_that_is_put_off_is_told_when_it_is_due_then()
     {
-        _wakeUp.At(Ms(100));
-        _wakeUp.At(Ms(500));
+        _timer.At(Ms(100));
+        _timer.At(Ms(500));
 
         Pass(100);
         Pass(399);
@@ -44,8 +44,8 @@ public sealed class WakeUpTests : Akka.TestKit.Xunit.TestKit
     [Fact]
     public void A_deadline_that_comes_closer_is_told_once_and_in_time()
     {
-        _wakeUp.At(Ms(500));
-        _wakeUp.At(Ms(100));
+        _timer.At(Ms(500));
+        _timer.At(Ms(100));
 
         Pass(100);
         ExpectMsg("due");
@@ -56,8 +56,8 @@ public sealed class WakeUpTests : Akka.TestKit.Xunit.TestKit
     [Fact]
     public void A_deadline_that_is_called_off_is_not_told()
     {
-        _wakeUp.At(Ms(100));
-        _wakeUp.At(null);
+        _timer.At(Ms(100));
+        _timer.At(null);
 
         Pass(100);
 

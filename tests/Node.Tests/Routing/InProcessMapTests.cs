@@ -168,7 +168,7 @@ public sealed class InProcessMapTests
         };
         Assert.Equal("limit", await Refused(() => _map.UpdateAsync(three)));
 
-        _node.Refusal = new Refusal(RefusalReason.NoPrimary, "nobody leads");
+        _node.Refusal = new RequestError(RefusalReason.NoPrimary, "nobody leads");
         Assert.Equal("no-primary", await Refused(() => _map.PutAsync("k", 1)));
     }
 

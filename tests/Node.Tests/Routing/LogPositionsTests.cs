@@ -6,8 +6,8 @@ namespace Failover.Node.Tests.Routing;
 
 public sealed class LogPositionsTests
 {
-    private readonly StatusBoard _board = new(partitions: 2);
-    private readonly PeerSights _sights = new();
+    private readonly SharedNodeStatus _board = new(partitions: 2);
+    private readonly PeerStatusTable _peerStatuses = new();
 
     [Fact]
     public void Of_what_was_heard_the_furthest_position_counts()
@@ -15,14 +15,14 @@ public sealed class LogPositionsTests
         _board.Post(Line(0, Pos(3, 41)));
         Heard(Report(0, Pos(2, 99)), Report(0, Pos(3, 47)), null);
 
-        Assert.Equal(Pos(3, 47), new LogPositions(_board, _sights).Of(new(0)));
+        Assert.Equal(Pos(3, 47), new LogPositions(_board, _peerStatuses).Of(new(0)));
     }
 
     [Fact]
     public void A_node_without_data_knows_what_the_others_say()
     {
         Heard(Report(1, Pos(2, 17)));
-        var positions = new LogPositions(_board, _sights);
+        var positions = new LogPositions(_board, _peerStatuses);
 
         Assert.Null(positions.Of(new(0)));
         Assert.Equal("0:0,2:17", positions.Mark(2));
@@ -35,7 +35,7 @@ public sealed class LogPositionsTests
         _board.Post(Line(0, Pos(3, 41)));
         _board.Post(Line(1, Pos(2, 17)));
 
-        Assert.True(LogPositions.TryParse(new LogPositions(_board, _sights).Mark(2), out var read));
+        Assert.True(LogPositions.TryParse(new LogPositions(_board, _peerStatuses).Mark(2), out var read));
         Assert.Equal([Pos(3, 41), Pos(2, 17)], read);
     }
 
@@ -52,7 +52,7 @@ public sealed class LogPositionsTests
             last,
             Commit: 0,
             Released: false,
-            Trouble: null,
+            Fault: null,
             default
         );
 
@@ -66,7 +66,7 @@ public sealed class LogPositionsTests
             Commit: 0,
             Released: false,
             TimeSpan.Zero,
-            Trouble: null
+            Fault: null
         );
 
     private void Heard(params ReplicaReport?[] reports)
@@ -78,9 +78,9 @@ public sealed class LogPositionsTests
                 var said = report is null
                     ? null
                     : new NodeReport(node, new Incarnation(1), null, 0, Monitoring: false, [report]);
-                return KeyValuePair.Create(node, new PeerSight(said, null, 0, ProbeState.Connected, Verdict.Alive));
+                return KeyValuePair.Create(node, new PeerStatus(said, null, 0, ProbeState.Connected, Verdict.Alive));
             }
         );
-        _sights.Publish(new Dictionary<NodeId, PeerSight>(peers));
+        _peerStatuses.Publish(new Dictionary<NodeId, PeerStatus>(peers));
     }
 }

@@ -23,9 +23,9 @@ public sealed class RequestPartsTests : TestKit
         Sys.ActorOf(Props.Create(() => new Sends(replica, Large, TestActor)));
 
         Assert.Equal(Large, ExpectMsg<Request.Write>());
-        var answer = new Answer(7, RequestOutcome.NotPrimary.Instance);
+        var answer = new Response(7, RequestOutcome.NotPrimary.Instance);
         LastSender.Tell(answer);
-        Assert.Equal(answer, ExpectMsg<Answer>());
+        Assert.Equal(answer, ExpectMsg<Response>());
     }
 
     [Fact]

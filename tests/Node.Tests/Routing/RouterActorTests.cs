@@ -18,7 +18,7 @@ public sealed class RouterActorTests : RouterStories
         var answer = Writes();
         Answers(Replica.ExpectMsg<Request.Write>().Id, Done);
 
-        Assert.Equal(new RoutedAnswer.Outcome(Done), await answer);
+        Assert.Equal(new RoutingResult.Outcome(Done), await answer);
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public sealed class RouterActorTests : RouterStories
 
         await Elapse(TimeSpan.FromSeconds(2));
 
-        Assert.Equal(new RoutedAnswer.TimedOut("the formation state could not be read in time"), await answer);
+        Assert.Equal(new RoutingResult.TimedOut("the formation state could not be read in time"), await answer);
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed class RouterActorTests : RouterStories
         await Elapse(TimeSpan.FromMilliseconds(500));
 
         Assert.Equal(
-            new RoutedAnswer.TimedOut("the primary of partition 0, app1 in epoch 4, did not respond in time"),
+            new RoutingResult.TimedOut("the primary of partition 0, app1 in epoch 4, did not respond in time"),
             await answer
         );
     }
@@ -221,7 +221,7 @@ public sealed class RouterActorTests : RouterStories
         Replica.ExpectNoMsg(TimeSpan.Zero);
         await Elapse(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(new RoutedAnswer.TimedOut("app2 did not respond in time"), await answer);
+        Assert.Equal(new RoutingResult.TimedOut("app2 did not respond in time"), await answer);
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class RouterActorTests : RouterStories
 
         Sys.Stop(Router);
 
-        Assert.Equal(new RoutedAnswer.TimedOut("this node is stopping"), await answer);
+        Assert.Equal(new RoutingResult.TimedOut("this node is stopping"), await answer);
     }
 
     [Theory]
@@ -249,7 +249,7 @@ public sealed class RouterActorTests : RouterStories
 
         Learned(App2, 2);
 
-        Assert.Equal(new RoutedAnswer.Outcome(new RequestOutcome.SwitchedOver(new(2), App2)), await answer);
+        Assert.Equal(new RoutingResult.Outcome(new RequestOutcome.SwitchedOver(new(2), App2)), await answer);
         Replica.ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -266,7 +266,7 @@ public sealed class RouterActorTests : RouterStories
         Replica.ExpectMsg<Request.Switchover>();
         var done = new RequestOutcome.SwitchedOver(new(3), App2);
         Answers(id, done);
-        Assert.Equal(new RoutedAnswer.Outcome(done), await answer);
+        Assert.Equal(new RoutingResult.Outcome(done), await answer);
     }
 
     [Fact]
@@ -283,7 +283,7 @@ public sealed class RouterActorTests : RouterStories
         Assert.Equal(write, Replica.ExpectMsg<Request.Write>());
         var done = new RequestOutcome.SwitchedOver(new(2), App2);
         Answers(id, done);
-        Assert.Equal(new RoutedAnswer.Outcome(done), await answer);
+        Assert.Equal(new RoutingResult.Outcome(done), await answer);
         Answers(write.Id, Done);
         await marker;
     }
@@ -332,9 +332,9 @@ public sealed class RouterActorTests : RouterStories
             final
         );
 
-    private static IEnumerable<(string, long)> MapIn(RoutedAnswer answer) =>
+    private static IEnumerable<(string, long)> MapIn(RoutingResult answer) =>
         Assert
-            .IsType<RoutedAnswer.Map>(answer)
+            .IsType<RoutingResult.Map>(answer)
             .Parts.SelectMany(part => part)
             .Select(e => ($"{e.Key}", e.Value.Version))
             .Order();

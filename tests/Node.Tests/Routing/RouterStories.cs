@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using Failover.Core.Routing;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 using Failover.Node.Membership;
 using Microsoft.Extensions.Time.Testing;
@@ -79,9 +79,9 @@ public abstract class RouterStories : Akka.TestKit.Xunit.TestKit
 
     // ---- happens
 
-    private protected Task<RoutedAnswer> Writes(TimeSpan? timeout = null, SessionStamp? stamp = null) =>
+    private protected Task<RoutingResult> Writes(TimeSpan? timeout = null, SessionStamp? stamp = null) =>
         Submits(
-            new Submission(ErrandKind.Write, P0, timeout ?? Patient, e => new Request.Write(
+            new Submission(RequestKind.Write, P0, timeout ?? Patient, e => new Request.Write(
                 e.Id,
                 P0,
                 new Command.Delete("k"),
@@ -92,17 +92,17 @@ public abstract class RouterStories : Akka.TestKit.Xunit.TestKit
             }
         );
 
-    private protected Task<RoutedAnswer> Reads(TimeSpan? timeout = null, NodeId? node = null) =>
+    private protected Task<RoutingResult> Reads(TimeSpan? timeout = null, NodeId? node = null) =>
         Submits(
-            new Submission(ErrandKind.Read, P0, timeout ?? Patient, e => new Request.Read(e.Id, P0, "k"))
+            new Submission(RequestKind.Read, P0, timeout ?? Patient, e => new Request.Read(e.Id, P0, "k"))
             {
                 Node = node,
             }
         );
 
-    private protected Task<RoutedAnswer> SwitchesOver(NodeId? to = null) =>
+    private protected Task<RoutingResult> SwitchesOver(NodeId? to = null) =>
         Submits(
-            new Submission(ErrandKind.Switchover, P0, Patient, e => new Request.Switchover(
+            new Submission(RequestKind.Switchover, P0, Patient, e => new Request.Switchover(
                 e.Id,
                 P0,
                 e.Node,
@@ -113,12 +113,12 @@ public abstract class RouterStories : Akka.TestKit.Xunit.TestKit
             }
         );
 
-    private protected Task<RoutedAnswer> ReadsMap() =>
-        Submits(new Submission(ErrandKind.Map, P0, Patient, e => new Request.ReadMap(e.Id, P0)));
+    private protected Task<RoutingResult> ReadsMap() =>
+        Submits(new Submission(RequestKind.Map, P0, Patient, e => new Request.ReadMap(e.Id, P0)));
 
-    private protected void Answers(long id, RequestOutcome outcome) => Replica.Send(Router, new Answer(id, outcome));
+    private protected void Answers(long id, RequestOutcome outcome) => Replica.Send(Router, new Response(id, outcome));
 
-    private Task<RoutedAnswer> Submits(Submission submission)
+    private Task<RoutingResult> Submits(Submission submission)
     {
         Router.Tell(submission);
         // Far longer than anything takes: a request that is never answered fails its test instead of holding it up.

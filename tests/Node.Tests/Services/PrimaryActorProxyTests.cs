@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Membership;
@@ -15,7 +15,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _proxy;
     private readonly TestProbe _there;
@@ -32,7 +32,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
             );
         var (there, setup) = (
             _there.Ref,
-            new PrimaryActorSetup("billing", App1, directory, CreateTestProbe(), Patience)
+            new PrimaryActorSetup("billing", App1, directory, CreateTestProbe(), Timeout)
         );
         // Both nodes are this system, where the name below /user is the other one's.
         Sys.ActorOf(Props.Create(() => new Forwarder(there)), ActorNames.Proxy("billing"));
@@ -90,7 +90,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         Learned(App1, 2);
         Runs();
 
-        _proxy.Tell(new FromOutside(sent));
+        _proxy.Tell(new UnauthenticatedMessage(sent));
         _proxy.Tell(sent with { Manifest = "no type" });
         _proxy.Tell(sent);
 
@@ -168,7 +168,7 @@ public sealed class PrimaryActorProxyTests : Akka.TestKit.Xunit.TestKit
         _proxy.Tell(PrimaryActorLost.Instance);
         Settled();
 
-        ((TestScheduler)Sys.Scheduler).Advance(Patience);
+        ((TestScheduler)Sys.Scheduler).Advance(Timeout);
         Settled();
         gate.Release(2);
 

@@ -9,7 +9,7 @@ namespace Failover.Node.Tests.Services;
 
 public sealed class PrimaryServicesTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly ObservedTime _time = new();
     private readonly CancellationTokenSource _lost = new();
@@ -54,7 +54,7 @@ public sealed class PrimaryServicesTests : IDisposable
         Assert.False(running.IsCompleted);
         second.Ended.SetException(new InvalidOperationException("while it ended"));
 
-        await running.WaitAsync(Patience);
+        await running.WaitAsync(Timeout);
         Assert.Empty(_runs);
     }
 
@@ -80,7 +80,7 @@ public sealed class PrimaryServicesTests : IDisposable
 
         Take(_runs).Ended.SetResult();
 
-        await running.WaitAsync(Patience);
+        await running.WaitAsync(Timeout);
         Assert.Empty(_runs);
     }
 
@@ -140,5 +140,5 @@ public sealed class PrimaryServicesTests : IDisposable
     }
 
     private static T Take<T>(BlockingCollection<T> from) =>
-        from.TryTake(out var one, Patience) ? one : throw new TimeoutException("nothing happened");
+        from.TryTake(out var one, Timeout) ? one : throw new TimeoutException("nothing happened");
 }

@@ -8,14 +8,14 @@ namespace Failover.Node.Tests.Services;
 
 public sealed class ServiceTermsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Reliance = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ValidFor = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Lapse = TimeSpan.FromMilliseconds(10);
     private static readonly Epoch One = new(1);
 
     private readonly FakeTimeProvider _time = new();
     private readonly MonotonicClock _clock;
-    private readonly LeaseSlot _lease = new();
+    private readonly PublishedLease _lease = new();
     private readonly BlockingCollection<Run> _runs = [];
     private readonly BlockingCollection<bool> _givenUp = [];
     private readonly ServiceTerms _terms;
@@ -23,7 +23,7 @@ public sealed class ServiceTermsTests
     public ServiceTermsTests()
     {
         _clock = new MonotonicClock(_time);
-        _terms = Terms(stopTimeout: Patience);
+        _terms = Terms(stopTimeout: Timeout);
     }
 
     private sealed record Run(PrimaryTerm Term, TaskCompletionSource Ended);
@@ -36,13 +36,13 @@ public sealed class ServiceTermsTests
         var run = Take(_runs);
         Assert.Equal(1, run.Term.Epoch);
 
-        _time.Advance(Reliance);
+        _time.Advance(ValidFor);
         HoldsLease();
-        _time.Advance(Reliance);
+        _time.Advance(ValidFor);
         Assert.False(run.Term.Lost.IsCancellationRequested);
 
         _time.Advance(Lapse);
-        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Patience));
+        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Timeout));
         run.Ended.SetResult();
     }
 
@@ -73,7 +73,7 @@ public sealed class ServiceTermsTests
         var again = _terms.Begin(One);
         Assert.Empty(_runs);
         first.Ended.SetResult();
-        await again.WaitAsync(Patience);
+        await again.WaitAsync(Timeout);
 
         Take(_runs).Ended.SetResult();
     }
@@ -91,7 +91,7 @@ public sealed class ServiceTermsTests
             run.Ended.SetResult();
         }
 
-        await _terms.End().WaitAsync(Patience);
+        await _terms.End().WaitAsync(Timeout);
         Assert.Empty(_runs);
     }
 
@@ -107,7 +107,7 @@ public sealed class ServiceTermsTests
         HoldsLease();
         run.Ended.SetResult();
 
-        await down.WaitAsync(Patience);
+        await down.WaitAsync(Timeout);
         Assert.Empty(_runs);
     }
 
@@ -119,10 +119,10 @@ public sealed class ServiceTermsTests
         var run = Take(_runs);
 
         var down = _terms.End();
-        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Patience));
+        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Timeout));
         Assert.False(down.IsCompleted);
         run.Ended.SetResult();
-        await down.WaitAsync(Patience);
+        await down.WaitAsync(Timeout);
     }
 
     [Fact]
@@ -143,11 +143,11 @@ public sealed class ServiceTermsTests
 
     private void Expire(Run run)
     {
-        _time.Advance(Reliance + Lapse);
-        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Patience));
+        _time.Advance(ValidFor + Lapse);
+        Assert.True(run.Term.Lost.WaitHandle.WaitOne(Timeout));
     }
 
-    private void HoldsLease() => _lease.Publish(new Lease(One, _clock.Now + Reliance));
+    private void HoldsLease() => _lease.Publish(new Lease(One, _clock.Now + ValidFor));
 
     private Task Start(PrimaryTerm term)
     {
@@ -157,5 +157,5 @@ public sealed class ServiceTermsTests
     }
 
     private static T Take<T>(BlockingCollection<T> from) =>
-        from.TryTake(out var one, Patience) ? one : throw new TimeoutException("nothing happened");
+        from.TryTake(out var one, Timeout) ? one : throw new TimeoutException("nothing happened");
 }

@@ -17,7 +17,7 @@ public sealed class TailFilesTests : IDisposable
     public void A_tail_can_be_read_by_a_person_and_a_second_one_does_not_replace_it()
     {
         var files = new TailFiles(Path.Combine(_directory.Path, "tails"));
-        var tail = new Tail(
+        var tail = new DivergedTail(
             new PartitionId(0),
             3,
             [new("a", new StoredValue("1", 4))],
@@ -58,7 +58,7 @@ public sealed class TailFilesTests : IDisposable
         ];
         var files = new TailFiles(_directory.Path);
 
-        files.Keep(new Tail(new PartitionId(0), 1, [], [.. log[1..]]) { Final = MapAfter(log) });
+        files.Keep(new DivergedTail(new PartitionId(0), 1, [], [.. log[1..]]) { Final = MapAfter(log) });
 
         Assert.Equal(
             [
@@ -76,7 +76,7 @@ public sealed class TailFilesTests : IDisposable
     {
         var files = new TailFiles(_directory.Path);
 
-        files.Keep(new Tail(new PartitionId(0), 1, [], [Executed(At(1, 2))]) { Final = StoredMap.Empty });
+        files.Keep(new DivergedTail(new PartitionId(0), 1, [], [Executed(At(1, 2))]) { Final = StoredMap.Empty });
 
         Assert.Empty(files.Kept);
     }

@@ -48,7 +48,7 @@ public sealed class WitnessDirectoryTests : IDisposable
     [Fact]
     public void Holds_are_stored_beside_a_record_that_older_releases_can_read()
     {
-        var holds = new SiteHolds([new(1, TimeSpan.FromMinutes(1)), new(2, TimeSpan.FromSeconds(2))]);
+        var holds = new SiteLeases([new(1, TimeSpan.FromMinutes(1)), new(2, TimeSpan.FromSeconds(2))]);
 
         Witness.Write(new WitnessRecord(2, 1, "a") { Holds = holds });
 

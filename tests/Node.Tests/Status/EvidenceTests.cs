@@ -10,7 +10,7 @@ public sealed class EvidenceTests : HealthStories
     [InlineData(200, "a")]
     public void A_full_store_names_the_replica_with_the_least_memory(long standbyLimit, string named)
     {
-        Reports("a", r => r with { Obstacle = Obstacle.Full });
+        Reports("a", r => r with { Unavailability = UnavailabilityCause.Full });
         NodeReports("a", r => r with { DataLimit = 200 });
         NodeReports("b", r => r with { DataLimit = standbyLimit });
 
@@ -69,7 +69,7 @@ public sealed class EvidenceTests : HealthStories
         State = State with { Paused = true };
         Assert.Equal("automatic failover is paused: run `failover resume` to promote b", Diagnosis.Advice);
 
-        Reports("b", r => r with { Trouble = "EIO" });
+        Reports("b", r => r with { Fault = "EIO" });
         Assert.Equal("no in-sync replica is healthy: repair or restart a or b", Diagnosis.Advice);
     }
 
@@ -114,11 +114,11 @@ public sealed class EvidenceTests : HealthStories
     [InlineData("Stalled", "stalled", false)]
     [InlineData("TooFewInSync", "min-in-sync", false)]
     [InlineData("Full", "full", false)]
-    public void A_primarys_obstacle_is_the_cause(string obstacle, string cause, bool blocksReads)
+    public void A_primarys_obstacle_is_the_cause(string unavailability, string cause, bool blocksReads)
     {
-        Reports("a", r => r with { Obstacle = Enum.Parse<Obstacle>(obstacle) });
+        Reports("a", r => r with { Unavailability = Enum.Parse<UnavailabilityCause>(unavailability) });
 
-        Assert.Equal((cause, blocksReads), (Wording.Name(Diagnosis.Cause), Diagnosis.BlocksReads));
+        Assert.Equal((cause, blocksReads), (HealthMessages.Name(Diagnosis.Cause), Diagnosis.BlocksReads));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class EvidenceTests : HealthStories
         Reports("a", r => r with { Role = ReplicaRole.Promoting });
         Assert.Equal("a has not completed its promotion", Diagnosis.Reason);
 
-        Reports("a", r => r with { Idle = TimeSpan.FromSeconds(3), Trouble = "its disk is not responding" });
+        Reports("a", r => r with { Idle = TimeSpan.FromSeconds(3), Fault = "its disk is not responding" });
         Assert.Equal("the primary a hangs (its disk is not responding)", Diagnosis.Reason);
     }
 
@@ -149,7 +149,7 @@ public sealed class EvidenceTests : HealthStories
 
         Assert.Equal(
             ["lease differs: 300 ms on a; 900 ms on b"],
-            SettingDifferences.Of(Evidence.Sights.Values.Select(s => s.Report!))
+            SettingDifferences.Of(Evidence.PeerStatuses.Values.Select(s => s.Report!))
         );
     }
 }

@@ -1,5 +1,5 @@
 using Failover.Core.Detection;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Tests.Status;
@@ -7,18 +7,18 @@ namespace Failover.Node.Tests.Status;
 /// <summary>What the monitor m knows: a is primary and b is in sync, until a test changes that.</summary>
 public abstract class HealthStories
 {
-    private readonly Dictionary<NodeId, PeerSight> _sights = [];
+    private readonly Dictionary<NodeId, PeerStatus> _peerStatuses = [];
 
-    protected HealthStories() => Begin(partitions: 1);
+    private protected HealthStories() => Begin(partitions: 1);
 
-    protected FormationState State { get; set; } = null!;
+    private protected FormationState State { get; set; } = null!;
 
-    internal Evidence Evidence =>
-        new(new("m"), State, State.Electorate, _sights) { RecoveryTimeout = TimeSpan.FromSeconds(30) };
+    internal PartitionDiagnostics Evidence =>
+        new(new("m"), State, State.VoterConfiguration, _peerStatuses) { RecoveryTimeout = TimeSpan.FromSeconds(30) };
 
-    protected static ReplicaId Replica(string node) => new(new(node), new(new Guid(node[0], 0, 0, new byte[8])));
+    private protected static ReplicaId Replica(string node) => new(new(node), new(new Guid(node[0], 0, 0, new byte[8])));
 
-    protected void Begin(int partitions)
+    private protected void Begin(int partitions)
     {
         var view = new View(new(3), Replica("a"), [Replica("a"), Replica("b")]);
         var views = Enumerable.Range(0, partitions).ToImmutableSortedDictionary(i => new PartitionId(i), _ => view);
@@ -43,22 +43,22 @@ public abstract class HealthStories
             {
                 Timing = new(TimeSpan.FromMilliseconds(25), 3, TimeSpan.FromSeconds(3)),
             };
-            _sights[node] = new(report, null, 0, ProbeState.Connected, Verdict.Alive);
+            _peerStatuses[node] = new(report, null, 0, ProbeState.Connected, Verdict.Alive);
         }
     }
 
-    protected void Down(params string[] nodes)
+    private protected void Down(params string[] nodes)
     {
         foreach (var node in nodes)
-            _sights[new(node)] = _sights[new(node)] with { Verdict = Verdict.Dead };
+            _peerStatuses[new(node)] = _peerStatuses[new(node)] with { Verdict = Verdict.Dead };
     }
 
-    protected void NodeReports(string node, Func<NodeReport, NodeReport> change) =>
-        _sights[new(node)] = _sights[new(node)] with { Report = change(_sights[new(node)].Report!) };
+    private protected void NodeReports(string node, Func<NodeReport, NodeReport> change) =>
+        _peerStatuses[new(node)] = _peerStatuses[new(node)] with { Report = change(_peerStatuses[new(node)].Report!) };
 
-    protected void Reports(string node, Func<ReplicaReport, ReplicaReport> change) =>
+    private protected void Reports(string node, Func<ReplicaReport, ReplicaReport> change) =>
         NodeReports(node, report => report with { Replicas = [.. report.Replicas.Select(change)] });
 
-    protected void ChangeViews(Func<View, View> change) =>
+    private protected void ChangeViews(Func<View, View> change) =>
         State = State with { Views = State.Views.ToImmutableSortedDictionary(v => v.Key, v => change(v.Value)) };
 }

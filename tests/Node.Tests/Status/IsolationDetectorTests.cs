@@ -79,7 +79,7 @@ public sealed class IsolationDetectorTests : HealthStories
     }
 
     /// <returns>Whether the node was isolated at any step.</returns>
-    private bool Pass(double seconds, Evidence? evidence = null)
+    private bool Pass(double seconds, PartitionDiagnostics? evidence = null)
     {
         var wasIsolated = false;
         for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end; )

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Tests.Status;
@@ -56,7 +56,7 @@ public sealed class LostDataTests
             0,
             Released: false,
             TimeSpan.Zero,
-            Trouble: null
+            Fault: null
         );
 
     private static ReplicaId Replica(string node, byte data) =>

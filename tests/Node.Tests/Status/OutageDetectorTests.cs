@@ -50,7 +50,7 @@ public sealed class OutageDetectorTests : HealthStories
     [InlineData(true)]
     public void An_ordinary_failover_adds_no_outage(bool isFull)
     {
-        Reports("a", r => r with { Obstacle = isFull ? Obstacle.Full : Obstacle.None });
+        Reports("a", r => r with { Unavailability = isFull ? UnavailabilityCause.Full : UnavailabilityCause.None });
         var before = Pass(3);
 
         Down("a");
@@ -63,7 +63,7 @@ public sealed class OutageDetectorTests : HealthStories
     [Fact]
     public void A_stall_stays_reported_while_a_switchover_from_the_stalled_primary_begins()
     {
-        Reports("a", r => r with { Obstacle = Obstacle.Stalled });
+        Reports("a", r => r with { Unavailability = UnavailabilityCause.Stalled });
         Assert.Equal([OutageCause.Stalled], Pass(1));
 
         // The reply to the last read before the switchover arrives with the report of it.
@@ -111,7 +111,7 @@ public sealed class OutageDetectorTests : HealthStories
     public void A_known_outage_of_many_partitions_is_one_line_and_is_not_probed()
     {
         Begin(partitions: 1024);
-        Reports("a", r => r with { Obstacle = Obstacle.NoLease });
+        Reports("a", r => r with { Unavailability = UnavailabilityCause.NoLease });
         _answers = _ => false;
         Pass(2);
         _reads.ForEach(read => read.Reply.SetResult(false));
@@ -122,7 +122,7 @@ public sealed class OutageDetectorTests : HealthStories
         Assert.Empty(_reads);
         Assert.StartsWith(
             "1024 partitions (0, 1, 2, 3, ...): the primary a has no lease; ",
-            Wording.Line(_detector.Outages!.Single()),
+            HealthMessages.Line(_detector.Outages!.Single()),
             StringComparison.Ordinal
         );
     }

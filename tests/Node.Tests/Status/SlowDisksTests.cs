@@ -39,7 +39,7 @@ public sealed class SlowDisksTests : HealthStories
     [Fact]
     public void Stalled_writes_name_a_slow_replica_and_not_its_connections()
     {
-        Reports("a", r => r with { Obstacle = Obstacle.Stalled });
+        Reports("a", r => r with { Unavailability = UnavailabilityCause.Stalled });
         Syncs("b", 1_400);
 
         Assert.Equal(
@@ -55,7 +55,7 @@ public sealed class SlowDisksTests : HealthStories
     [Fact]
     public void A_slow_voter_is_blamed_for_a_stall_only_if_a_majority_needs_it()
     {
-        Reports("a", r => r with { Obstacle = Obstacle.Stalled });
+        Reports("a", r => r with { Unavailability = UnavailabilityCause.Stalled });
         var fast = Diagnosis;
 
         Syncs("m", 500);
@@ -69,7 +69,7 @@ public sealed class SlowDisksTests : HealthStories
     public void The_notice_names_live_nodes_with_slow_disks()
     {
         Syncs("m", 99);
-        Assert.Empty(new SlowDisks(Evidence.Sights).Notices);
+        Assert.Empty(new SlowDisks(Evidence.PeerStatuses).Notices);
 
         Syncs("a", 500);
         Syncs("b", 500);
@@ -77,7 +77,7 @@ public sealed class SlowDisksTests : HealthStories
 
         Assert.Equal(
             ["a disk sync takes 500 ms or more on a, which delays writes and failovers"],
-            new SlowDisks(Evidence.Sights).Notices
+            new SlowDisks(Evidence.PeerStatuses).Notices
         );
     }
 

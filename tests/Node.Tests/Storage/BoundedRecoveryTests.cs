@@ -62,12 +62,12 @@ public sealed class BoundedRecoveryTests
     {
         var snapshot = TypedSnapshot() with
         {
-            Sessions = [ForgottenSessions.Marker(At(1, 2)), new("c", 0, At(1, 3), [], default)],
+            Sessions = [EvictedSessions.Marker(At(1, 2)), new("c", 0, At(1, 3), [], default)],
         };
         new SnapshotFile(default, 1, snapshot).Write(_disk, "/snapshot");
 
         var table = new SessionTable(
-            ReplicaOptions.UsualSessionCapacity,
+            ReplicaOptions.DefaultSessionCapacity,
             SnapshotFile.Read(_disk, "/snapshot").Snapshot.Sessions
         );
 

@@ -44,7 +44,7 @@ public sealed class FailedSyncTests
         Assert.Equal([1], new DurableFile(path, _disk.AfterPowerFailure(_random)).Load());
     }
 
-    private static (NodeFiles Files, Recovered Replica) Open(SimulatedDisk disk)
+    private static (NodeFiles Files, RecoveredReplica Replica) Open(SimulatedDisk disk)
     {
         var files = NodeFiles.Open(disk, "/data", Options);
         return (files, files.Load(Partition)());

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Heartbeats;
 using Microsoft.Extensions.Time.Testing;
 using static Failover.Node.Tests.Storage.StorageSamples;
@@ -102,17 +102,17 @@ public sealed class FormatTests : IDisposable
         var formation = new FormationState(new(Guid.NewGuid()), 1, [], NoViews, false, [], []);
         using (var opened = Open())
         {
-            var memory = new VoterMemory(opened);
+            var memory = new AcceptorStore(opened);
             memory.Save(formation.Formation);
-            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.Minimum } });
+            memory.Save(AcceptorState.Initial with { State = formation with { Level = ProtocolLevel.Minimum } });
             Assert.Equal([6, 6, 6], Formats("node", "acceptor", "formation"));
 
-            memory.Save(AcceptorState.Initial with { State = formation with { Level = Level.SafeDefaults } });
+            memory.Save(AcceptorState.Initial with { State = formation with { Level = ProtocolLevel.SafeDefaults } });
             Assert.Equal([8, 8], Formats("node", "acceptor"));
         }
 
         using var again = Open();
-        Assert.Equal(formation.Formation, new VoterMemory(again).Formation);
+        Assert.Equal(formation.Formation, new AcceptorStore(again).Formation);
         Assert.Equal([8, 8, 8], Formats("node", "acceptor", "formation"));
     }
 

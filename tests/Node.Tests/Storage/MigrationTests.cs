@@ -112,7 +112,7 @@ public sealed class MigrationTests
     }
 
     /// <summary>Leaves the files as releases 0.3.0 and 0.4.0 do between their move to the shared log and their next snapshot.</summary>
-    private static Recovered ContinueInSharedLog(SimulatedDisk disk, Recovered own)
+    private static RecoveredReplica ContinueInSharedLog(SimulatedDisk disk, RecoveredReplica own)
     {
         var file = SnapshotFile.Read(disk, disk.List(Own, SnapshotFile.Extension).Single());
         var ownLog = new LogReader(disk, Own, FileFormat.Legacy, own.Data, file.FirstFrame);
@@ -136,7 +136,7 @@ public sealed class MigrationTests
         return own with { Entries = own.Entries.Add(next) };
     }
 
-    private static void AssertSame(Recovered expected, Recovered actual)
+    private static void AssertSame(RecoveredReplica expected, RecoveredReplica actual)
     {
         Assert.Empty(actual.Problems);
         Assert.Equal(expected.Data, actual.Data);
@@ -146,7 +146,7 @@ public sealed class MigrationTests
 
     private static SimulatedDisk Copy(SimulatedDisk disk) => disk.AfterPowerFailure(new Random(0));
 
-    private static Recovered Open(SimulatedDisk disk)
+    private static RecoveredReplica Open(SimulatedDisk disk)
     {
         using var files = NodeFiles.Open(disk, "/data", Options);
         Assert.Null(files.Damage);

@@ -228,7 +228,7 @@ public sealed class RecycledSegmentTests : IDisposable
     }
 
     /// <summary>Opens a copy of the disk, after changing a segment, by default the newest.</summary>
-    private (NodeFiles Files, Recovered Recovered, SimulatedDisk Disk) Recover(
+    private (NodeFiles Files, RecoveredReplica Recovered, SimulatedDisk Disk) Recover(
         Action<byte[]>? change = null,
         string? path = null
     )

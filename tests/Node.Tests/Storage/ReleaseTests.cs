@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Failover.Core.Store;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Heartbeats;
 using Microsoft.Extensions.Time.Testing;
 
@@ -90,7 +90,7 @@ public sealed class ReleaseTests : IDisposable
         foreach (var node in new[] { "monitor1", "app1", "app2" })
         {
             using var opened = Open(node);
-            var memory = new VoterMemory(opened);
+            var memory = new AcceptorStore(opened);
 
             Assert.NotNull(memory.Formation);
             Assert.Equal(memory.Formation, memory.Votes.State!.Formation);
@@ -105,7 +105,7 @@ public sealed class ReleaseTests : IDisposable
 
             memory.Save(memory.Votes);
             memory.Save(memory.Formation.Value);
-            var again = new VoterMemory(opened);
+            var again = new AcceptorStore(opened);
             Assert.Equal(memory.Formation, again.Formation);
             Assert.Equal(memory.Votes.Promised, again.Votes.Promised);
         }
@@ -114,7 +114,7 @@ public sealed class ReleaseTests : IDisposable
     private NodeDirectory Open(string node) =>
         NodeDirectory.Open(_directory[node], new NodeId(node), new FakeTimeProvider());
 
-    private static ReplicatedMap Replay(Recovered recovered)
+    private static ReplicatedMap Replay(RecoveredReplica recovered)
     {
         var map = new ReplicatedMap(recovered.Snapshot.Entries);
         foreach (var entry in recovered.Entries.Where(e => e.Sequence > recovered.Snapshot.At.Sequence))
@@ -122,7 +122,7 @@ public sealed class ReleaseTests : IDisposable
         return map;
     }
 
-    private static void IsMapOf(string release, Recovered recovered)
+    private static void IsMapOf(string release, RecoveredReplica recovered)
     {
         var found = Replay(recovered).Snapshot();
         var expected = ReleaseData.MapOf(release);

@@ -21,7 +21,7 @@ internal sealed record ReplicaModel(DataId? Id, Position Base, ImmutableList<Log
             Entries = Entries.GetRange(0, (int)(sequence - Base.Sequence)),
         };
 
-    public bool Matches(Recovered recovered)
+    public bool Matches(RecoveredReplica recovered)
     {
         var at = recovered.Snapshot.At;
         return (Id ?? recovered.Data) == recovered.Data

@@ -5,7 +5,7 @@ namespace Failover.Node.Tests.Storage;
 /// <summary>The store with its thread. Tests wait for what it reports, and hold its disk where an order matters.</summary>
 public abstract class ReplicaStoreStories : IDisposable
 {
-    private protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _held = new(0);
     private readonly SemaphoreSlim _released = new(0);
@@ -31,7 +31,7 @@ public abstract class ReplicaStoreStories : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    private protected Recovered Open()
+    private protected RecoveredReplica Open()
     {
         var callbacks = new StorageCallbacks { Persisted = Reports.Add, Failed = Failures.Add };
         Node = NodeStore.Open("/data", Options, Callbacks, Disk);
@@ -39,7 +39,7 @@ public abstract class ReplicaStoreStories : IDisposable
         return recovered;
     }
 
-    private protected Recovered Reopen()
+    private protected RecoveredReplica Reopen()
     {
         Disk.Before = null;
         Node.Dispose();
@@ -47,7 +47,7 @@ public abstract class ReplicaStoreStories : IDisposable
     }
 
     private protected Position Persisted() =>
-        Reports.TryTake(out var position, Patience) ? position : throw new TimeoutException("nothing was persisted");
+        Reports.TryTake(out var position, Timeout) ? position : throw new TimeoutException("nothing was persisted");
 
     private protected void PersistedUntil(Position position)
     {
@@ -69,7 +69,7 @@ public abstract class ReplicaStoreStories : IDisposable
             _released.Wait();
         };
 
-    private protected void IsHeld() => Assert.True(_held.Wait(Patience));
+    private protected void IsHeld() => Assert.True(_held.Wait(Timeout));
 
     private protected void Release(int operations = 1) => _released.Release(operations);
 

@@ -140,7 +140,7 @@ public sealed class ReplicaStoreTests : ReplicaStoreStories
         FailAt(operation, ".segment", "the disk is gone");
 
         Store.Append(Entries(1, 2, 2));
-        Assert.True(Failures.TryTake(out var failure, Patience));
+        Assert.True(Failures.TryTake(out var failure, Timeout));
         Disk.Before = null;
         Store.Append(Entries(1, 3, 3));
         Store.TruncateAfter(1);
@@ -161,7 +161,7 @@ public sealed class ReplicaStoreTests : ReplicaStoreStories
         for (var sequence = 1; sequence <= 40; sequence++)
             Store.Append(Entries(1, sequence, sequence, 2_000));
 
-        Assert.True(Failures.TryTake(out _, Patience));
+        Assert.True(Failures.TryTake(out _, Timeout));
         var reported = Reports.LastOrDefault();
         Assert.True(Reopen().Tail.Sequence >= reported.Sequence);
     }

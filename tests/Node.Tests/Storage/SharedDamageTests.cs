@@ -182,7 +182,7 @@ public sealed class SharedDamageTests
 
     private static string Aside(string path) => path.Replace("/store/", "/store.damaged-1/", StringComparison.Ordinal);
 
-    private void AreAllNew(Recovered[] replicas) =>
+    private void AreAllNew(RecoveredReplica[] replicas) =>
         Assert.All(replicas, r => Assert.Equal((false, Position.Zero), (_ids.Contains(r.Data), r.Tail)));
 
     private SimulatedDisk Copy() => _whole.AfterPowerFailure(new Random(0));
@@ -194,7 +194,7 @@ public sealed class SharedDamageTests
         _disk[path] = bytes;
     }
 
-    private (NodeFiles Files, Recovered[] Replicas) Open()
+    private (NodeFiles Files, RecoveredReplica[] Replicas) Open()
     {
         var files = NodeFiles.Open(_disk, "/data", Options);
         return (files, [.. Partitions.Select(p => files.Load(p)())]);

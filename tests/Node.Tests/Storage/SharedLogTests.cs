@@ -30,7 +30,7 @@ public sealed class SharedLogTests : ReplicaStoreStories
             Array.ForEach(stores, store => store.Append(Entries(1, sequence, sequence)));
             Assert.Single(turn)();
             turn.Clear();
-            Assert.True(reports.Wait(Patience));
+            Assert.True(reports.Wait(Timeout));
         }
     }
 
@@ -189,7 +189,7 @@ public sealed class SharedLogTests : ReplicaStoreStories
     private static string FirstSegment => LogSegment.PathIn("/data/store", 1);
 
     private static T Next<T>(BlockingCollection<T> reports) =>
-        reports.TryTake(out var next, Patience) ? next : throw new TimeoutException("nothing was reported");
+        reports.TryTake(out var next, Timeout) ? next : throw new TimeoutException("nothing was reported");
 
     private async Task FillAndCheckpoint(int first)
     {
@@ -197,7 +197,7 @@ public sealed class SharedLogTests : ReplicaStoreStories
         Assert.True(await Store.Checkpoint(SnapshotAt(Store.Tail)));
     }
 
-    private (ReplicaStore Store, Recovered Recovered) Open(PartitionId partition) =>
+    private (ReplicaStore Store, RecoveredReplica Recovered) Open(PartitionId partition) =>
         Node.Open(
             partition,
             new StorageCallbacks

@@ -8,7 +8,9 @@ public sealed class SnapshotFileTests
     private const string File = "/snapshot";
     private readonly SimulatedDisk _disk = new();
 
-    public static TheoryData<Snapshot> Snapshots =>
+    public static TheoryData<int> Indexes => [.. Enumerable.Range(0, Snapshots.Length)];
+
+    private static Snapshot[] Snapshots =>
         [
             Snapshot.Empty,
             TypedSnapshot(hashFields: 6_000),
@@ -46,9 +48,10 @@ public sealed class SnapshotFileTests
         ];
 
     [Theory]
-    [MemberData(nameof(Snapshots))]
-    public void Is_read_as_it_was_written(Snapshot snapshot)
+    [MemberData(nameof(Indexes))]
+    public void Is_read_as_it_was_written(int index)
     {
+        var snapshot = Snapshots[index];
         var written = new SnapshotFile(new DataId(Guid.NewGuid()), 12, snapshot);
 
         written.Write(_disk, File);

@@ -1,4 +1,4 @@
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Node.Heartbeats;
 
 namespace Failover.Node.Tests.Storage;
@@ -71,11 +71,11 @@ public sealed class StoreOwnerTests : IDisposable
         return state.Formation;
     }
 
-    private FormationId? Start(string node, Action<VoterMemory>? run = null)
+    private FormationId? Start(string node, Action<AcceptorStore>? run = null)
     {
         using var opened = NodeDirectory.Open(_directory[node], new("app1"), TimeProvider.System);
         using var files = NodeFiles.Open(LocalDisk.Instance, opened.Root, new());
-        var memory = new VoterMemory(opened);
+        var memory = new AcceptorStore(opened);
         run?.Invoke(memory);
         return memory.Formation;
     }

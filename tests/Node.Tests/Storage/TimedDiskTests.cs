@@ -9,7 +9,7 @@ public sealed class TimedDiskTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly TimedDisk _disk;
-    private TimeSpan _longestSilence;
+    private TimeSpan _maxSilence;
 
     public TimedDiskTests() => _disk = new TimedDisk(new SimulatedDisk { Before = Delay }, _time);
 
@@ -21,7 +21,7 @@ public sealed class TimedDiskTests
             _disk.WriteAtomically("/data/file", [1]);
         _disk.EndCommit();
 
-        Assert.Equal((Sync, Sync, TimeSpan.Zero), (_longestSilence, _disk.LastSyncTime, _disk.SilentFor));
+        Assert.Equal((Sync, Sync, TimeSpan.Zero), (_maxSilence, _disk.LastSyncTime, _disk.SilentFor));
     }
 
     [Fact]
@@ -52,6 +52,6 @@ public sealed class TimedDiskTests
     {
         if (operation is "fsync" or "fdatasync")
             _time.Advance(Sync);
-        _longestSilence = _longestSilence.AtLeast(_disk.SilentFor);
+        _maxSilence = _maxSilence.AtLeast(_disk.SilentFor);
     }
 }

@@ -110,14 +110,14 @@ public sealed class TornLogTests
     }
 
     /// <summary>Opens a copy of the disk whose segment has these bytes.</summary>
-    private (NodeFiles Files, Recovered Replica) OpenWith(byte[] segment)
+    private (NodeFiles Files, RecoveredReplica Replica) OpenWith(byte[] segment)
     {
         _disk = _whole.AfterPowerFailure(new Random(0));
         _disk[Segment] = segment;
         return Open();
     }
 
-    private (NodeFiles Files, Recovered Replica) Open()
+    private (NodeFiles Files, RecoveredReplica Replica) Open()
     {
         var files = NodeFiles.Open(_disk, "/data", Options);
         return (files, files.Load(Partition)());

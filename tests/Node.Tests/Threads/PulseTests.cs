@@ -18,14 +18,14 @@ public sealed class PulseTests : IDisposable
     [Fact]
     public async Task A_thread_that_hangs_is_named_until_it_goes_on()
     {
-        Assert.Null(await Pulse.Missing(_system));
+        Assert.Null(await LoopLivenessCheck.Missing(_system));
         using var goOn = new ManualResetEventSlim();
         LoopDispatcher.LoopOf(_system, LoopDispatcher.Data).Post(goOn.Wait);
 
-        Assert.Contains(LoopDispatcher.Data, await Pulse.Missing(_system), StringComparison.Ordinal);
+        Assert.Contains(LoopDispatcher.Data, await LoopLivenessCheck.Missing(_system), StringComparison.Ordinal);
 
         goOn.Set();
-        Assert.Null(await Pulse.Missing(_system));
+        Assert.Null(await LoopLivenessCheck.Missing(_system));
     }
 
     [Fact]
@@ -33,6 +33,6 @@ public sealed class PulseTests : IDisposable
     {
         await _system.Terminate();
 
-        Assert.NotNull(await Pulse.Missing(_system));
+        Assert.NotNull(await LoopLivenessCheck.Missing(_system));
     }
 }

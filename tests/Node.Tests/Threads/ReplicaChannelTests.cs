@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using Failover.Core.Membership;
-using Failover.Core.Views;
+using Failover.Core.Consensus;
 using Failover.Messages;
 using Failover.Node.Configuration;
 
@@ -34,7 +34,7 @@ public sealed class ReplicaChannelTests : IDisposable
             new("one"),
             new ReplicaMessage.Ack(new(3), new ReplicaId(new("one"), default), 7)
         );
-        Meet(Level.Newest);
+        Meet(ProtocolLevel.Newest);
         await Connect();
 
         Assert.True(ReplicaChannel.Of(_one).TrySend(new("other"), AddressOf(_other), message));
@@ -45,7 +45,7 @@ public sealed class ReplicaChannelTests : IDisposable
     [Fact]
     public async Task A_stranger_who_sends_anything_there_loses_his_connection_and_nobody_else_does()
     {
-        Meet(Level.Newest);
+        Meet(ProtocolLevel.Newest);
         using var stranger = new TcpClient();
         await stranger.ConnectAsync("127.0.0.1", AddressOf(_other).Port!.Value);
         var frame = new byte[] { 0, 0, 0, 0, 0xFF, 0xFF, 0xFF };
@@ -65,13 +65,13 @@ public sealed class ReplicaChannelTests : IDisposable
         await target.ResolveOne(Soon);
     }
 
-    private void Meet(Level level)
+    private void Meet(ProtocolLevel level)
     {
         Introduce(_one, "one", "other", level);
         Introduce(_other, "other", "one", level);
     }
 
-    private static void Introduce(ActorSystem system, string self, string guest, Level level)
+    private static void Introduce(ActorSystem system, string self, string peer, ProtocolLevel level)
     {
         var state = new FormationState(
             Formation,
@@ -85,8 +85,8 @@ public sealed class ReplicaChannelTests : IDisposable
         {
             Level = level,
         };
-        var guests = new GuestList(Formation).With(new Caller(new(guest), new(1), guest)).In(state);
-        Passport.Of(system).Renew(ProcessId.Of(new(self), new(1)), guests, Secrets.None);
+        var peers = new AdmittedPeers(Formation).With(new PeerIdentity(new(peer), new(1), peer)).In(state);
+        MessageAuthenticator.Of(system).Renew(ProcessId.Of(new(self), new(1)), peers, Secrets.None);
     }
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;

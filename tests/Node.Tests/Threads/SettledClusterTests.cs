@@ -25,8 +25,8 @@ public sealed class SettledClusterTests
         cluster.Join(cluster.SelfAddress);
         var member = ((ClusterEvent.MemberUp)await inbox.ReceiveAsync(TimeSpan.FromSeconds(20))).Member;
         var agreed = new ClusterEvent.CurrentClusterState().Copy(members: [member], seenBy: [member.Address]);
-        var (state, sights) = (agreed, new PeerSights());
-        var settled = new SettledCluster(() => state, sights);
+        var (state, peerStatuses) = (agreed, new PeerStatusTable());
+        var settled = new SettledCluster(() => state, peerStatuses);
 
         Assert.True(IsSettled(agreed, Verdict.Alive));
         Assert.False(IsSettled(agreed, Verdict.Suspected));
@@ -39,12 +39,12 @@ public sealed class SettledClusterTests
         bool IsSettled(ClusterEvent.CurrentClusterState membership, params Verdict[] nodes)
         {
             state = membership;
-            sights.Publish(
+            peerStatuses.Publish(
                 nodes
                     .Index()
                     .ToDictionary(
                         node => new NodeId($"n{node.Index}"),
-                        node => new PeerSight(null, null, 0, ProbeState.Connected, node.Item)
+                        node => new PeerStatus(null, null, 0, ProbeState.Connected, node.Item)
                     )
             );
             return settled.IsSettled();

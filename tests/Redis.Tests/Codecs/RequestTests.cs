@@ -85,15 +85,15 @@ public sealed class RequestTests
 
     [Fact]
     public void Units_round_trip() =>
-        Gen.Select(Gen.Enum<UnitKind>(), Gen.Int[0, KeyList.Databases - 1], Gen.Bool, Blobs.Array[0, 8])
+        Gen.Select(Gen.Enum<UnitKind>(), Gen.Int[0, Databases.Count - 1], Gen.Bool, Blobs.Array[0, 8])
             .ForAll(sample =>
             {
                 var (kind, database, isResp3, words) = sample;
-                var unit = new Unit(kind, database, isResp3);
+                var unit = new CommandUnit(kind, database, isResp3);
                 var reader = new PackedReader(unit.Encode(words).Memory);
 
-                Assert.Equal(unit, Unit.Read(ref reader));
-                Assert.Equal(words, Unit.ReadWords(ref reader, new Bytes[4]).ToArray());
+                Assert.Equal(unit, CommandUnit.Read(ref reader));
+                Assert.Equal(words, CommandUnit.ReadWords(ref reader, new Bytes[4]).ToArray());
                 Assert.True(reader.IsAtEnd);
             });
 
@@ -105,12 +105,12 @@ public sealed class RequestTests
             {
                 var buffer = new PackedBuffer();
                 foreach (var (status, body, published) in replies)
-                    UnitReply.Write(buffer, status, Reply.Bulk(body), isResp3: false, published);
+                    CommandUnitReply.Write(buffer, status, Reply.Bulk(body), isResp3: false, published);
 
                 ReadOnlyMemory<byte> rest = buffer.Written;
                 foreach (var (status, body, published) in replies)
                 {
-                    var reply = UnitReply.Take(ref rest);
+                    var reply = CommandUnitReply.Take(ref rest);
                     Assert.Equal((status, body), (reply.Status, EncodedReplies.Scalar(reply.Body)));
                     Assert.Equal(published, reply.Published);
                 }

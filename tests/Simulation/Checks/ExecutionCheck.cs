@@ -53,7 +53,7 @@ internal sealed class ExecutionCheck(World world, IReadOnlyDictionary<RequestTok
     {
         foreach (var effect in effects)
         {
-            if (effect is not ReplicaEffect.Answer answer)
+            if (effect is not ReplicaEffect.Response answer)
                 continue;
             _cancellations.Remove(answer.Token);
             if (

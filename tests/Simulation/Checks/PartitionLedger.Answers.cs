@@ -23,7 +23,7 @@ internal sealed partial class PartitionLedger
             ? (found.Result, _committedAt.GetValueOrDefault(_committed[(int)found.Sequence - 1].Position, world.Now))
             : null;
 
-    public void Answered(ReplicaDriver shell, PendingRequest request, RequestOutcome outcome)
+    public void Answered(ReplicaHost shell, PendingRequest request, RequestOutcome outcome)
     {
         switch (outcome)
         {
@@ -48,7 +48,7 @@ internal sealed partial class PartitionLedger
         }
     }
 
-    private void MayAnswer(ReplicaDriver shell, Epoch epoch)
+    private void MayAnswer(ReplicaHost shell, Epoch epoch)
     {
         if (!_views.TryGetValue(epoch, out var entered) || entered.View.Primary != shell.Self)
             throw new Violation("only the epoch's primary answers", $"{shell.Self} in epoch {epoch}");
@@ -63,14 +63,14 @@ internal sealed partial class PartitionLedger
     }
 
     /// <summary>A primary that a firewall makes look dead may use up its lease, until its successor commits anything.</summary>
-    private bool IsInOverlap(ReplicaDriver shell, Epoch epoch) =>
+    private bool IsInOverlap(ReplicaHost shell, Epoch epoch) =>
         _newest!.Epoch == epoch.Next
         && _newestServing <= epoch
         && _forced <= epoch
         && world.MachineOf(shell.Self.Node).Process is { HasLookedDead: true }
-        && world.Now - _views[epoch.Next].ChosenAt <= Core.Leases.Overlap.EndsWithin;
+        && world.Now - _views[epoch.Next].ChosenAt <= Core.Leases.LeaseOverlap.EndsWithin;
 
-    private void OnAcknowledged(ReplicaDriver shell, ReplicaInput.Write write, CommandResult result)
+    private void OnAcknowledged(ReplicaHost shell, ReplicaInput.Write write, CommandResult result)
     {
         // A straggler of a request that the client has long given up, or a retry of one that was forgotten.
         if (result is CommandResult.SessionExpired && _reference.IsRefused(write.Session!))
@@ -112,7 +112,7 @@ internal sealed partial class PartitionLedger
 
     /// <summary>A read must show a committed map at its committed time: an expiry is state too.</summary>
     private void OnRead(
-        ReplicaDriver shell,
+        ReplicaHost shell,
         PendingRequest read,
         RequestOutcome outcome,
         Func<ModelMap, bool> explains,
@@ -152,9 +152,9 @@ internal sealed partial class PartitionLedger
     private static bool Holds(ModelMap map, Bytes key, StoredValue? value)
     {
         var expected = map.Find($"{key}");
-        var longest = expected?.Deadline > 0 ? Math.Max(expected.Deadline - map.Time, TimeSpan.TicksPerMillisecond) : 0;
+        var max = expected?.Deadline > 0 ? Math.Max(expected.Deadline - map.Time, TimeSpan.TicksPerMillisecond) : 0;
         return (value?.Json.ToString(), value?.Version) == (expected?.Text, expected?.Version)
-            && !(value?.Ttl.Ticks > longest);
+            && !(value?.Ttl.Ticks > max);
     }
 
     /// <summary>Whether a write that was acknowledged is in the log where it was.</summary>

@@ -58,7 +58,7 @@ internal sealed partial class PartitionLedger
 
     private SimulatedLog DiskOf(NodeId node) => world.MachineOf(node).Logs[partition.Value];
 
-    private void OrphansAreKept(ReplicaDriver shell, List<ReplicaEffect> effects)
+    private void OrphansAreKept(ReplicaHost shell, List<ReplicaEffect> effects)
     {
         var tail = (effects.Find(e => e is ReplicaEffect.KeepTail) as ReplicaEffect.KeepTail)?.Tail;
         var isDeleted = effects.Contains(ReplicaEffect.Delete.Instance);

@@ -55,11 +55,11 @@ internal sealed partial class PartitionLedger
     private void Compare(Stamp earlier, Stamp stamp)
     {
         var changes = EpochsBetween(earlier.Entry.Epoch, stamp.Entry.Epoch);
-        var most =
+        var max =
             ((stamp.At - earlier.At) * (1 + world.Scenario.ClockSkew)) + _rounding + ((Drift + _rounding) * changes);
         if (stamp.Clock < earlier.Clock)
             throw new Violation("time never goes back", $"{stamp} after {earlier}");
-        if (stamp.Clock - earlier.Clock > most && !(changes > 0 && world.WrongClockVotedAlone))
+        if (stamp.Clock - earlier.Clock > max && !(changes > 0 && world.WrongClockVotedAlone))
             throw new Violation("no key expires early", $"{stamp} after {earlier}");
         if (stamp.Clock < LeastClock(earlier, stamp.Entry.Epoch, stamp.At))
             throw new Violation("no key outlives its deadline", $"{stamp} after {earlier}");
@@ -72,12 +72,12 @@ internal sealed partial class PartitionLedger
         if (changes > 0 && world.AWallClockWasWrong)
             return from.Clock;
 
-        var lost = _rounding + ((_bridgingLoss + Drift + (world.LongestDelay * 2)) * changes);
+        var lost = _rounding + ((_bridgingLoss + Drift + (world.MaxDelay * 2)) * changes);
         return from.Clock + (((at - from.At) * (1 - world.Scenario.ClockSkew)) - lost).AtLeast(TimeSpan.Zero);
     }
 
     /// <summary>The map without the keys that must have expired by the time a read arrived.</summary>
-    private ModelMap OnArrival(long commit, ReplicaDriver shell, PendingRequest read) =>
+    private ModelMap OnArrival(long commit, ReplicaHost shell, PendingRequest read) =>
         _reference
             .At(commit)
             .Fork(

@@ -70,7 +70,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     }
 
     /// <summary>Looks at a replica after each of its steps, before anything that follows from the step is carried out.</summary>
-    public void Observe(ReplicaDriver shell, List<ReplicaEffect> effects)
+    public void Observe(ReplicaHost shell, List<ReplicaEffect> effects)
     {
         var replica = shell.Replica;
         if (replica.Role is ReplicaRole.Starting)
@@ -118,7 +118,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             InSyncHoldsCommitted(_newest);
     }
 
-    private void Follow(ReplicaDriver shell, Replica replica)
+    private void Follow(ReplicaHost shell, Replica replica)
     {
         if (replica.Commit < shell.SeenCommit)
         {
@@ -136,7 +136,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         shell.SeenCommit = replica.Commit;
     }
 
-    private void Agree(ReplicaDriver shell, LogEntry entry)
+    private void Agree(ReplicaHost shell, LogEntry entry)
     {
         if (entry.Sequence <= Count)
         {
@@ -192,7 +192,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         );
     }
 
-    private void SnapshotTaken(ReplicaDriver shell, long at)
+    private void SnapshotTaken(ReplicaHost shell, long at)
     {
         if (at > Count)
             throw new Violation("committed prefixes agree", $"{shell.Self} skipped to {at}, known are {Count}");
@@ -201,7 +201,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
     }
 
     /// <summary>The map a replica shows is what its committed entries add up to.</summary>
-    public void SameMap(ReplicaDriver shell)
+    public void SameMap(ReplicaHost shell)
     {
         var expected = _reference.At(shell.Replica.Commit);
         var actual = shell.Replica.Entries;

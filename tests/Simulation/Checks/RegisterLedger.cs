@@ -18,12 +18,12 @@ internal sealed class RegisterLedger(World world)
     {
         if (state.AcceptedAt == Ballot.None || state.AcceptedAt != state.Promised || state.State is not { } accepted)
             return;
-        if (accepted.Formation == world.FormerFormation)
+        if (accepted.Formation == world.PreviousFormation)
             return;
         if (!_acceptedBy.TryGetValue(state.AcceptedAt, out var voters))
             _acceptedBy.Add(state.AcceptedAt, voters = []);
-        var isChosen = accepted.Electorate.IsMajority(voters.Contains);
-        if (!voters.Add(voter) || isChosen || !accepted.Electorate.IsMajority(voters.Contains))
+        var isChosen = accepted.VoterConfiguration.IsMajority(voters.Contains);
+        if (!voters.Add(voter) || isChosen || !accepted.VoterConfiguration.IsMajority(voters.Contains))
             return;
         if (state.AcceptedAt < _newestBallot)
         {
@@ -43,10 +43,10 @@ internal sealed class RegisterLedger(World world)
         _chosen.Add(state.Version, state);
         _newestBallot = Ballot.None;
         SoleVoters.Add(state.Voters[0]);
-        var former = Newest!;
+        var previous = Newest!;
         Newest = state;
         foreach (var (partition, view) in state.Views)
-            world.Ledgers[partition.Value].ViewChosen(view, former.ViewOf(partition), [], isRecovered: true);
+            world.Ledgers[partition.Value].ViewChosen(view, previous.ViewOf(partition), [], isRecovered: true);
     }
 
     /// <summary>A straggler completes an older ballot's majority: a newer one must have built on it already.</summary>
@@ -85,7 +85,7 @@ internal sealed class RegisterLedger(World world)
             SoleVoters.Add(sole);
         if (world.Logs)
             world.Log(
-                $"chosen: {state.Version} by [{string.Join(", ", state.Voters)}] and [{string.Join(", ", state.Former)}] {string.Join("; ", state.Views.Select(v => $"p{v.Key} {v.Value} on [{string.Join(", ", v.Value.Placement)}]"))} {string.Join(", ", state.Members.Where(m => m.Value.Stage != MemberStage.Active).Select(m => $"{m.Key} {m.Value.Stage}"))}"
+                $"chosen: {state.Version} by [{string.Join(", ", state.Voters)}] and [{string.Join(", ", state.Previous)}] {string.Join("; ", state.Views.Select(v => $"p{v.Key} {v.Value} on [{string.Join(", ", v.Value.Placement)}]"))} {string.Join(", ", state.Members.Where(m => m.Value.Stage != MemberStage.Active).Select(m => $"{m.Key} {m.Value.Stage}"))}"
             );
         foreach (var (partition, view) in state.Views)
         {
@@ -96,7 +96,7 @@ internal sealed class RegisterLedger(World world)
 
         foreach (var node in state.Members.Keys.Where(n => state.StageOf(n) == MemberStage.Removed))
         {
-            if (state.Electorate.All.Contains(node) || state.Views.Values.Any(v => v.On(node) is not null))
+            if (state.VoterConfiguration.All.Contains(node) || state.Views.Values.Any(v => v.On(node) is not null))
                 throw new Violation("nothing depends on a removed node", $"{node} in version {state.Version}");
             if (newest?.StageOf(node) != MemberStage.Removed)
                 world.Removed(node);
@@ -106,7 +106,7 @@ internal sealed class RegisterLedger(World world)
     /// <summary>A proposer calls a state committed: it must have been chosen.</summary>
     public void Committed(FormationState state)
     {
-        if (state.Formation == world.FormerFormation)
+        if (state.Formation == world.PreviousFormation)
             return;
         if (!_chosen.TryGetValue(state.Version, out var chosen) || !Same(chosen, state))
             throw new Violation("register is linear", $"version {state.Version} called committed but never chosen");
@@ -120,7 +120,7 @@ internal sealed class RegisterLedger(World world)
             && one.Views.SequenceEqual(other.Views)
             && one.Maintenance.SequenceEqual(other.Maintenance)
             && one.Voters.SequenceEqual(other.Voters)
-            && one.Former.SequenceEqual(other.Former)
+            && one.Previous.SequenceEqual(other.Previous)
             && one.Members.SequenceEqual(other.Members)
             && one.LeasesNeed == other.LeasesNeed
         );

@@ -38,7 +38,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         public bool MayHaveHappened { get; set; }
     }
 
-    private TimeSpan Patience => TimeSpan.FromSeconds(2) + (_writeTakes * 2);
+    private TimeSpan Timeout => TimeSpan.FromSeconds(2) + (_writeTakes * 2);
 
     /// <summary>Under how many names it asks, at most.</summary>
     public int Names => _hasSession ? 1 : 1_000;
@@ -136,7 +136,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
     {
         if (Stopped)
             return;
-        if (world.Now - request.AskedAt > Patience)
+        if (world.Now - request.AskedAt > Timeout)
         {
             GiveUp(request);
             return;
@@ -159,13 +159,13 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
             world.SendToClient(() => OnAnswer(request, attempt, process.Machine, outcome));
         if (!_hasSession)
         {
-            void End(RoutedAnswer answer) =>
+            void End(RoutingResult answer) =>
                 Reply(
-                    answer is RoutedAnswer.Outcome { Value: var outcome } ? outcome : RequestOutcome.NotPrimary.Instance
+                    answer is RoutingResult.Outcome { Value: var outcome } ? outcome : RequestOutcome.NotPrimary.Instance
                 );
             process.Tell(
                 new RouterInput.Submitted(
-                    new ClientErrand(request.Partition, request.Command, request.Key, Patience, End)
+                    new ClientRequest(request.Partition, request.Command, request.Key, Timeout, End)
                 )
             );
             return;

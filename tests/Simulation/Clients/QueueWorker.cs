@@ -31,7 +31,7 @@ internal sealed class QueueWorker(World world, SeededRandom random)
             hasEnded = true;
         }
 
-        var request = new ClientErrand(default, Draw(), "", _requestTimeout, _ => world.SendToClient(End));
+        var request = new ClientRequest(default, Draw(), "", _requestTimeout, _ => world.SendToClient(End));
         var (node, accepted) = (random.Pick(world.Machines), default(Process));
         world.SendFromClient(node, process => (accepted = process).Tell(new RouterInput.Submitted(request)));
         world.After(_socketTimeout, () =>
@@ -42,7 +42,7 @@ internal sealed class QueueWorker(World world, SeededRandom random)
         });
     }
 
-    public static void Disconnect(ClientErrand request, Process? at)
+    public static void Disconnect(ClientRequest request, Process? at)
     {
         request.IsDisconnected = true;
         at?.Tell(new RouterInput.ClientDisconnected(request));

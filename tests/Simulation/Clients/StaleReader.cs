@@ -27,7 +27,7 @@ internal sealed class StaleReader(World world)
         }
     }
 
-    private static void Read(ReplicaDriver driver)
+    private static void Read(ReplicaHost driver)
     {
         // The driver tries the fast read path for every other request, so one of the two scripts takes it.
         for (var i = 0; i < 2; i++)

@@ -14,10 +14,10 @@ internal sealed class Machine(World world, NodeId name, int index, bool hasData,
     /// <summary>It bears the name of another one, and is none of the formation's.</summary>
     public bool IsOutsider { get; init; }
 
-    public static LevelRange LastRelease => new(default, Level.Minimum);
+    public static ProtocolLevelRange LastRelease => new(default, ProtocolLevel.Minimum);
 
     /// <summary>The levels that the installed program speaks.</summary>
-    public LevelRange Speaks { get; set; } = LevelRange.Own;
+    public ProtocolLevelRange SupportedLevels { get; set; } = ProtocolLevelRange.Own;
 
     /// <summary>When the older release was last put back.</summary>
     public TimeSpan? WentBackAt { get; set; }

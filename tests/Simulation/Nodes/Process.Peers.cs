@@ -7,7 +7,7 @@ namespace Failover.Simulation.Nodes;
 /// <summary>The peers that a process has met, and its connections to them.</summary>
 internal sealed partial class Process
 {
-    private readonly Dictionary<NodeId, VoterInput.NodeMet> _met = [];
+    private readonly Dictionary<NodeId, VoterInput.PeerAdmitted> _met = [];
 
     /// <summary>A firewall has told its peers that this process has exited.</summary>
     public bool HasLookedDead { get; set; }
@@ -18,9 +18,9 @@ internal sealed partial class Process
     {
         if (to == _machine.Name)
             _world.Send(_machine, _machine, deliver);
-        if (!_guests.TryGetValue(to, out var other))
+        if (!_peers.TryGetValue(to, out var other))
             return;
-        var sender = new Sender(_id, _door.Door.Guests.Formation);
+        var sender = new Sender(_id, _admission.Admission.Peers.Formation);
         if (isData)
             _world.SendData(_machine, other, Receive);
         else
@@ -28,34 +28,34 @@ internal sealed partial class Process
 
         void Receive(Process p)
         {
-            if (p._door.Door.Guests.Hears(sender))
+            if (p._admission.Admission.Peers.Accepts(sender))
                 deliver(p);
         }
     }
 
-    public void Perform(DoorEffect effect)
+    public void Perform(AdmissionEffect effect)
     {
         switch (effect)
         {
-            case DoorEffect.Greet greet:
-                _world.SendData(_machine, _world.At(greet.Address), p => p.Tell(new DoorInput.Greeted(greet.Greeting)));
+            case AdmissionEffect.SendHandshake sendHandshake:
+                _world.SendData(_machine, _world.At(sendHandshake.Address), p => p.Tell(new AdmissionInput.HandshakeReceived(sendHandshake.Handshake)));
                 break;
-            case DoorEffect.Met met:
-                OnMet(met.Guest);
+            case AdmissionEffect.Met met:
+                OnMet(met.Peer);
                 break;
-            case DoorEffect.Forgot forgot:
-                _links.Remove(_guests[forgot.Guest.Node]);
-                _guests.Remove(forgot.Guest.Node);
-                Tell(new VoterInput.NodeForgotten(forgot.Guest.Node));
+            case AdmissionEffect.Forgot forgot:
+                _links.Remove(_peers[forgot.Peer.Node]);
+                _peers.Remove(forgot.Peer.Node);
+                Tell(new VoterInput.PeerRemoved(forgot.Peer.Node));
                 break;
-            case DoorEffect.StartAbove above:
-                _world.StartAbove(_machine, above.Known);
+            case AdmissionEffect.RestartWithIncarnation above:
+                _world.RestartWithIncarnation(_machine, above.Known);
                 break;
-            case DoorEffect.Entered when _world.IsCopy(_machine):
+            case AdmissionEffect.Entered when _world.IsCopy(_machine):
                 // Nobody can tell it from the original, which must be silent just now. That no disk is used twice is relied on.
                 _world.TakeAway(_machine);
                 break;
-            case DoorEffect.Noted noted when _world.Logs:
+            case AdmissionEffect.LogMessage noted when _world.Logs:
                 _world.Log($"{_machine.Address} notes: {noted.Message}");
                 break;
         }
@@ -63,40 +63,40 @@ internal sealed partial class Process
 
     public void MeetPeersAgain()
     {
-        foreach (var met in _guests.Keys.Select(node => _met[node]).ToArray())
+        foreach (var met in _peers.Keys.Select(node => _met[node]).ToArray())
             Tell(met);
     }
 
-    public bool HasMet(NodeId node) => node == _machine.Name || _guests.ContainsKey(node);
+    public bool HasMet(NodeId node) => node == _machine.Name || _peers.ContainsKey(node);
 
     /// <summary>The members under whose names it sees a live, empty duplicate. To this process, they have lost their disks.</summary>
     public IEnumerable<NodeId> Replaced =>
-        _guests.Values.Where(_world.IsTwin).Select(twin => twin.Name).Where(node => ReportOf(node) is not null);
+        _peers.Values.Where(_world.IsTwin).Select(twin => twin.Name).Where(node => ReportOf(node) is not null);
 
-    private void OnMet(Caller guest)
+    private void OnMet(PeerIdentity peer)
     {
-        var machine = _world.At(guest.Address);
+        var machine = _world.At(peer.Address);
         if (
-            _guests.TryGetValue(guest.Node, out var former)
-            && former != machine
-            && former is { Process: not null, Paused: false }
-            && _voter.Voter.SightOf(guest.Node, Now) is { Verdict: Verdict.Alive }
+            _peers.TryGetValue(peer.Node, out var previous)
+            && previous != machine
+            && previous is { Process: not null, Paused: false }
+            && _voter.Voter.StatusOf(peer.Node, Now) is { Verdict: Verdict.Alive }
         )
             throw new Violation(
                 "a name has one process",
-                $"{_machine.Name} hears {former.Address} as {guest.Node}, and now {machine.Address}"
+                $"{_machine.Name} hears {previous.Address} as {peer.Node}, and now {machine.Address}"
             );
         if (machine.IsOutsider && !_machine.IsOutsider)
             _world.After(TimeSpan.FromMilliseconds(200), () => _world.TakeAway(machine));
-        _guests[guest.Node] = machine;
+        _peers[peer.Node] = machine;
         _links.Remove(machine);
-        Tell(_met[guest.Node] = new VoterInput.NodeMet(guest.Node, guest.Incarnation));
+        Tell(_met[peer.Node] = new VoterInput.PeerAdmitted(peer.Node, peer.Incarnation));
     }
 
     /// <summary>Dials each node that there is no connection to. A refusal proves that no process is there, or so it seems.</summary>
     private void Connect()
     {
-        foreach (var other in _guests.Values.ToArray())
+        foreach (var other in _peers.Values.ToArray())
         {
             var known = _links.GetValueOrDefault(other);
             if (known.Open || _world.Refuses(_machine, other) is not { } refused)

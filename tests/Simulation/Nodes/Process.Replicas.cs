@@ -7,21 +7,21 @@ namespace Failover.Simulation.Nodes;
 /// <summary>The replicas of a process, which start and are deleted as the register places them.</summary>
 internal sealed partial class Process
 {
-    private readonly ReplicaDriver?[] _replicas;
+    private readonly ReplicaHost?[] _replicas;
     private readonly HashSet<PartitionId> _deleting = [];
 
-    public IEnumerable<ReplicaDriver> Replicas => _replicas.OfType<ReplicaDriver>();
+    public IEnumerable<ReplicaHost> Replicas => _replicas.OfType<ReplicaHost>();
 
     public NodeProfile Profile { get; }
 
-    public ReplicaDriver? ReplicaOf(PartitionId partition) => _replicas[partition.Value];
+    public ReplicaHost? ReplicaOf(PartitionId partition) => _replicas[partition.Value];
 
     /// <summary>A live node's report, as this one has it.</summary>
     public NodeReport? ReportOf(NodeId node) =>
-        _voter.Voter.Sights(Now).GetValueOrDefault(node) is { Verdict: Verdict.Alive } sight ? sight.Report : null;
+        _voter.Voter.PeerStatuses(Now).GetValueOrDefault(node) is { Verdict: Verdict.Alive } status ? status.Report : null;
 
     /// <summary>Deleting takes time, and a crash before its end leaves the replica on disk.</summary>
-    public void Delete(ReplicaDriver replica)
+    public void Delete(ReplicaHost replica)
     {
         _replicas[replica.Id.Value] = null;
         _deleting.Add(replica.Id);
@@ -52,7 +52,7 @@ internal sealed partial class Process
     {
         var log = _machine.Logs[partition.Value];
         log.Exists = true;
-        _replicas[partition.Value] ??= new ReplicaDriver(_world, this, partition, log);
+        _replicas[partition.Value] ??= new ReplicaHost(_world, this, partition, log);
     }
 
     private void StartReplica(PartitionId partition)

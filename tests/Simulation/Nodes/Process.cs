@@ -10,30 +10,30 @@ using Failover.Simulation.Scenarios;
 namespace Failover.Simulation.Nodes;
 
 /// <summary>One run of a node: the host of its machines, in a simulated world.</summary>
-internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRouterHost
+internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost, IRouterHost
 {
-    private static readonly TimeSpan _longestHandOver = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan _maxHandOver = TimeSpan.FromMicroseconds(100);
 
     private readonly World _world;
     private readonly Machine _machine;
-    private readonly VoterStation _voter;
+    private readonly VoterDriver _voter;
     private readonly Alarm _alarm;
-    private readonly Dictionary<DeciderStation, Alarm> _deciderAlarms = [];
+    private readonly Dictionary<PolicyDriver, Alarm> _policyAlarms = [];
 
-    private readonly DoorStation _door;
-    private readonly Alarm _doorAlarm;
-    private readonly RouterStation _router;
+    private readonly AdmissionDriver _admission;
+    private readonly Alarm _admissionAlarm;
+    private readonly RouterDriver _router;
     private readonly Alarm _routerAlarm;
     private readonly ProcessId _id;
 
     /// <summary>Where each node that was met runs.</summary>
-    private readonly Dictionary<NodeId, Machine> _guests = [];
+    private readonly Dictionary<NodeId, Machine> _peers = [];
 
     /// <summary>The run of each other node that this one is connected to, or was last.</summary>
     private readonly Dictionary<Machine, (long Run, bool Open)> _links = [];
     private readonly List<Change.OfVoters> _voterChanges = [];
-    private DeciderStation? _monitor;
-    private DeciderStation? _standIn;
+    private PolicyDriver? _monitor;
+    private PolicyDriver? _standIn;
     private TimeSpan _dataHearsAt;
     private TimeSpan _voterHearsAt;
 
@@ -50,7 +50,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         _world = world;
         _machine = machine;
         StartedAt = world.Now;
-        Board = new StatusBoard(world.Scenario.Partitions);
+        Board = new SharedNodeStatus(world.Scenario.Partitions);
         Profile = new(world.ZoneOf(machine), machine.HasData, MayMonitor: true)
         {
             Copies = world.Copies,
@@ -62,33 +62,33 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             Self = machine.Name,
             Incarnation = new Incarnation(machine.Run),
             Voters = Voters,
-            Speaks = machine.Speaks,
+            SupportedLevels = machine.SupportedLevels,
             Profile = Profile,
             Lease = settings.Lease,
             Detection = settings.Detection,
             SlowNodeProbation = TimeSpan.FromSeconds(2),
             Application = Service is null ? default : ServiceDriver.LimitsOf(settings),
         };
-        _voter = new VoterStation(new Voter(options, Board, machine.Acceptor, machine.Formation, machine.Clock), this);
+        _voter = new VoterDriver(new Voter(options, Board, machine.Acceptor, machine.Formation, machine.Clock), this);
         _alarm = new Alarm(world, machine, () => Tell(VoterInput.DeadlineReached.Instance));
-        var self = new Caller(machine.Name, options.Incarnation, machine.Address)
+        var self = new PeerIdentity(machine.Name, options.Incarnation, machine.Address)
         {
             Formation = machine.Formation,
             Voters = Voters,
-            Speaks = machine.Speaks,
+            SupportedLevels = machine.SupportedLevels,
         };
         _id = self.Process;
-        var door = new DoorOptions(self, [.. world.Machines.Concat(world.Outsiders).Select(m => m.Address)])
+        var admission = new AdmissionOptions(self, [.. world.Machines.Concat(world.Outsiders).Select(m => m.Address)])
         {
             Remembered = machine.Acceptor.State,
         };
-        _door = new DoorStation(new Doorkeeper(door, node => _voter.Voter.SightOf(node, Now)), this);
-        _doorAlarm = new Alarm(world, machine, () => Tell(DoorInput.DeadlineReached.Instance));
-        var clocks = new PeerClocks(node => _voter.Voter.SightOf(node, Now)?.Clock);
+        _admission = new AdmissionDriver(new PeerAdmission(admission, node => _voter.Voter.StatusOf(node, Now)), this);
+        _admissionAlarm = new Alarm(world, machine, () => Tell(AdmissionInput.DeadlineReached.Instance));
+        var clocks = new PeerClocks(node => _voter.Voter.StatusOf(node, Now)?.Clock);
         var router = new Router(machine.Name, options.Incarnation, HasMet, LastHeardOf) { Clocks = clocks };
-        _router = new RouterStation(router, this);
+        _router = new RouterDriver(router, this);
         _routerAlarm = new Alarm(world, machine, () => Tell(RouterInput.DeadlineReached.Instance));
-        _replicas = new ReplicaDriver?[world.Scenario.Partitions];
+        _replicas = new ReplicaHost?[world.Scenario.Partitions];
         OpenFirstReplicas();
     }
 
@@ -104,11 +104,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     public TimeSpan StartedAt { get; }
 
     public bool HasLostVotes { get; private set; }
-    public bool StaysOut => _door.Door.StaysOut;
+    public bool IsExcluded => _admission.Admission.IsExcluded;
 
     public Machine Machine => _machine;
 
-    public StatusBoard Board { get; }
+    public SharedNodeStatus Board { get; }
 
     public Instant Now => _machine.Clock;
 
@@ -118,18 +118,18 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         : _machine.Joins ? []
         : _world.Voters;
 
-    public TimeSpan Patience { get; } = TimeSpan.FromSeconds(2);
+    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(2);
 
     public WallTime WallNow => _world.WallAt(_machine.WallError);
 
     public void Start()
     {
         if (_machine.HasData)
-            _voter.Add(_standIn = NewDecider(Mandate.StandIn));
+            _voter.Add(_standIn = NewPolicy(PolicyRole.StandIn));
         // An older release takes every process for one of its own that it hears of.
-        foreach (var other in _world.IsStranger(_machine) ? _world.Machines.Where(m => m.Name != _machine.Name) : [])
-            OnMet(new Caller(other.Name, new Incarnation(other.Run), other.Address));
-        Tell(DoorInput.DeadlineReached.Instance);
+        foreach (var other in _world.IsForeignNode(_machine) ? _world.Machines.Where(m => m.Name != _machine.Name) : [])
+            OnMet(new PeerIdentity(other.Name, new Incarnation(other.Run), other.Address));
+        Tell(AdmissionInput.DeadlineReached.Instance);
         Tell(VoterInput.DeadlineReached.Instance);
         Service?.Look();
     }
@@ -140,7 +140,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             _voter.Tell(input);
     }
 
-    public void Tell(DoorInput input) => _door.Tell(input);
+    public void Tell(AdmissionInput input) => _admission.Tell(input);
 
     public void Tell(RouterInput input) => _router.Tell(input);
 
@@ -151,23 +151,23 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     public void TellAcross(VoterInput input) => Across(ref _voterHearsAt, () => Tell(input));
 
     /// <summary>One that was stopped hears nothing more.</summary>
-    public void Tell(DeciderStation decider, PolicyInput input)
+    public void Tell(PolicyDriver policy, PolicyInput input)
     {
-        if (decider == _standIn || decider == _monitor)
-            decider.Tell(input);
+        if (policy == _standIn || policy == _monitor)
+            policy.Tell(input);
     }
 
     public void WakeVoter(Instant at) => _alarm.Rearm(at);
 
-    public void WakeDoor(Instant? at) => _doorAlarm.Rearm(at);
+    public void WakeAdmission(Instant? at) => _admissionAlarm.Rearm(at);
 
     public void WakeRouter(Instant? at) => _routerAlarm.Rearm(at);
 
-    public void Wake(DeciderStation decider, Instant? at)
+    public void Wake(PolicyDriver policy, Instant? at)
     {
-        if (!_deciderAlarms.TryGetValue(decider, out var alarm))
-            _deciderAlarms[decider] = alarm = new Alarm(_world, _machine, () =>
-                Tell(decider, PolicyInput.DeadlineReached.Instance)
+        if (!_policyAlarms.TryGetValue(policy, out var alarm))
+            _policyAlarms[policy] = alarm = new Alarm(_world, _machine, () =>
+                Tell(policy, PolicyInput.DeadlineReached.Instance)
             );
         alarm.Rearm(at);
     }
@@ -175,7 +175,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     /// <summary>The two lanes run beside each other: what one tells the other arrives a little later, in its order.</summary>
     private void Across(ref TimeSpan arrivesAt, Action tell)
     {
-        var next = _world.Now + (_longestHandOver * _world.Random.Unit());
+        var next = _world.Now + (_maxHandOver * _world.Random.Unit());
         arrivesAt = next > arrivesAt ? next : arrivesAt;
         _world.For(_machine, arrivesAt, tell);
     }
@@ -187,11 +187,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             case VoterEffect.Beat beat:
                 Connect();
                 var link = new Link(_machine, _machine.Run);
-                foreach (var other in _guests.Values)
+                foreach (var other in _peers.Values)
                     _world.Send(_machine, other, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, link)));
                 break;
             case VoterEffect.Vote { Link: Link asked } vote:
-                _world.Send(_machine, asked.From, p => p.Tell(new VoterInput.VotesReceived(vote.Votes)), asked.Run);
+                _world.Send(_machine, asked.From, p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Votes)), asked.Run);
                 break;
             case VoterEffect.Send send:
                 Send(send.To, p => p.Tell(new VoterInput.Received(_machine.Name, send.Message)), isData: false);
@@ -213,7 +213,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             case VoterEffect.StartReplica start:
                 Across(ref _dataHearsAt, () => StartReplica(start.Partition));
                 break;
-            case VoterEffect.ProposalEnded { Asker: Action<ProposalOutcome> whenEnded } ended:
+            case VoterEffect.ProposalEnded { ReplyTo: Action<ProposalOutcome> whenEnded } ended:
                 whenEnded(ended.Outcome);
                 break;
             case VoterEffect.ProposalEnded { Change: Change.OfVoters change }:
@@ -221,10 +221,10 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                 break;
             case VoterEffect.FormationRead or VoterEffect.Observed or VoterEffect.ProposalEnded:
                 break;
-            case VoterEffect.Noted { Kind: "health" } warning
+            case VoterEffect.LogMessage { Kind: "health" } warning
                 when _world.Scenario is { ClockSkew: < 0.048, Outsiders: [] }:
                 throw new Violation("no false alarm", warning.Message);
-            case VoterEffect.Noted noted:
+            case VoterEffect.LogMessage noted:
                 if (_world.Logs)
                     _world.Log($"{_machine.Name} notes: {noted.Message}");
                 break;
@@ -233,7 +233,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         }
     }
 
-    public void Perform(PolicyEffect effect, DeciderStation decider)
+    public void Perform(PolicyEffect effect, PolicyDriver policy)
     {
         if (_world.Logs)
             _world.Log($"{_machine.Name} decides: {effect}");
@@ -259,7 +259,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
                     _world.SendData(
                         from._machine,
                         _machine,
-                        _ => Tell(decider, PolicyInput.MoveEnded.With(move, outcome)),
+                        _ => Tell(policy, PolicyInput.MoveEnded.With(move, outcome)),
                         run
                     );
                 _world.SendData(_machine, _world.MachineOf(move.Primary), p =>
@@ -271,29 +271,29 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
 
     /// <summary>How far a partition's log has come, for all that this node knows.</summary>
     private Position? LastHeardOf(PartitionId partition) =>
-        Board.FurthestOf(partition, _voter.Voter.Sights(Now).Values);
+        Board.FurthestOf(partition, _voter.Voter.PeerStatuses(Now).Values);
 
     public void Perform(RouterEffect effect)
     {
         switch (effect)
         {
-            case RouterEffect.Ask { Errand: ClientErrand errand } ask:
-                var (id, run, request) = (errand.Id, _machine.Run, errand.NextAttempt());
+            case RouterEffect.Ask { Request: ClientRequest pending } ask:
+                var (id, run, request) = (pending.Id, _machine.Run, pending.NextAttempt());
                 Send(ask.Node, p =>
-                    p.Ask(errand.Partition, request, outcome =>
+                    p.Ask(pending.Partition, request, outcome =>
                         _world.SendData(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
                     )
                 );
                 break;
-            case RouterEffect.End { Errand: ClientErrand errand } end:
-                if (Now >= errand.Deadline && errand.Stamp is { } session)
+            case RouterEffect.End { Request: ClientRequest pending } end:
+                if (Now >= pending.Deadline && pending.Stamp is { } session)
                     _world.TimedOut.Add((session.Client, session.Request));
                 if (
-                    end.Answer is RoutedAnswer.Outcome { Value: RequestOutcome.Refused }
-                    && errand.Command is { } refused
+                    end.Answer is RoutingResult.Outcome { Value: RequestOutcome.Refused }
+                    && pending.Command is { } refused
                 )
-                    _world.Refusals.Add(errand.Partition, refused);
-                errand.Answered(end.Answer);
+                    _world.Refusals.Add(pending.Partition, refused);
+                pending.Answered(end.Answer);
                 break;
         }
     }
@@ -324,8 +324,8 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     public void OnReplicaMessage(PartitionId partition, ReplicaInput.Received received) =>
         ReplicaOf(partition)?.Tell(received);
 
-    public void Propose(Change change, TimeSpan patience, Action<ProposalOutcome> ended) =>
-        Tell(new VoterInput.Propose(ended, change, WallNow, patience));
+    public void Propose(Change change, TimeSpan timeout, Action<ProposalOutcome> ended) =>
+        Tell(new VoterInput.Propose(ended, change, WallNow, timeout));
 
     /// <summary>The singleton moved here. Its memory is only a cache.</summary>
     public void StartMonitor()
@@ -333,7 +333,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
         if (_monitor is not null)
             return;
         Tell(new VoterInput.MonitorRuns(true));
-        _voter.Add(_monitor = NewDecider(Mandate.Monitor));
+        _voter.Add(_monitor = NewPolicy(PolicyRole.Monitor));
     }
 
     public void StopMonitor()
@@ -351,7 +351,7 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
     public void SwitchOver(PartitionId partition, NodeId? to) =>
         Ask(partition, token => new ReplicaInput.Switchover(token, to, "an operator asked for it"), _ => { });
 
-    private DeciderStation NewDecider(Mandate mandate)
+    private PolicyDriver NewPolicy(PolicyRole policyRole)
     {
         var options = new PolicyOptions
         {
@@ -361,11 +361,11 @@ internal sealed partial class Process : IVoterHost, IDeciderHost, IDoorHost, IRo
             ConcurrentMoves = _world.Scenario.ConcurrentMoves,
             Partitions = _world.Scenario.Partitions,
             NewFormation = new FormationId(_world.Random.Guid()),
-            Mandate = mandate,
+            PolicyRole = policyRole,
             Detection = Settings.Detection,
             AbsenceTimeout = Settings.AbsenceTimeout,
             RecoveryWait = Settings.RecoveryWait,
         };
-        return new DeciderStation(new MonitorPolicy(options), this);
+        return new PolicyDriver(new MonitorPolicy(options), this);
     }
 }

@@ -7,10 +7,10 @@ namespace Failover.Simulation.Nodes;
 /// <summary>A primary service that always takes its whole stop timeout. It must never run on two machines.</summary>
 internal sealed class ServiceDriver(World world, Process process)
 {
-    private static readonly TimeSpan _lookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly RoleKeeper _keeper = new(
-        new RoleKeeperOptions(LimitsOf(process.Settings).StopsWithin, _lookEvery, TimeSpan.FromSeconds(1))
+    private readonly RoleReconciler _keeper = new(
+        new RoleReconcilerOptions(LimitsOf(process.Settings).StopsWithin, _pollInterval, TimeSpan.FromSeconds(1))
     );
     private Epoch _epoch;
     private Instant _runsUntil;
@@ -20,11 +20,11 @@ internal sealed class ServiceDriver(World world, Process process)
     private NodeId Self => process.Machine.Name;
 
     public static NodeLimits LimitsOf(Settings settings) =>
-        new(default, _lookEvery, settings.StopTimeout * LeaseOptions.Margin);
+        new(default, _pollInterval, settings.StopTimeout * LeaseOptions.Margin);
 
     public void Look()
     {
-        world.For(process.Machine, world.Now + _lookEvery, Look);
+        world.For(process.Machine, world.Now + _pollInterval, Look);
         if (process.State is not { } state)
             return;
 
@@ -34,8 +34,8 @@ internal sealed class ServiceDriver(World world, Process process)
             _runsUntil = process.Now + process.Settings.StopTimeout;
         var others = world.Machines.Where(m => m.HasData && m.Name != Self && process.HasMet(m.Name)).ToArray();
         Tell(
-            new RoleKeeperInput.Looked(
-                new RoleWish(leads ? ApplicationRole.Primary : ApplicationRole.Standby, lease.Epoch, null),
+            new RoleReconcilerInput.Observed(
+                new DesiredRole(leads ? ApplicationRole.Primary : ApplicationRole.Standby, lease.Epoch, null),
                 [.. others.Select(m => m.Name)],
                 [.. others.Where(m => m.Process is null).Select(m => m.Name)]
             )
@@ -46,25 +46,25 @@ internal sealed class ServiceDriver(World world, Process process)
         );
     }
 
-    private void Tell(RoleKeeperInput input)
+    private void Tell(RoleReconcilerInput input)
     {
-        List<RoleKeeperEffect> effects = [];
+        List<RoleReconcilerEffect> effects = [];
         _keeper.Step(input, process.Now, effects);
         foreach (var effect in effects)
         {
-            if (effect is RoleKeeperEffect.AskToStepAside ask)
-                process.Send(ask.Node, p => p.Service?.Tell(new RoleKeeperInput.Asked(Self, ask.Epoch)));
-            else if (effect is RoleKeeperEffect.StepAside aside)
-                process.Send(aside.For, p => p.Service?.Tell(new RoleKeeperInput.SteppedAside(Self, aside.Epoch)));
-            else if (effect is RoleKeeperEffect.Run run)
-                Run(run.Wish);
+            if (effect is RoleReconcilerEffect.RequestDemotion ask)
+                process.Send(ask.Node, p => p.Service?.Tell(new RoleReconcilerInput.Asked(Self, ask.Epoch)));
+            else if (effect is RoleReconcilerEffect.Demote aside)
+                process.Send(aside.For, p => p.Service?.Tell(new RoleReconcilerInput.Demoted(Self, aside.Epoch)));
+            else if (effect is RoleReconcilerEffect.Run run)
+                Run(run.Desired);
         }
     }
 
-    private void Run(RoleWish wish)
+    private void Run(DesiredRole desired)
     {
-        var starts = wish.Role == ApplicationRole.Primary;
-        _epoch = starts ? wish.Epoch : default;
+        var starts = desired.Role == ApplicationRole.Primary;
+        _epoch = starts ? desired.Epoch : default;
         if (
             starts
             && process.Board.LeaseOf(default).Current is var lease
@@ -78,7 +78,7 @@ internal sealed class ServiceDriver(World world, Process process)
         }
 
         world.For(process.Machine, starts ? world.Now : process.Machine.TrueTimeOf(_runsUntil), () =>
-            Tell(new RoleKeeperInput.RunEnded(null))
+            Tell(new RoleReconcilerInput.RunEnded(null))
         );
     }
 }

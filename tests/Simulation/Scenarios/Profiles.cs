@@ -204,7 +204,7 @@ internal static class Profiles
                 FaultsFor = faultsFor,
                 // A follower that syncs after every few entries could never catch up, and retries would outlast a small session table.
                 BatchEntries = 4_096,
-                SessionCapacity = ReplicaOptions.UsualSessionCapacity,
+                SessionCapacity = ReplicaOptions.DefaultSessionCapacity,
             }
         );
         var aim = b.Random.Pick([Aim.Primary, Aim.Primary, Aim.Standby]);

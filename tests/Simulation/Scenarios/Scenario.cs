@@ -102,7 +102,7 @@ internal sealed record Scenario
     public LastLoss LastLoss { get; init; }
 
     /// <summary>Only the first nodes vote at the bootstrap.</summary>
-    public int MostVoters { get; init; } = int.MaxValue;
+    public int MaxVoters { get; init; } = int.MaxValue;
 
     public int Nodes => DataNodes + MonitorNodes;
 }

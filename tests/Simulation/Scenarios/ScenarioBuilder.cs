@@ -112,10 +112,10 @@ internal sealed class ScenarioBuilder
 
     public void Add(Fault fault) => _faults.Add(fault);
 
-    /// <summary>Adds between one and <paramref name="most"/> faults, with random times, targets and durations.</summary>
-    public void Faults(int most, params FaultKind[] kinds)
+    /// <summary>Adds between one and <paramref name="max"/> faults, with random times, targets and durations.</summary>
+    public void Faults(int max, params FaultKind[] kinds)
     {
-        for (var left = 1 + Random.Below(most); left > 0; left--)
+        for (var left = 1 + Random.Below(max); left > 0; left--)
             Add(Draw(Random.Pick(kinds)));
     }
 
@@ -127,7 +127,7 @@ internal sealed class ScenarioBuilder
     }
 
     /// <summary>Swarm testing (Groce et al. 2012): most kinds are left out, so that the others occur often enough to interact.</summary>
-    public void CommonFaults(int most)
+    public void CommonFaults(int max)
     {
         List<FaultKind> kinds = [.. _common.Where(_ => Random.Below(5) < 2)];
         if (!OneIn(3))
@@ -136,7 +136,7 @@ internal sealed class ScenarioBuilder
         if (OneIn(3))
             kinds.AddRange([RemoveVoter, RemoveVoter, AddVoter]);
         if (kinds.Count > 0)
-            Faults(most, [.. kinds]);
+            Faults(max, [.. kinds]);
     }
 
     /// <summary>A fork of the register needs an even number of voters, and messages that overtake whole rounds.</summary>
@@ -193,10 +193,10 @@ internal sealed class ScenarioBuilder
             Add(new Fault(Scenario.FaultsFor * (node + 2) / 10, Crash, Aim.Node, node, Ms(20)));
     }
 
-    public void DiskDamage(int most)
+    public void DiskDamage(int max)
     {
         Scenario = Scenario with { Durable = true };
-        Faults(most, LostTail, FlippedBit, OlderCopy, DamagedSuccessor);
+        Faults(max, LostTail, FlippedBit, OlderCopy, DamagedSuccessor);
     }
 
     /// <summary>Link latency and settings that differ by process. Both slow the formation down, so the faults so far are stretched.</summary>
@@ -209,7 +209,7 @@ internal sealed class ScenarioBuilder
             Latency = latency,
             LatencyFrom = OneIn(2) ? TimeSpan.Zero : Scenario.FaultsFor * Random.Unit(),
             // With one or two sessions, a distant client's would be evicted before each of its requests arrives.
-            SessionCapacity = latency > TimeSpan.Zero ? ReplicaOptions.UsualSessionCapacity : Scenario.SessionCapacity,
+            SessionCapacity = latency > TimeSpan.Zero ? ReplicaOptions.DefaultSessionCapacity : Scenario.SessionCapacity,
             // A replica catches up by one batch a round trip. With tiny batches the clients would outrun it.
             BatchEntries = 4_096,
             FaultsFor = Scenario.FaultsFor * stretch,
@@ -267,12 +267,12 @@ internal sealed class ScenarioBuilder
         };
     }
 
-    public void MemberChanges(int most)
+    public void MemberChanges(int max)
     {
         Placement(Random.Pick([0, 1, 2, 2, 3]));
         // No formation survives the loss of its only zone.
         Scenario = Scenario with { LastLoss = (LastLoss)Random.Below(Scenario.Zones > 1 ? 4 : 3) };
-        Faults(most, _memberChanges);
+        Faults(max, _memberChanges);
     }
 
     /// <summary>Does nothing unless all nodes are durable and run one release with the same settings.</summary>

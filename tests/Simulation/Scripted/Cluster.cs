@@ -189,7 +189,7 @@ internal sealed class Cluster
     public static Func<ProposalOutcome?> Propose(Machine node, Change change)
     {
         ProposalOutcome? outcome = null;
-        node.Process!.Propose(change, node.Process.Patience, ended => outcome = ended);
+        node.Process!.Propose(change, node.Process.Timeout, ended => outcome = ended);
         return () => outcome;
     }
 

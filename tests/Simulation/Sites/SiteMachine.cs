@@ -17,7 +17,7 @@ namespace Failover.Simulation.Sites;
 /// </summary>
 internal sealed class SiteMachine(SitesWorld world, string name, double clockRate)
     : IVoterHost,
-        IDeciderHost,
+        IPolicyHost,
         IReplicaHost
 {
     private static readonly PartitionId P0 = new(0);
@@ -31,11 +31,11 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     // Of the process that runs.
     private readonly Dictionary<RequestToken, Action<RequestOutcome>> _requests = [];
-    private VoterStation _voter = null!;
-    private ReplicaStation _replica = null!;
-    private DeciderStation _monitor = null!;
+    private VoterDriver _voter = null!;
+    private ReplicaDriver _replica = null!;
+    private PolicyDriver _monitor = null!;
     private SiteNode[] _nodes = [];
-    private StatusBoard _board = null!;
+    private SharedNodeStatus _board = null!;
     private ChangeRecorder? _changes;
     private bool _isCopying;
 
@@ -58,14 +58,14 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     public Replica Replica => _replica.Replica;
 
     /// <summary>The tails that this site has kept for a person to look at.</summary>
-    public List<Tail> Tails { get; } = [];
+    public List<DivergedTail> Tails { get; } = [];
 
     public FormationState? State => _voter.Voter.State;
 
     /// <summary>Starts anew at an arbitrary point: nobody may compare the clocks of two processes.</summary>
     public Instant Now => new(_clockStart + ((world.Now - _startedAt) * clockRate));
 
-    public TimeSpan Patience { get; } = TimeSpan.FromSeconds(5);
+    public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(5);
 
     public WallTime WallNow => new((long)(TimeSpan.FromDays(21_100) + world.Now).TotalMilliseconds);
 
@@ -91,17 +91,17 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         IsOlderRelease = world.Scenario.IsUpgrade && Run == 1;
         _requests.Clear();
         _isCopying = false;
-        _board = new StatusBoard(1) { SiteHeldUntil = null };
+        _board = new SharedNodeStatus(1) { SiteHeldUntil = null };
         _nodes = [new SiteNode(world, this, _board)];
         if (world.Scenario.MixesSettings)
-            _nodes = [_nodes[0], new SiteNode(world, this, new StatusBoard(1))];
+            _nodes = [_nodes[0], new SiteNode(world, this, new SharedNodeStatus(1))];
         var voter = new Voter(
             new VoterOptions
             {
                 Self = _node,
                 Incarnation = new Incarnation(Run),
-                Voters = new Electorate([_node], []),
-                Speaks = IsOlderRelease ? Machine.LastRelease : LevelRange.Own,
+                Voters = new VoterConfiguration([_node], []),
+                SupportedLevels = IsOlderRelease ? Machine.LastRelease : ProtocolLevelRange.Own,
                 Lease = new LeaseOptions { Interval = SitesWorld.BeatEvery },
             },
             _board,
@@ -109,7 +109,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             _formation,
             Now
         );
-        var replay = _log.Replay(ReplicaOptions.UsualSessionCapacity);
+        var replay = _log.Replay(ReplicaOptions.DefaultSessionCapacity);
         var replica = new Replica(
             new ReplicaOptions
             {
@@ -124,18 +124,18 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         );
         replica.Executor = new ScriptExecutor(world.ExecutionRandom);
         replica.Changes = _changes = new ChangeRecorder(replica);
-        _replica = new ReplicaStation(replica, P0, _board, SitesWorld.BeatEvery, this);
+        _replica = new ReplicaDriver(replica, P0, _board, SitesWorld.BeatEvery, this);
         _replica.Begin();
-        _voter = new VoterStation(voter, this);
+        _voter = new VoterDriver(voter, this);
         var policy = new PolicyOptions
         {
             Self = _node,
             Voters = [_node],
             NewFormation = new FormationId(world.Random.Guid()),
-            Mandate = Mandate.Monitor,
+            PolicyRole = PolicyRole.Monitor,
             Detection = new DetectionOptions(),
         };
-        _monitor = new DeciderStation(new MonitorPolicy(policy), this);
+        _monitor = new PolicyDriver(new MonitorPolicy(policy), this);
         _voter.Add(_monitor);
         Beat(Run);
     }
@@ -170,7 +170,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     public void RestartSecondNode()
     {
         _nodes[1].HasExited = true;
-        _nodes[1] = new SiteNode(world, this, new StatusBoard(1));
+        _nodes[1] = new SiteNode(world, this, new SharedNodeStatus(1));
     }
 
     /// <summary>In a pair without a witness the order is unsafe by design, so it is not given.</summary>
@@ -179,7 +179,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     {
         if (State?.Site?.Witness?.Id == Guid.Empty)
             return "the pair has no witness";
-        if (_nodes[0].Keeper.WhyNotTakeOver(Now) is not null)
+        if (_nodes[0].Coordinator.WhyNotTakeOver(Now) is not null)
             return "the command refuses it";
         _nodes[0].Tell(SiteInput.TakeoverOrdered.Instance);
         return null;
@@ -187,7 +187,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
 
     public SiteReport Report() => SiteReport.Of(name, State, (_, _) => _board.Report(Now) is [var own] ? own : null);
 
-    private bool Holds(SiteNode node) => node.Keeper.HeldUntil(Now) > Now;
+    private bool Holds(SiteNode node) => node.Coordinator.HeldUntil(Now) > Now;
 
     /// <summary>The site's regular work: heartbeats, everybody's deadlines, and reading the other site's log.</summary>
     private void Beat(long run)
@@ -219,7 +219,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             {
                 if (read is RequestOutcome.LogRead { Entries: { IsEmpty: false } entries })
                     Ask(token => new ReplicaInput.Copy(token, previous, entries), _ => End());
-                else if (read is RequestOutcome.Parted)
+                else if (read is RequestOutcome.LogDiverged)
                     ReadOther(token => new ReplicaInput.ReadSnapshot(token), End, all => Adopt(all, End));
                 else
                     End();
@@ -239,7 +239,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     }
 
     private void Propose(Change change, Action<ProposalOutcome> ended) =>
-        Tell(new VoterInput.Propose(ended, change, WallNow, Patience));
+        Tell(new VoterInput.Propose(ended, change, WallNow, Timeout));
 
     public void Tell(VoterInput input) => _voter.Tell(input);
 
@@ -268,13 +268,13 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 foreach (var node in _nodes)
                     node.Tell(new SiteInput.Observed(Report()));
                 break;
-            case VoterEffect.ProposalEnded { Asker: Action<ProposalOutcome> whenEnded } ended:
+            case VoterEffect.ProposalEnded { ReplyTo: Action<ProposalOutcome> whenEnded } ended:
                 whenEnded(ended.Outcome);
                 break;
         }
     }
 
-    public void Perform(PolicyEffect effect, DeciderStation from)
+    public void Perform(PolicyEffect effect, PolicyDriver from)
     {
         if (world.Logs)
             world.Log($"{name} decides: {effect}");
@@ -295,7 +295,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 _log.Enqueue(effect);
                 Sync();
                 break;
-            case ReplicaEffect.Answer answer:
+            case ReplicaEffect.Response answer:
                 if (_requests.Remove(answer.Token, out var answered))
                     answered(answer.Outcome);
                 break;

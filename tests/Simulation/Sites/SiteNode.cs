@@ -10,17 +10,17 @@ internal sealed class SiteNode : ISiteHost
     private readonly SiteMachine _site;
     private readonly SiteOptions _options;
     private readonly Guid _witness;
-    private readonly SiteStation _station;
+    private readonly SiteDriver _driver;
 
-    public SiteNode(SitesWorld world, SiteMachine site, StatusBoard board)
+    public SiteNode(SitesWorld world, SiteMachine site, SharedNodeStatus board)
     {
         (_world, _site) = (world, site);
         (_options, _witness) = world.DrawSettings(site);
         world.Log($"a node of {site.Name} starts with {_options}, witness {_witness}");
-        _station = new SiteStation(new SiteKeeper(_options, Now), board, this);
+        _driver = new SiteDriver(new SiteCoordinator(_options, Now), board, this);
     }
 
-    public SiteKeeper Keeper => _station.Keeper;
+    public SiteCoordinator Coordinator => _driver.Coordinator;
 
     public bool HasExited { get; set; }
 
@@ -28,9 +28,9 @@ internal sealed class SiteNode : ISiteHost
 
     public WallTime WallNow => _site.WallNow;
 
-    public TimeSpan Patience => _site.Patience;
+    public TimeSpan Timeout => _site.Timeout;
 
-    public SiteReport Describe() => _site.Report() with { IsFirst = _options.IsFirst, Witness = Keeper.OwnWitness };
+    public SiteReport Describe() => _site.Report() with { IsFirst = _options.IsFirst, Witness = Coordinator.OwnWitness };
 
     public SiteReport? Report() => _site.State is null ? null : Describe();
 
@@ -39,7 +39,7 @@ internal sealed class SiteNode : ISiteHost
     public void Tell(SiteInput input)
     {
         if (!HasExited)
-            _station.Tell(input);
+            _driver.Tell(input);
     }
 
     /// <summary>Each beat is early enough.</summary>
@@ -68,7 +68,7 @@ internal sealed class SiteNode : ISiteHost
                 break;
             case SiteEffect.Propose { Change: Change.TakeSite take }
                 when take.Reason.Contains("unreachable", StringComparison.Ordinal):
-                _world.CheckAutomaticTakeover(_site, Keeper.Silence);
+                _world.CheckAutomaticTakeover(_site, Coordinator.Silence);
                 break;
             case SiteEffect.ReadWitness read:
                 AskWitness(read.AskedAt, null);

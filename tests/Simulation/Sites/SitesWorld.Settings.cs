@@ -5,12 +5,12 @@ namespace Failover.Simulation.Sites;
 /// <summary>Settings per node and per restart, and restores. They have a random stream of their own.</summary>
 internal sealed partial class SitesWorld
 {
-    private static readonly Guid UsualWitness = new("00000000-0000-0000-0000-000000000001");
+    private static readonly Guid DefaultWitness = new("00000000-0000-0000-0000-000000000001");
     private static readonly Guid OtherWitness = new("00000000-0000-0000-0000-000000000002");
 
     private readonly Dictionary<Guid, List<WitnessRecord>> _witnesses = new()
     {
-        [UsualWitness] = [WitnessRecord.None with { Witness = UsualWitness }],
+        [DefaultWitness] = [WitnessRecord.None with { Witness = DefaultWitness }],
         [OtherWitness] = [WitnessRecord.None with { Witness = OtherWitness }],
     };
     private bool _isCorrected;
@@ -21,10 +21,10 @@ internal sealed partial class SitesWorld
     {
         var (options, random) = (Scenario.OptionsOf(site.Name), SettingsRandom);
         if (!Scenario.MixesSettings || _isCorrected)
-            return (options, UsualWitness);
+            return (options, DefaultWitness);
         var witness = Scenario.MixesWitnesses
-            ? random.Pick([UsualWitness, UsualWitness, OtherWitness, Guid.Empty])
-            : UsualWitness;
+            ? random.Pick([DefaultWitness, DefaultWitness, OtherWitness, Guid.Empty])
+            : DefaultWitness;
         // Before a site has joined, a wrong name or `first` keeps the pair from forming.
         if (site.Run > 1 && site.State?.Site is not null)
             options = options with { IsFirst = random.Chance(0.5), Name = random.Pick([site.Name, site.Other.Name]) };

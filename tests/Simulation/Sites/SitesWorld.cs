@@ -9,7 +9,7 @@ namespace Failover.Simulation.Sites;
 internal sealed partial class SitesWorld
 {
     public static readonly TimeSpan BeatEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(300);
     private const string Witness = "w";
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();
@@ -97,7 +97,7 @@ internal sealed partial class SitesWorld
             how();
         }
 
-        At(Patience, () => End(failed));
+        At(Timeout, () => End(failed));
         if (_cuts.Contains((from.Name, to.Name)))
             return;
         At(Latency(), () =>
@@ -175,8 +175,8 @@ internal sealed partial class SitesWorld
             var site = Random.Pick(Sites);
             if (inject(site) is not { } reason)
                 Log($"FAULT {kind} ({site.Name})");
-            else if (Now + Patience < deadline)
-                At(Patience, Attempt);
+            else if (Now + Timeout < deadline)
+                At(Timeout, Attempt);
             else
                 Coverage.Faults.Skip($"{kind}: {reason}");
         }
@@ -288,7 +288,7 @@ internal sealed partial class SitesWorld
         var writes = _timeline.FindAll(write => write.Term == state.Term);
         foreach (var (key, _, at) in writes)
         {
-            if (writes[^1].At - at > (silence * 2) + Patience && !site.Replica.Committed.TryGetValue(key, out _))
+            if (writes[^1].At - at > (silence * 2) + Timeout && !site.Replica.Committed.TryGetValue(key, out _))
                 throw new Violation("only a following site takes over by itself", $"{site} lacks {key} from {at}");
         }
     }
@@ -299,7 +299,7 @@ internal sealed partial class SitesWorld
             throw new Violation("one site is active in the end", $"{_a} {_b}");
         if (active.Replica.View!.IsBelowFloor || SiteState.TermOf(active.Replica.Epoch) != active.State!.Site!.Term)
             throw new Violation("a restore reaches its epoch in a new term", $"{active}");
-        if (active.State.Level != Core.Membership.Level.Newest)
+        if (active.State.Level != Core.Membership.ProtocolLevel.Newest)
             throw new Violation("both sites reach the newest level", $"{active}");
         var (map, copy) = (active.Replica.Committed, active.Other.Replica.Committed);
         // The clients go on writing: the copy may be a moment behind.
@@ -326,7 +326,7 @@ internal sealed partial class SitesWorld
             ? HashType.Fields(item.Value).All(field => HashType.Find(map.ItemOf(item.Key).Value, field.Name) == field)
             : item.IsExpiredAt(map.Time) || map.ItemOf(item.Key) == item;
 
-    private static IEnumerable<Bytes> KeysOf(Tail tail) =>
+    private static IEnumerable<Bytes> KeysOf(DivergedTail tail) =>
         tail
             .Written.Select(e => e.Key)
             .Concat(

@@ -9,7 +9,7 @@ internal static class JsonLibrary
     private const int MaxDepth = 1000;
 
     /// <summary>A longer array is rejected if more than half of it is holes.</summary>
-    private const int LongestSparse = 10;
+    private const int MaxSparse = 10;
 
     private static readonly LuaValue Null = new(new object());
     private static readonly SearchValues<byte> Escaped = SearchValues.Create([
@@ -90,7 +90,7 @@ internal static class JsonLibrary
             (last, count) = (Math.Max(last, key.Number), count + 1);
         }
 
-        return last <= Math.Max(LongestSparse, 2 * count)
+        return last <= Math.Max(MaxSparse, 2 * count)
             ? (int)last
             : throw Replies.Failure("ERR Cannot serialise table: excessively sparse array", budget);
     }

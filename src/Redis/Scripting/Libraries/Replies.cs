@@ -31,7 +31,7 @@ internal static class Replies
     public static Bytes ToWord(LuaValue value, Budget budget)
     {
         if (value.IsNumber)
-            return Numbers.ToBytes(value.Number, largestPlain: long.MaxValue);
+            return Numbers.ToBytes(value.Number, maxPlain: long.MaxValue);
         return value.AsString?.Bytes
             ?? throw Failure("ERR Lua redis lib command arguments must be strings or integers", budget);
     }

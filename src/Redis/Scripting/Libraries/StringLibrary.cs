@@ -125,9 +125,9 @@ internal static class StringLibrary
         var text = args.String(0).Span;
         var matcher = new PatternMatcher(text, args.String(1).Span, args.Budget);
         var template = args[2].Reference is LuaTable or Closure or Builtin ? null : args.String(2);
-        var most = Math.Min(args.Integer(3, int.MaxValue), matcher.IsAnchored ? 1 : int.MaxValue);
+        var max = Math.Min(args.Integer(3, int.MaxValue), matcher.IsAnchored ? 1 : int.MaxValue);
         var (output, copied, count) = (new StringBuffer(args.Budget), 0, 0);
-        for (var from = 0; count < most && matcher.Find(from); from = matcher.Resume, count++)
+        for (var from = 0; count < max && matcher.Find(from); from = matcher.Resume, count++)
         {
             output.Append(text[copied..matcher.Start]);
             copied = matcher.End;

@@ -4,7 +4,7 @@ namespace Failover.Redis.Scripting.Runtime;
 internal sealed class LuaTable : LuaObject
 {
     private const int EntrySize = 48;
-    private const int LongestName = 32;
+    private const int MaxName = 32;
 
     private readonly Budget _budget;
 
@@ -55,7 +55,7 @@ internal sealed class LuaTable : LuaObject
     {
         get
         {
-            if (IsReadOnly && _hash is not null && key.AsString is { Length: <= LongestName } name)
+            if (IsReadOnly && _hash is not null && key.AsString is { Length: <= MaxName } name)
                 return IndexOfName(name) is >= 0 and var index ? _hash.GetAt(index).Value : default;
             var offset = Offset(key);
             return offset < _count ? _array[offset]
@@ -73,7 +73,7 @@ internal sealed class LuaTable : LuaObject
             else if (_hash?.IndexOf(key) is >= 0 and var index)
                 _hash.SetAt(index, value);
             else if (!value.IsNil)
-                WithRoom().Add(key, value);
+                WithCapacity().Add(key, value);
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class LuaTable : LuaObject
         _array[_count++] = value;
     }
 
-    private OrderedDictionary<LuaValue, LuaValue> WithRoom()
+    private OrderedDictionary<LuaValue, LuaValue> WithCapacity()
     {
         if (_hash is not null && _hash.Count < _hash.Capacity)
             return _hash;

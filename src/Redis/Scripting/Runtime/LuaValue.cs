@@ -39,7 +39,7 @@ internal readonly struct LuaValue(object? reference, double number = 0) : IEquat
     public static implicit operator LuaValue(string text) => new LuaString(text);
 
     /// <summary>Coerces a number to a string; null for other types.</summary>
-    public LuaString? ToText() => IsNumber ? new LuaString(Numbers.ToBytes(number, largestPlain: 1e15 - 1)) : AsString;
+    public LuaString? ToText() => IsNumber ? new LuaString(Numbers.ToBytes(number, maxPlain: 1e15 - 1)) : AsString;
 
     /// <summary>Coerces a numeric string to a number; null for other values.</summary>
     public double? ToNumber(Budget budget) =>

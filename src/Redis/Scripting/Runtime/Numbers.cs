@@ -13,10 +13,10 @@ internal static class Numbers
         };
 
     /// <summary>Formats with full precision.</summary>
-    /// <param name="largestPlain">Integers up to this magnitude have no exponent.</param>
-    public static Bytes ToBytes(double number, double largestPlain)
+    /// <param name="maxPlain">Integers up to this magnitude have no exponent.</param>
+    public static Bytes ToBytes(double number, double maxPlain)
     {
-        if (!double.IsInteger(number) || Math.Abs(number) > largestPlain)
+        if (!double.IsInteger(number) || Math.Abs(number) > maxPlain)
             return Format(number, "r");
         Span<byte> digits = stackalloc byte[20];
         ((long)number).TryFormat(digits, out var length, default, CultureInfo.InvariantCulture);

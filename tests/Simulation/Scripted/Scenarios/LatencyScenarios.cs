@@ -12,7 +12,7 @@ internal static class LatencyScenarios
         {
             var promises = c.Messages.Hold(m => m.To == c.A && m.Body is RegisterMessage.Promise);
             var outcome = Propose(c.A, new Change.SetPaused(true));
-            c.RunFor(c.A.Process!.Patience * 2);
+            c.RunFor(c.A.Process!.Timeout * 2);
             promises.Drop();
 
             c.Until(() => outcome() is not null);
@@ -23,7 +23,7 @@ internal static class LatencyScenarios
         {
             var finished = 0;
             void ProposeUntilDone(Nodes.Process node) =>
-                node.Propose(new Change.SetPaused(true), node.Patience, outcome =>
+                node.Propose(new Change.SetPaused(true), node.Timeout, outcome =>
                 {
                     if (outcome is ProposalOutcome.Done)
                         finished++;

@@ -68,7 +68,7 @@ internal static class LeaseScenarios
             c.Until(() => new[] { c.B, c.Monitor }.All(m => m.Acceptor.State?.Views[default].Epoch > epoch));
 
             claims.Drop();
-            var grants = c.Messages.Record(m => m.From == c.C && m.To == c.A && m.Body is Core.Voting.Votes);
+            var grants = c.Messages.Record(m => m.From == c.C && m.To == c.A && m.Body is Core.Voting.LeaseResponses);
             c.Until(() => grants.HasMatched);
             accepts.Drop();
 

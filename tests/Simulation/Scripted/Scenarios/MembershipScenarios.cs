@@ -50,7 +50,7 @@ internal static class MembershipScenarios
             ChangeVoters(c, new Change.RemoveVoter(c.C.Name));
             foreach (var node in c.World.Machines.Where(m => m != c.B && m != c.C))
             {
-                node.Speaks = LevelRange.Own;
+                node.SupportedLevels = ProtocolLevelRange.Own;
                 c.Restart(node);
                 c.Until(() => c.Serves(c.Primary) && c.IsInSync(c.A));
                 c.Settle();
@@ -60,7 +60,7 @@ internal static class MembershipScenarios
             var prepares = c.Messages.Hold(m =>
                 c.World.LevelProposedAt is not null && m.From == c.Monitor && m.Body is RegisterMessage.Prepare
             );
-            c.B.Speaks = LevelRange.Own;
+            c.B.SupportedLevels = ProtocolLevelRange.Own;
             c.Restart(c.B);
             c.Until(() => prepares.HasMatched);
 
@@ -68,13 +68,13 @@ internal static class MembershipScenarios
             ChangeVoters(c, new Change.AddVoter(c.C.Name));
             prepares.Release();
             c.RunFor(Ms(1_000));
-            Expect(c.State.Level == Level.Minimum, "nobody is left behind");
+            Expect(c.State.Level == ProtocolLevel.Minimum, "nobody is left behind");
         })
         {
             Before = c =>
             {
                 foreach (var node in c.World.Machines)
-                    node.Speaks = Nodes.Machine.LastRelease;
+                    node.SupportedLevels = Nodes.Machine.LastRelease;
             },
         };
 
@@ -82,10 +82,10 @@ internal static class MembershipScenarios
     public static ScriptedScenario A_node_started_from_a_cloned_disk_stays_out =>
         new(ThreeNodes with { Outsiders = [new Outsider(OutsiderKind.Copy, Index: 1, At: Ms(1_000))] }, c =>
         {
-            c.Until(() => c.World.Outsiders[0].Process is { StaysOut: true });
+            c.Until(() => c.World.Outsiders[0].Process is { IsExcluded: true });
             c.CrashStandby(c.B);
             c.RunFor(Ms(15_000));
-            Expect(c.World.Outsiders[0].Process is { StaysOut: true }, "a name has one process");
+            Expect(c.World.Outsiders[0].Process is { IsExcluded: true }, "a name has one process");
         });
 
     /// <summary>Without its record, a successor would not wait for its service to stop. Only mixed settings run a service.</summary>
@@ -133,7 +133,7 @@ internal static class MembershipScenarios
     private static void ChangeVoters(Cluster c, Change change)
     {
         c.Commit(c.A, change);
-        while (!c.State.Former.IsEmpty)
+        while (!c.State.Previous.IsEmpty)
             c.Commit(c.A, new Change.SettleVoters());
     }
 }

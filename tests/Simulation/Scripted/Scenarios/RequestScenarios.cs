@@ -42,7 +42,7 @@ internal static class RequestScenarios
         {
             var hasEnded = false;
             var take = Script.Pipeline(new Script("take jobs"));
-            var request = new ClientErrand(default, take, "", Ms(disconnects ? 30_000 : 300), _ => hasEnded = true);
+            var request = new ClientRequest(default, take, "", Ms(disconnects ? 30_000 : 300), _ => hasEnded = true);
             c.B.Process!.Tell(new RouterInput.Submitted(request));
             c.RunFor(Ms(200));
             if (disconnects)

@@ -1,0 +1,25 @@
+using Failover.Core.Sites;
+using Failover.Core.Voting;
+
+namespace Failover.Core.Drivers;
+
+/// <summary>The keeper of one of two sites. Until when the site may acknowledge stands on the board before any effect is carried out.</summary>
+internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus board, ISiteHost host) : Driver<SiteInput, SiteEffect>
+{
+    public SiteCoordinator Coordinator => coordinator;
+
+    protected override void Step(SiteInput input, List<SiteEffect> effects)
+    {
+        coordinator.Wall = board.Wall?.EarliestAt(host.Now) ?? host.WallNow;
+        // A deadline is judged by how things stand then.
+        if (input is SiteInput.DeadlineReached && host.Report() is { } own)
+            coordinator.Step(new SiteInput.Observed(own), host.Now, effects);
+        coordinator.Step(input, host.Now, effects);
+        board.SiteHeldUntil = coordinator.HeldUntil(host.Now);
+        host.Stepped(coordinator);
+    }
+
+    protected override void Route(SiteEffect effect) => EffectDispatcher.Send(effect, this, host);
+
+    protected override void Rest() => host.WakeSite(coordinator.NextDeadline);
+}

@@ -1,0 +1,34 @@
+using Failover.Core.Consensus;
+using Failover.Core.Voting;
+
+namespace Failover.Core.Membership;
+
+/// <summary>What all members of a formation can do.</summary>
+/// <param name="Level">The newest protocol level that all of them speak.</param>
+/// <param name="Sign">All of them know the secret.</param>
+/// <param name="Holding">Members that keep the level down: they speak no newer one, or do not answer.</param>
+internal sealed record CommonCapabilities(ProtocolLevel Level, bool Sign, ImmutableArray<NodeId> Holding)
+{
+    /// <param name="reportOf">The report of a node that lives; null if it does not answer.</param>
+    /// <param name="others">Nodes that live besides the voters and the replicas in sync.</param>
+    public static CommonCapabilities Of(FormationState state, Func<NodeId, NodeReport?> reportOf, IEnumerable<NodeId> others) =>
+        Of(
+            state
+                .VoterConfiguration.All.Concat(state.Views.Values.SelectMany(v => v.InSync).Select(r => r.Node))
+                .Concat(others),
+            reportOf
+        );
+
+    /// <inheritdoc cref="Of(FormationState, Func{NodeId, NodeReport}, IEnumerable{NodeId})"/>
+    public static CommonCapabilities Of(IEnumerable<NodeId> members, Func<NodeId, NodeReport?> reportOf)
+    {
+        var reports = members.Distinct().Order().Select(node => (Node: node, Report: reportOf(node))).ToArray();
+        if (Mutant.RaiseEarly)
+            reports = [.. reports.OrderByDescending(r => r.Report?.SupportedLevels.Newest).Take(1)];
+        return new CommonCapabilities(
+            reports.Select(r => r.Report?.SupportedLevels.Newest ?? default).DefaultIfEmpty().Min(),
+            reports.Length > 0 && reports.All(r => r.Report is { Signs: true }),
+            [.. reports.Where(r => !(r.Report?.SupportedLevels.Newest >= ProtocolLevel.Newest)).Select(r => r.Node)]
+        );
+    }
+}

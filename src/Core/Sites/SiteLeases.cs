@@ -1,0 +1,46 @@
+namespace Failover.Core.Sites;
+
+/// <summary>A node of the active site relies on a grant: no takeover may begin until this has been visible for its duration.</summary>
+/// <param name="Number">Of the grant in the register, or of the record at the witness.</param>
+/// <param name="Duration">That node's <c>site.takeover-after</c>.</param>
+internal readonly record struct SiteLease(long Number, TimeSpan Duration);
+
+/// <summary>The holds that may still bind, oldest first. There are several only if nodes differ in their durations.</summary>
+internal sealed record SiteLeases(ImmutableArray<SiteLease> All)
+{
+    public static readonly SiteLeases None = new([]);
+
+    public TimeSpan Max => All.IsEmpty ? TimeSpan.Zero : All.Max(hold => hold.Duration);
+
+    /// <summary>A new hold outlasts, and so replaces, all that are no longer than it.</summary>
+    public SiteLeases With(SiteLease hold) =>
+        new([.. All.Where(older => older.Duration > hold.Duration && !Mutant.ForgetLongerHold), hold]);
+
+    public bool Equals(SiteLeases? other) => other is not null && All.SequenceEqual(other.All);
+
+    public override int GetHashCode() => All.Length;
+
+    public override string ToString() => string.Join(", ", All);
+}
+
+/// <summary>Times the holds of the register or of the witness on this node's clock, each from when it was first seen.</summary>
+internal sealed class HoldTimer
+{
+    private Dictionary<SiteLease, Instant> _ends = [];
+
+    public SiteLeases Holds { get; private set; } = SiteLeases.None;
+
+    public void Observe(SiteLeases holds, Instant now)
+    {
+        _ends = holds
+            .All.Distinct()
+            .ToDictionary(hold => hold, hold => _ends.GetValueOrDefault(hold, now + hold.Duration));
+        Holds = holds;
+    }
+
+    public bool HasExpired(SiteLease hold, Instant now) => _ends[hold] <= now;
+
+    public bool AllExpired(Instant now) => Holds.All.All(hold => HasExpired(hold, now));
+
+    public SiteLeases Unexpired(Instant now) => new(Holds.All.RemoveAll(hold => HasExpired(hold, now)));
+}

@@ -1,0 +1,62 @@
+using System.Text;
+using System.Text.Json.Serialization;
+using System.Text.Unicode;
+
+namespace Failover.Logs;
+
+/// <summary>Something that can never be stored, and why.</summary>
+/// <param name="Event">Null if it is none.</param>
+/// <param name="Record">The record that was read instead.</param>
+/// <param name="Place">Where that was.</param>
+internal sealed record Refused(string Reason, LogEvent? Event, byte[]? Record = null, string? Place = null);
+
+/// <summary>Keeps what can never be stored, so that nothing behind it waits: a document a line.</summary>
+/// <remarks>One writer at a time; any thread may count.</remarks>
+internal sealed class DeadLetterFile(string path, TimeProvider time)
+{
+    private Counted _counted = new(0, 0);
+
+    public string Path => path;
+
+    /// <summary>How many there are: none once somebody has taken the file away.</summary>
+    public int Count
+    {
+        get
+        {
+            var length = new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+            if (_counted.Length != length)
+                _counted = new(length, length == 0 ? 0 : File.ReadLines(path).Count(line => line.Length > 0));
+            return _counted.Lines;
+        }
+    }
+
+    /// <summary>Returns when they are on disk.</summary>
+    public void Add(IEnumerable<Refused> refused) =>
+        SyncedFiles.AppendLines(path, refused.Select(Describe), LogDocuments.Relaxed.SetAsideDocument);
+
+    private SetAsideDocument Describe(Refused refused)
+    {
+        var isText = refused.Record is { } record && Utf8.IsValid(record);
+        return new(
+            time.GetUtcNow(),
+            refused.Reason,
+            refused.Place,
+            refused.Event,
+            isText ? Encoding.UTF8.GetString(refused.Record!) : null,
+            isText ? null : refused.Record
+        );
+    }
+
+    private sealed record Counted(long Length, int Lines);
+}
+
+/// <summary>One line of the file. Of the last three there is one.</summary>
+/// <param name="Bytes">In base64: it is no text.</param>
+internal sealed record SetAsideDocument(
+    DateTimeOffset At,
+    string Reason,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Place,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LogEvent? Event,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Bytes
+);

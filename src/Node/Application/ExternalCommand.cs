@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.IO.Pipes;
+using System.Text.Unicode;
+
+namespace Failover.Node.Application;
+
+/// <summary>A program of the operator's that this node runs now and then. Exit code 0 says that all is well.</summary>
+internal sealed class ExternalCommand
+{
+    /// <summary>The reason for a failure travels in every heartbeat.</summary>
+    private const int ReasonBytes = 200;
+
+    /// <summary>The shell becomes the program, which then prints to one pipe and has nothing to read.</summary>
+    private const string Become = """exec "$0" "$@" 2>&1 </dev/null""";
+
+    /// <summary>How .NET is told to complete socket operations inline. A .NET program that is not made for it could stand still.</summary>
+    public const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+
+    /// <summary>Settings for the node's own runtime, which other .NET programs must not inherit.</summary>
+    private static readonly string[] NotInherited =
+    [
+        InlineCompletions,
+        "DOTNET_GCgen0size",
+        "DOTNET_TC_BackgroundWorkerTimeoutMs",
+    ];
+
+    /// <summary>For a killed process to end, and for the rest of the output of one that has ended.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);
+
+    private readonly NodeId _node;
+    private readonly ImmutableArray<string> _argv;
+    private readonly TimeSpan _timeout;
+
+    /// <param name="setting">Where the program was named.</param>
+    /// <param name="node">The program finds the name as <c>FAILOVER_NODE</c> in its environment.</param>
+    /// <param name="argv">The program, by its path or found in <c>PATH</c>, and its arguments.</param>
+    /// <param name="timeout">A run that takes longer has failed, and is killed with its child processes.</param>
+    /// <exception cref="SettingsException">There is no such program.</exception>
+    public ExternalCommand(string setting, NodeId node, ImmutableArray<string> argv, TimeSpan timeout)
+    {
+        (_node, _argv, _timeout) = (node, argv, timeout);
+        var folders = argv[0].Contains('/') ? [""] : Environment.GetEnvironmentVariable("PATH")?.Split(':') ?? [];
+        if (!folders.Any(folder => File.Exists(Path.Combine(folder, argv[0]))))
+            throw new SettingsException($"{setting}: program \"{argv[0]}\" not found");
+    }
+
+    /// <summary>Runs it once. Processes that it leaves behind go on, if it ends in time.</summary>
+    /// <param name="abort">Kills it with all that it has started, as the end of this process does.</param>
+    /// <param name="environment">Variables beside those of this process.</param>
+    /// <returns>Null if all is well, else what is wrong, on one line.</returns>
+    public async Task<string?> Run(CancellationToken abort, params (string Name, string Value)[] environment)
+    {
+        var start = new ProcessStartInfo("/bin/sh", ["-c", Become, .. _argv]) { RedirectStandardOutput = true };
+        foreach (var (name, value) in environment.Append(("FAILOVER_NODE", _node.Value)))
+            start.Environment[name] = value;
+        foreach (var name in NotInherited)
+            start.Environment.Remove(name);
+        using var program = SupervisedProcess.Start(start);
+        var process = program.Process;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        limit.CancelAfter(_timeout);
+        await using var output = new ProgramOutput((PipeStream)process.StandardOutput.BaseStream);
+        try
+        {
+            await process.WaitForExitAsync(limit.Token);
+            program.Detach();
+            if (process.ExitCode == 0)
+                return null;
+            // A child such as tee may still be forwarding output, but another may hold the pipe open indefinitely.
+            await Task.WhenAny(output.Reading, Task.Delay(Soon, limit.Token));
+            return $"exit {process.ExitCode}{LastLine(await output.TailAsync())}";
+        }
+        catch (OperationCanceledException)
+        {
+            program.Kill();
+            // One that hangs in the kernel does not end.
+            await Task.WhenAny(
+                process.WaitForExitAsync(CancellationToken.None),
+                Task.Delay(Soon, CancellationToken.None)
+            );
+            var why = abort.IsCancellationRequested
+                ? "terminated because the role was lost"
+                : string.Create(CultureInfo.InvariantCulture, $"timed out after {_timeout.TotalSeconds:0.###} s");
+            return why + LastLine(await output.TailAsync());
+        }
+        finally
+        {
+            await limit.CancelAsync();
+        }
+    }
+
+    /// <returns>With a colon before it; empty if nothing was printed.</returns>
+    private static string LastLine(string output)
+    {
+        // Escape sequences would act on the terminal that shows the status.
+        var line = output
+            .Split('\n', '\r')
+            .Select(l => string.Concat(l.Select(c => char.IsControl(c) ? ' ' : c)).Trim())
+            .LastOrDefault(l => l.Length > 0);
+        Utf8.FromUtf16(line, new byte[ReasonBytes], out var fits, out _);
+        return line is null ? "" : $": '{line[..fits]}'";
+    }
+}

@@ -1,9 +1,0 @@
-namespace Failover.Node.Hosting;
-
-/// <summary>The lifetime of a host inside another one, which handles the signals.</summary>
-internal sealed class NoSignals : IHostLifetime
-{
-    public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-}

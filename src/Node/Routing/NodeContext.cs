@@ -1,0 +1,92 @@
+using Akka.Actor;
+using Failover.Core.Memory;
+using Failover.Core.Consensus;
+using Failover.Core.Voting;
+using Failover.Node.Feed;
+using Failover.Node.Heartbeats;
+using Failover.Node.Membership;
+using Failover.Node.Replication;
+
+namespace Failover.Node.Routing;
+
+/// <summary>The running node, as its HTTP front and its picture need it.</summary>
+/// <param name="Replica">The actor of a partition's replica on this node; null if the node holds no data.</param>
+/// <param name="ReplicaTimeout">How long one named replica is waited for.</param>
+internal sealed record NodeContext(
+    NodeId Self,
+    ActorSystem System,
+    MonotonicClock Clock,
+    PeerDirectory Directory,
+    SharedNodeStatus Board,
+    PeerStatusTable PeerStatuses,
+    LogPositions Positions,
+    ChangeFeed Feed,
+    FormationStateCache StateCache,
+    IActorRef Voter,
+    IActorRef Router,
+    IActorRef StandIn,
+    Func<PartitionId, IActorRef?> Replica,
+    TimeSpan ReplicaTimeout
+)
+{
+    public LocalRoutes Local { get; init; } = new();
+
+    public NodeMemory Memory { get; init; } = new(MemoryBudget.OfProcess);
+
+    /// <summary>Also holds temporary files.</summary>
+    public string DataDirectory { get; init; } = Path.GetTempPath();
+
+    /// <summary>The state on disk when this process started. It may not have been committed.</summary>
+    public FormationState? Remembered { get; init; }
+
+    /// <summary><c>failover.voters</c>, which applies only until the formation exists.</summary>
+    public ImmutableArray<NodeId> ConfiguredVoters { get; init; } = [];
+
+    public bool IsDurable { get; init; }
+
+    /// <summary>Restarts this node as the only member of a formation that continues the given state.</summary>
+    public required Action<FormationState> BeginRecovery { get; init; }
+
+    /// <summary>Null unless the node was heard just now.</summary>
+    public NodeReport? LiveReport(NodeId node) =>
+        PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status ? status.Report : null;
+
+    /// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
+    public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;
+}
+
+/// <summary>The newest committed formation state this node has heard of. Any thread reads.</summary>
+internal sealed class FormationStateCache
+{
+    private readonly TaskCompletionSource<int> _partitions = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _learned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile int _count;
+    private volatile FormationState? _state;
+
+    public FormationState? State => _state;
+
+    /// <summary>The formation's partition count, which never changes; null until it is known.</summary>
+    public int? Partitions => _count > 0 ? _count : null;
+
+    public Task StateKnown => _learned.Task;
+
+    public Task<int> PartitionsKnown => _partitions.Task;
+
+    /// <summary>Valid once the partition count is known.</summary>
+    public FormationId Formation { get; private set; }
+
+    public void Learn(FormationState state)
+    {
+        // First, so that a thread that sees the state can also route keys.
+        LearnPartitions(state);
+        _state = state;
+        _learned.TrySetResult();
+    }
+
+    public void LearnPartitions(FormationState state)
+    {
+        Formation = state.Formation;
+        _count = state.Views.Count;
+        _partitions.TrySetResult(_count);
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using Failover.Core.Sites;
+
+namespace Failover.Node.Sites;
+
+/// <summary>This node's knowledge of the other site, for its pages. Any thread reads.</summary>
+internal sealed class RemoteSiteStatus
+{
+    private volatile News? _update;
+
+    /// <param name="HeardAt">When the other site last answered.</param>
+    /// <param name="HeldUntil">Until when this site may acknowledge; null: not now.</param>
+    /// <param name="Fault">Why the other site, or the witness, gave no answer.</param>
+    internal sealed record News(
+        SiteReport? Other,
+        Instant? HeardAt,
+        Instant? HeldUntil,
+        bool IsForeignNode,
+        string? Fault
+    )
+    {
+        /// <inheritdoc cref="SiteCoordinator.OwnWitness"/>
+        public Guid? Witness { get; init; }
+
+        /// <inheritdoc cref="SiteCoordinator.Silence"/>
+        public TimeSpan Silence { get; init; }
+
+        /// <inheritdoc cref="SiteCoordinator.Mismatch"/>
+        public string? Mismatch { get; init; }
+
+        /// <inheritdoc cref="SiteCoordinator.Complaints"/>
+        public ImmutableArray<string> Complaints { get; init; } = [];
+    }
+
+    /// <param name="Missing">Entries that the active site has committed and this one does not have.</param>
+    /// <param name="LevelAt">When none was missing last.</param>
+    internal sealed record Copy(long Missing, Instant LevelAt);
+
+    public News? Newest
+    {
+        get => _update;
+        set => _update = value;
+    }
+
+    /// <summary>Of the partitions that this node leads and copies.</summary>
+    public ConcurrentDictionary<PartitionId, Copy> Copies { get; } = [];
+}

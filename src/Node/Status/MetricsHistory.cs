@@ -1,0 +1,101 @@
+using Failover.Core.Voting;
+
+namespace Failover.Node.Status;
+
+/// <summary>How the formation fared within the last hour, as this node saw it.</summary>
+/// <remarks>One thread looks, any thread reads. It begins anew with the process.</remarks>
+internal sealed class MetricsHistory
+{
+    /// <summary>How often to look. A failover that takes less time is in the history, not here.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    public static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Length = TimeSpan.FromHours(1);
+
+    private readonly Lock _gate = new();
+    private readonly Queue<Sample> _samples = new();
+    private readonly List<Gap> _gaps = [];
+    private readonly Dictionary<NodeId, NodeCounters> _before = [];
+    private DateTimeOffset? _missingSince;
+    private DateTimeOffset? _sampledAt;
+
+    /// <param name="Writes">Acknowledged a second.</param>
+    /// <param name="WriteTime">How long one of them took on average; null: there was none.</param>
+    /// <param name="Memory">The share of the memory for data that is in use on the fullest node; null: nobody told.</param>
+    /// <param name="Lag">Entries that the slowest replica was behind; null: none was heard.</param>
+    internal sealed record Sample(DateTimeOffset At, double Writes, TimeSpan? WriteTime, double? Memory, long? Lag);
+
+    /// <summary>A time in which some partition had no primary that served.</summary>
+    /// <param name="To">Null: it goes on.</param>
+    internal sealed record Gap(DateTimeOffset From, DateTimeOffset? To);
+
+    public (ImmutableArray<Sample> Samples, ImmutableArray<Gap> Gaps) Read()
+    {
+        lock (_gate)
+            return ([.. _samples], [.. _gaps]);
+    }
+
+    /// <param name="allAnswer">Whether every partition has a primary that answers.</param>
+    /// <param name="snapshot">Called only when a sample is due.</param>
+    /// <param name="follows">Another site is the active one: here nobody has to serve.</param>
+    public void Look(bool allAnswer, Func<NodeSnapshot> snapshot, bool follows, DateTimeOffset at)
+    {
+        lock (_gate)
+        {
+            NoteGap(!follows && !allAnswer, at);
+            if (_sampledAt is { } before && at - before < SampleEvery)
+                return;
+            TakeSample(snapshot(), at);
+            while (_samples.TryPeek(out var oldest) && at - oldest.At > Length)
+                _samples.Dequeue();
+            _gaps.RemoveAll(gap => at - gap.To > Length);
+        }
+    }
+
+    /// <summary>One look may fall into a renewal that comes late. Two in a row that find nobody are a gap.</summary>
+    private void NoteGap(bool isMissing, DateTimeOffset at)
+    {
+        var isOpen = _gaps is [.., { To: null }];
+        if (isMissing && !isOpen && _missingSince is { } since)
+            _gaps.Add(new Gap(since, null));
+        else if (!isMissing && isOpen)
+            _gaps[^1] = _gaps[^1] with { To = at };
+        _missingSince = isMissing ? _missingSince ?? at : null;
+    }
+
+    private void TakeSample(NodeSnapshot now, DateTimeOffset at)
+    {
+        var (writes, time) = (0L, TimeSpan.Zero);
+        double? memory = null;
+        foreach (var node in now.Nodes)
+        {
+            if (node.Figures is not { } figures)
+                continue;
+            if (_before.TryGetValue(node.Node, out var before))
+            {
+                // A node that was restarted counts from the beginning.
+                var isNewRun = figures.Writes < before.Writes;
+                writes += figures.Writes - (isNewRun ? 0 : before.Writes);
+                time += figures.WriteTime - (isNewRun ? TimeSpan.Zero : before.WriteTime);
+            }
+
+            _before[node.Node] = figures;
+            if (figures.MaxData > 0 && node.Reachability == "reachable")
+                memory = Math.Max(memory ?? 0, (double)figures.Data / figures.MaxData);
+        }
+
+        // The time before the first look has no known length.
+        if (_sampledAt is { } last && at > last)
+            _samples.Enqueue(
+                new Sample(
+                    at,
+                    writes / (at - last).TotalSeconds,
+                    writes > 0 ? time / writes : null,
+                    memory,
+                    now.Nodes.Where(n => n.Reachability == "reachable").SelectMany(n => n.Replicas).Max(r => r.Lag)
+                )
+            );
+        _sampledAt = at;
+    }
+}

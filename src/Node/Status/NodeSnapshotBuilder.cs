@@ -1,0 +1,371 @@
+using Akka.Cluster;
+using Failover.Core.Detection;
+using Failover.Core.Membership;
+using Failover.Core.Replication;
+using Failover.Core.Consensus;
+using Failover.Core.Voting;
+using Failover.Node.Http;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Status;
+
+/// <summary>Puts together what this node knows of the formation, from what its actors have published.</summary>
+internal sealed class NodeSnapshotBuilder
+{
+    private readonly NodeContext _parts;
+    private readonly Instant _now;
+    private readonly Dictionary<PartitionId, ReplicaReport> _own;
+    private readonly IReadOnlyList<Outage>? _outages;
+    private readonly HashSet<PartitionId> _blocked;
+
+    private NodeSnapshotBuilder(NodeContext parts)
+    {
+        (_parts, _now, _outages) = (parts, parts.Clock.Now, parts.Board.Outages);
+        _own = parts.Board.Report(_now).ToDictionary(report => report.Partition);
+        _blocked = [.. (_outages ?? []).Where(o => o.Diagnosis.BlocksReads).SelectMany(o => o.Partitions)];
+    }
+
+    public static NodeSnapshot Of(NodeContext parts) => new NodeSnapshotBuilder(parts).Snapshot();
+
+    /// <summary>Whether every partition has a primary that answers. Much cheaper than a snapshot.</summary>
+    public static bool AllAnswer(NodeContext parts)
+    {
+        var snapshotBuilder = new NodeSnapshotBuilder(parts);
+        return parts.StateCache.State?.Views.All(v => snapshotBuilder.Partition(v.Key, v.Value).Answers) ?? true;
+    }
+
+    /// <summary>The members' abilities, as this node sees them.</summary>
+    public static CommonCapabilities CapabilitiesOf(NodeContext parts, FormationState state)
+    {
+        var live = parts.PeerStatuses.Peers.Where(peer => peer.Value.Verdict == Verdict.Alive).ToDictionary();
+        return CommonCapabilities.Of(state, node => live.GetValueOrDefault(node)?.Report, live.Keys);
+    }
+
+    private NodeSnapshot Snapshot()
+    {
+        var state = _parts.StateCache.State;
+        var nodes = Names(state).Select(node => Node(state, node)).ToImmutableArray();
+        ImmutableArray<PartitionView> partitions = state is null
+            ? []
+            : [.. state.Views.Select(v => Partition(v.Key, v.Value))];
+        return new NodeSnapshot(
+            state?.Formation,
+            state?.Version ?? 0,
+            state?.Paused ?? false,
+            MonitorNode(),
+            nodes,
+            partitions,
+            state?.Voters ?? [],
+            state is null ? [] : [.. state.History.Select(History)],
+            Problems(state, partitions)
+        )
+        {
+            Outages = _outages ?? [],
+            Notices = SettingDifferences.Of(
+                _parts
+                    .PeerStatuses.Peers.Values.Where(s => s.Verdict == Verdict.Alive)
+                    .Select(s => s.Report)
+                    .OfType<NodeReport>()
+            ),
+            DiskNotices = new SlowDisks(_parts.PeerStatuses.Peers).Notices,
+            Alarms =
+            [
+                .. nodes.SelectMany(node => node.Alarms),
+                .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, _parts.Clock.WallNow),
+                .. state is null ? [] : OutOfSync.Of(state, node => Lives(node), _parts.Clock.WallNow),
+                .. nodes
+                    .Where(node => node is { Stage: "not-added" or "removed", IsStopped: false })
+                    .Select(node =>
+                        $"{node.Node} is running but is not a member; add it with `failover node add {node.Node}`, or stop it"
+                    ),
+                .. state?.Copies > state?.Members.Values.Count(m => m is { Stays: true, HasData: true })
+                    ? [$"there are fewer data nodes than failover.replication.copies ({state!.Copies}); add a node"]
+                    : (string[])[],
+                .. Faults(),
+                .. IsKeptOut() ? [] : _parts.Directory.Standing.Refusals,
+            ],
+            Copies = state?.Copies ?? 0,
+            PreviousVoters = state?.Previous ?? [],
+            Level = state?.Level.Value ?? 0,
+            LevelHeldBy = state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_parts, state).Holding,
+            Application = _parts.Board.Application,
+            Leader = Cluster.Get(_parts.System).State.Leader?.ToString(),
+        };
+    }
+
+    private IEnumerable<NodeId> Names(FormationState? state) =>
+        _parts
+            .Directory.Nodes.Keys.Concat(state?.VoterConfiguration.All ?? [])
+            .Concat(state?.Members.Keys ?? [])
+            .Where(node => state?.StageOf(node) != MemberStage.Removed || Lives(node))
+            .Append(_parts.Self)
+            .Distinct()
+            .Order();
+
+    private NodeId? MonitorNode()
+    {
+        foreach (var (node, status) in _parts.PeerStatuses.Peers)
+        {
+            if (status is { Report.Monitoring: true, Verdict: Verdict.Alive })
+                return node;
+        }
+
+        return null;
+    }
+
+    private NodeView Node(FormationState? state, NodeId node)
+    {
+        var info = _parts.Directory.Find(node);
+        var peerStatus = _parts.PeerStatuses.Peers.GetValueOrDefault(node);
+        var (status, clusterReachable) = Membership(info);
+        var slow = peerStatus is { Verdict: not Verdict.Dead } ? peerStatus.Slowness?.Evidence : null;
+        return new NodeView(
+            node,
+            info?.Roles ?? [],
+            info?.Address,
+            string.IsNullOrEmpty(info?.Http) ? null : info.Http,
+            status,
+            Reachability(peerStatus, clusterReachable),
+            // The picture was taken a moment after `_now`, perhaps.
+            peerStatus?.LastHeartbeat
+                is { } last
+                ? (_now > last ? _now - last : TimeSpan.Zero)
+                : null,
+            peerStatus?.Phi ?? 0,
+            (peerStatus?.Probe ?? ProbeState.Unknown).ToString().ToLowerInvariant(),
+            state?.Maintenance.Contains(node) ?? false,
+            info?.Version,
+            Replicas(state, node, info)
+        )
+        {
+            Redis = string.IsNullOrEmpty(info?.Redis) ? null : new Uri(info.Redis),
+            IsStopped = peerStatus?.Report is { IsStopping: true },
+            Zone = state?.Members.GetValueOrDefault(node)?.Zone is { Length: > 0 } zone ? zone : null,
+            Stage = MembersDocumentBuilder.StageOf(state, node, _parts),
+            Figures = peerStatus?.Report?.Figures,
+            RoundTrip = peerStatus is { Verdict: Verdict.Alive } ? peerStatus.RoundTrip : null,
+            Slow = slow,
+            Alarms = [.. NodeAlarms.Of(peerStatus?.Report), .. slow is null ? [] : (string[])[$"{node} is slow: {slow}"]],
+        };
+    }
+
+    private (string Status, bool Reachable) Membership(NodeInfo? info)
+    {
+        if (info is null)
+            return ("unknown", false);
+        var state = Cluster.Get(_parts.System).State;
+        var member = state.Members.FirstOrDefault(m => m.Address.ToString() == info.Address);
+        return member is null
+            ? ("down", false)
+            : (member.Status.ToString().ToLowerInvariant(), !state.Unreachable.Contains(member));
+    }
+
+    private static string Reachability(PeerStatus? status, bool clusterReachable) =>
+        status is null
+            ? (clusterReachable ? "reachable" : "unknown")
+            : status.Verdict switch
+            {
+                Verdict.Alive => "reachable",
+                Verdict.Unknown => "unknown",
+                _ => "unreachable",
+            };
+
+    private ImmutableArray<ReplicaDocument> Replicas(FormationState? state, NodeId node, NodeInfo? info)
+    {
+        var views = ImmutableArray.CreateBuilder<ReplicaDocument>();
+        var reports =
+            node == _parts.Self
+                ? [.. _own.Values]
+                : _parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Replicas ?? [];
+        foreach (var report in reports)
+        {
+            var view = state?.ViewOf(report.Partition);
+            views.Add(
+                new ReplicaDocument(
+                    report.Partition.Value,
+                    report.Role.ToString().ToLowerInvariant(),
+                    Assigned(view, report.Replica),
+                    report.Epoch.Value,
+                    new(report.Last.Epoch.Value, report.Last.Sequence),
+                    report.Commit,
+                    Lag(view, report),
+                    node == _parts.Self && LeaseLeft(report) is { } left ? Math.Round(left.TotalMilliseconds, 1) : null,
+                    report.Fault
+                )
+            );
+        }
+
+        // A data node that was never heard still has its place in the view.
+        if (views.Count == 0 && state is not null && info is not { HasData: false })
+            views.AddRange(Unheard(state, node));
+        return views.ToImmutable();
+    }
+
+    /// <summary>An idle primary renews its lease this much later than a busy one, which must not make it look unready more often.</summary>
+    private TimeSpan TolerableLapse => _parts.LiveReport(_parts.Self)?.Timing?.Interval / 2 ?? TimeSpan.Zero;
+
+    private TimeSpan? LeaseLeft(ReplicaReport report) =>
+        _parts.Board.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
+        && lease.Epoch == report.Epoch
+        && !report.Released
+            ? until - _now
+            : null;
+
+    private static IEnumerable<ReplicaDocument> Unheard(FormationState state, NodeId node) =>
+        from entry in state.Views
+        let replica = entry.Value.On(node)
+        where replica is not null
+        select new ReplicaDocument(
+            entry.Key.Value,
+            "unknown",
+            Assigned(entry.Value, replica.Value),
+            entry.Value.Epoch.Value,
+            new(0, 0),
+            0,
+            null,
+            null,
+            null
+        );
+
+    private static string Assigned(View? view, ReplicaId replica) =>
+        view is null ? "none"
+        : view.Primary == replica ? "primary"
+        : view.Contains(replica) ? "standby"
+        : "joining";
+
+    private long? Lag(View? view, ReplicaReport report)
+    {
+        if (view is null)
+            return null;
+        var primary = ReportOf(view.Primary.Node, report.Partition);
+        // Heartbeats of two nodes are of two instants: a replica may seem ahead for one of them.
+        return primary is null ? null : Math.Max(0, primary.Last.Sequence - report.Last.Sequence);
+    }
+
+    private PartitionView Partition(PartitionId partition, View view)
+    {
+        var primary = Lives(view.Primary.Node) ? ReportOf(view.Primary.Node, partition) : null;
+        var serving =
+            primary is { Role: ReplicaRole.Primary, Released: false }
+            && primary.Epoch == view.Epoch
+            && !view.Follows
+            && _parts.Board.SiteHeldUntil > _now
+            && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > -TolerableLapse)
+            && HasMajority(_parts.StateCache.State!);
+        return new PartitionView(
+            partition,
+            view.Epoch,
+            view.Primary.Node,
+            [.. view.InSync.Select(r => r.Node)],
+            serving
+        )
+        {
+            IsBlocked = _blocked.Contains(partition),
+        };
+    }
+
+    private ReplicaReport? ReportOf(NodeId node, PartitionId partition) =>
+        node == _parts.Self
+            ? _own.GetValueOrDefault(partition)
+            : _parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Of(partition);
+
+    private bool Lives(NodeId node) => _parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Alive };
+
+    private bool HasMajority(FormationState state) => state.VoterConfiguration.IsMajority(node => Lives(node));
+
+    private static HistoryView History(Core.Consensus.HistoryEvent entry) =>
+        new(
+            entry.Version,
+            DateTimeOffset.FromUnixTimeMilliseconds(entry.At.UnixMilliseconds),
+            KindName(entry.Kind),
+            entry.Partition,
+            entry.Epoch,
+            entry.From,
+            entry.To,
+            entry.Explanation,
+            entry.Evidence,
+            entry.Phases is { } phases
+                ? ImmutableDictionary.CreateRange<string, double>([
+                    phases.Drained is { } drained ? new("drained", drained) : new("detected", phases.Detected),
+                    new("decided", phases.Decided),
+                    new("promoted", phases.Promoted),
+                ])
+                : ImmutableDictionary<string, double>.Empty
+        );
+
+    private static string KindName(DecisionKind kind) =>
+        kind switch
+        {
+            DecisionKind.ForcedInSync => "forced",
+            DecisionKind.InSyncAdded => "in-sync-added",
+            DecisionKind.InSyncRemoved => "in-sync-removed",
+            DecisionKind.MaintenanceEnabled => "maintenance-enabled",
+            DecisionKind.MaintenanceDisabled => "maintenance-disabled",
+            DecisionKind.VoterAdded => "voter-added",
+            DecisionKind.VoterRemoved => "voter-removed",
+            DecisionKind.EpochsRaised => "epochs-raised",
+            DecisionKind.MembersChanging => "members-changing",
+            DecisionKind.MemberAdded => "node-added",
+            DecisionKind.MemberRemoved => "node-removed",
+            DecisionKind.CopiesChanged => "copies-changed",
+            DecisionKind.ReplicasPlaced => "replicas-placed",
+            DecisionKind.NodeSlow => "node-slow",
+            DecisionKind.NodeSlowCleared => "node-slow-cleared",
+            DecisionKind.LevelRaised => "level-raised",
+            DecisionKind.SecretRequired => "secret-required",
+            _ => kind.ToString().ToLowerInvariant(),
+        };
+
+    /// <summary>What other nodes say of themselves; this one's own troubles are its problems.</summary>
+    private IEnumerable<string> Faults() =>
+        from peer in _parts.PeerStatuses.Peers
+        orderby peer.Key
+        where peer.Key != _parts.Self && peer.Value is { Verdict: Verdict.Alive, Report: not null }
+        from fault in peer.Value.Report!.Replicas.Select(r => r.Fault).OfType<string>().Distinct()
+        select $"{peer.Key}: {fault}";
+
+    /// <summary>A refusal is this node's problem while it keeps it from the others. Else somebody else is mistaken.</summary>
+    private bool IsKeptOut() => !_parts.Directory.Standing.IsAdmitted || _parts.Directory.Nodes.Count <= 1;
+
+    private ImmutableArray<string> Problems(FormationState? state, ImmutableArray<PartitionView> partitions)
+    {
+        var problems = ImmutableArray.CreateBuilder<string>();
+        if (IsKeptOut())
+            problems.AddRange(_parts.Directory.Standing.Refusals);
+        if (state is null)
+            problems.Add(
+                BootstrapWait.Describe(_parts.ConfiguredVoters.Remove(_parts.Self), _parts.PeerStatuses.Peers)
+                    ?? "the formation's state is not known yet"
+            );
+        else if (!HasMajority(state))
+        {
+            var answering = state.Voters.Count(v => Lives(v));
+            var verb = answering == 1 ? "answers" : "answer";
+            problems.Add($"{answering} of {state.Voters.Length} voters {verb}: no writes are accepted");
+        }
+
+        foreach (var node in _parts.Directory.Nodes.Keys.Order())
+        {
+            if (_parts.PeerStatuses.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
+                problems.Add($"no heartbeat of {node} has been received yet: is its heartbeat port reachable?");
+        }
+
+        if (_parts.Board.Fault is { } fault)
+            problems.Add(fault);
+        foreach (var same in _own.Values.Where(r => r.Fault is not null).GroupBy(r => r.Fault, r => r.Partition))
+            problems.Add($"{HealthMessages.Partitions(same)}: {same.Key}");
+
+        // The grace period for a failover does not apply to a partition that this node has never seen serve.
+        var hasGrace = _outages is not null || state?.Site is { IsActive: false };
+        PartitionId[] starting =
+        [
+            .. _own
+                .Values.Where(r => r is { Role: ReplicaRole.Starting, Fault: null })
+                .Select(r => r.Partition)
+                .Union(partitions.Where(p => !hasGrace && !p.Serving).Select(p => p.Partition)),
+        ];
+        if (starting is not [])
+            problems.Add($"{HealthMessages.Partitions(starting)} {(starting.Length == 1 ? "is" : "are")} starting");
+        return problems.ToImmutable();
+    }
+}
