@@ -3,15 +3,15 @@ using Failover.Core.Leases;
 
 namespace Failover.Core.Consensus;
 
-/// <summary>The memory of an acceptor, which it must never lose.</summary>
+/// <summary>An acceptor's durable state.</summary>
 /// <param name="Promised">No ballot below this may be accepted.</param>
 /// <param name="AcceptedAt">The ballot of <paramref name="State"/>.</param>
 internal sealed record AcceptorState(Ballot Promised, Ballot AcceptedAt, FormationState? State)
 {
-    /// <summary>An empty memory: a new acceptor's, or that of one whose disk was lost. Nobody here can tell them apart.</summary>
+    /// <summary>The state of a new acceptor, or of one that lost its disk. The two cannot be distinguished.</summary>
     public static AcceptorState Initial { get; } = new(Ballot.None, Ballot.None, null) { Forgetful = true };
 
-    /// <summary>Nothing is known of what was promised and accepted before this memory began.</summary>
+    /// <summary>Earlier promises and accepted values may have been lost.</summary>
     public bool Forgetful { get; init; }
 }
 
@@ -19,10 +19,10 @@ internal abstract record AcceptorInput
 {
     private AcceptorInput() { }
 
-    /// <summary>A proposer asks.</summary>
+    /// <summary>A request from a proposer.</summary>
     public sealed record Asked(NodeId From, RegisterMessage Message) : AcceptorInput;
 
-    /// <summary>A primary's heartbeat asks to renew its lease, or gives it back.</summary>
+    /// <summary>A primary's heartbeat renews or releases its leases.</summary>
     /// <param name="Known">The newest version of the formation's state that the primary knows.</param>
     public sealed record Claimed(
         NodeId From,
@@ -38,15 +38,15 @@ internal abstract record AcceptorInput
         internal AcceptorState? Durable { get; init; }
     }
 
-    /// <summary>The kernel says that the process is gone.</summary>
+    /// <summary>The kernel reports that the process has exited.</summary>
     public sealed record ProcessGone(NodeId Node, Incarnation Incarnation) : AcceptorInput;
 
-    /// <summary>A committed state was heard of.</summary>
+    /// <summary>The node learned of a committed state.</summary>
     public sealed record Learned(FormationState State) : AcceptorInput;
 
     /// <summary>
-    /// Another voter remembers this state. With too few of them for a majority nobody can say what is committed, and those
-    /// who remember must be found even so.
+    /// Another voter has accepted this state. If such voters are a minority, no state can be confirmed as committed, but recovery must
+    /// still find them.
     /// </summary>
     public sealed record Remembered(FormationState State) : AcceptorInput;
 
@@ -59,14 +59,13 @@ internal abstract record AcceptorInput
     }
 }
 
-/// <param name="Released">The lease is given back rather than renewed.</param>
+/// <param name="Released">The lease is released instead of renewed.</param>
 internal readonly record struct LeaseClaim(PartitionId Partition, Epoch Epoch, bool Released)
 {
     /// <summary>The claimant has not committed its barrier, and may be waiting for its predecessor.</summary>
     internal bool IsPromoting { get; init; }
 }
 
-/// <param name="Granted">Whether the lease is granted.</param>
 internal readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, bool Granted)
 {
     /// <summary>For how long earlier epochs may still rely on the voter. Null unless it knows, and the claimant is being promoted.</summary>
@@ -78,18 +77,18 @@ internal abstract record AcceptorEffect
     private AcceptorEffect() { }
 
     /// <summary>
-    /// Must be on disk before any later effect other than <see cref="AnswerClaims"/> is carried out. If that fails the acceptor
-    /// must fall silent.
+    /// Must be durable before any later effect except <see cref="AnswerClaims"/> is executed. If the write fails, the acceptor must stop
+    /// responding.
     /// </summary>
     public sealed record Persist(AcceptorState State) : AcceptorEffect;
 
     public sealed record Response(NodeId To, RegisterMessage Message) : AcceptorEffect;
 
-    /// <summary>Ask another acceptor; what it says comes back as <see cref="AcceptorInput.RecoveryResponse"/>.</summary>
+    /// <summary>Send a request to another acceptor; its reply comes back as <see cref="AcceptorInput.RecoveryResponse"/>.</summary>
     public sealed record Ask(NodeId Voter, RegisterMessage Message) : AcceptorEffect;
 
-    /// <param name="SentAt">The heartbeat's instant on the primary's own clock, given back unchanged.</param>
-    /// <param name="Incarnation">The process that asked: the instant means nothing to another one.</param>
+    /// <param name="SentAt">The heartbeat's send time on the primary's clock, echoed unchanged.</param>
+    /// <param name="Incarnation">The claiming process. The send time is valid only on its clock.</param>
     public sealed record AnswerClaims(
         NodeId To,
         Incarnation Incarnation,
@@ -102,12 +101,11 @@ internal abstract record AcceptorEffect
 }
 
 /// <summary>
-/// One voter of the view register: a CASPaxos acceptor that also guards the leases it granted. Because a state that
-/// deposes a primary needs a majority to be accepted, and a majority must not hold a grant to it, a wrong suspicion
-/// cannot depose a healthy primary.
+/// One voter of the view register: a CASPaxos acceptor that also enforces the leases it granted. Deposing a primary takes a majority with
+/// no live grant to it, so a false suspicion cannot depose a healthy primary.
 /// </summary>
-/// <param name="formation">The formation that this node is known to belong to; null if it has never heard of a committed state.</param>
-/// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
+/// <param name="formation">This node's formation; null if it has never learned of a committed state.</param>
+/// <remarks>A pure state machine: a single owner drives it and executes its effects in order.</remarks>
 internal sealed class Acceptor(
     AcceptorState recovered,
     LeaseGrants grants,
@@ -122,18 +120,14 @@ internal sealed class Acceptor(
     public AcceptorState State { get; private set; } =
         Mutant.ForgetPromise ? new(Ballot.None, Ballot.None, null) { Forgetful = recovered.Forgetful } : recovered;
 
-    /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
+    /// <summary>When <see cref="Step"/> must next be called; null if no timer is needed.</summary>
     public Instant? NextDeadline => IsForgetful ? _acceptorRecovery.NextDeadline : null;
 
-    /// <summary>
-    /// A voter that may have forgotten its votes takes part in nothing but a founding, until the others have told what it
-    /// may have promised and accepted.
-    /// </summary>
+    /// <summary>A voter that may have lost its votes accepts only a bootstrap, until it has recovered them from the others.</summary>
     private bool IsForgetful => State.Forgetful && !Mutant.VoteWithoutMemory;
 
     /// <summary>
-    /// The state that it accepted belongs to a formation that was founded, and not only to an attempt: there is a later state than the first, or a committed
-    /// one was heard of.
+    /// The accepted state belongs to a completed bootstrap: its version is above 1, or its formation is known to be committed.
     /// </summary>
     private bool RemembersFormation =>
         !IsForgetful && State.State is { } state && (state.Version > 1 || state.Formation == _bootstrapped);
@@ -164,7 +158,7 @@ internal sealed class Acceptor(
                 _acceptorRecovery.Begin(learned.State, State.Promised, now, effects);
                 break;
             case AcceptorInput.Remembered remembered when IsForgetful:
-                // A first state may be one of a founding that is under way.
+                // Version 1 may belong to a bootstrap that is still in progress.
                 if (remembered.State.Version > 1)
                     _acceptorRecovery.Begin(remembered.State, State.Promised, now, effects);
                 break;
@@ -179,7 +173,7 @@ internal sealed class Acceptor(
             or AcceptorInput.Remembered
             or AcceptorInput.RecoveryResponse
             or AcceptorInput.DeadlineReached:
-                break; // It remembers.
+                break; // Nothing to recover.
             default:
                 throw new UnreachableException($"Unhandled input: {input}");
         }
@@ -200,7 +194,7 @@ internal sealed class Acceptor(
             return;
         }
 
-        // A repeated prepare of the promised ballot is a lost answer asked for again: nothing new to persist.
+        // A repeated prepare is a retry after a lost reply: there is nothing new to persist.
         if (prepare.Ballot > State.Promised)
         {
             State = State with { Promised = prepare.Ballot };
@@ -218,11 +212,11 @@ internal sealed class Acceptor(
             return;
         }
 
-        // A founding is carried out by those who have no memory yet, each under a promise of its own.
+        // An empty voter accepts only a bootstrap, and only at the ballot that it has promised itself.
         if (IsForgetful && (accept.State is { Version: > 1 } || accept.Ballot != State.Promised))
             return;
-        // A voter that promised before it had its memory back and one that has lost it since look like a majority without any.
-        // A voter that remembers a formation lets nobody found a second one, or say that there is none.
+        // A voter that promised before its recovery and one that has since lost its disk look like an empty majority. So a voter that
+        // knows a formation rejects a second bootstrap, and any proposal that no formation exists.
         if (RemembersFormation && (accept.State is null || IsAnotherBootstrap(accept.State)))
             return;
         if (accept.State is { } next && grants.Blocks(next, State.State, now) is { } blocked)
@@ -272,7 +266,7 @@ internal sealed class Acceptor(
             RenewPromise(now, effects);
     }
 
-    /// <returns>Whether a lease was given back.</returns>
+    /// <returns>Whether a lease was released.</returns>
     private bool Answer(AcceptorInput.Claimed claimed, Instant now, ICollection<AcceptorEffect> effects)
     {
         var freed = false;
@@ -323,10 +317,10 @@ internal sealed class Acceptor(
 
     /// <summary>
     /// A grant does not wait for a write in flight, so both the old and the new state must allow it. The new one must, because its
-    /// acceptance is sent without another look at the leases. The old one must, because a crash may bring it back:
-    /// (1) the disk holds a successor that only this voter accepted, (2) a higher ballot restores the primary, in memory,
-    /// (3) the primary gets a grant, (4) the voter restarts and accepts the successor again at once, because its quarantine
-    /// protects only the epochs in the recovered state and later ones. Promised ballots have no bearing on grants.
+    /// acceptance is sent without rechecking the leases. The old one must, because a crash may bring it back: (1) the disk holds a
+    /// successor that only this voter accepted, (2) a higher ballot restores the primary, in memory, (3) the primary gets a grant,
+    /// (4) the voter restarts and accepts the successor again at once, because its quarantine protects only the epochs in the recovered
+    /// state and later ones. Promised ballots do not affect grants.
     /// </summary>
     private static bool WouldSurviveCrash(AcceptorInput.Claimed claimed, PartitionId partition, Epoch epoch) =>
         claimed.Durable is not { } durable
@@ -335,12 +329,12 @@ internal sealed class Acceptor(
             && LeaseGrants.Allows(durable.State, partition, claimed.From, epoch, claimed.Known)
         );
 
-    /// <summary>The leases for a promise that has waited for the disk, while grants were renewed or ran out.</summary>
+    /// <summary>The current leases, for a promise that waited for the disk while grants were renewed or expired.</summary>
     internal IReadOnlyList<HeldLease> LeasesAt(Instant now) => grants.Held(State.State, now);
 
     /// <summary>
-    /// The proposer that has this voter's promise may be waiting for the lease that has just ended. So it is told now, not when
-    /// it asks again. If it no longer waits, it ignores the answer.
+    /// Resends the promise, because its proposer may be waiting for the lease that has just ended. A proposer that is no longer waiting
+    /// ignores it.
     /// </summary>
     private void RenewPromise(Instant now, ICollection<AcceptorEffect> effects)
     {
@@ -357,7 +351,7 @@ internal sealed class Acceptor(
 
     private void Recall(AcceptorState recalled, ICollection<AcceptorEffect> effects)
     {
-        // What it promised in this life binds it, too.
+        // Promises made since the state was lost still bind.
         State = recalled with { Promised = recalled.Promised > State.Promised ? recalled.Promised : State.Promised };
         effects.Add(new AcceptorEffect.Persist(State));
     }

@@ -1,19 +1,18 @@
 namespace Failover.Core.Consensus;
 
 /// <summary>
-/// How an acceptor that has lost its memory learns what it may have promised and accepted: from so many others that
-/// remember that one of them is in every majority it can have been part of.
+/// Recovers the votes of an acceptor that lost its state, from enough intact voters to intersect every majority that it may have been
+/// part of.
 /// </summary>
 /// <remarks>
-/// It asks for promises, as a proposer does. A voter that has given one accepts nothing older any more, so no majority that
-/// counts on this acceptor's forgotten vote can still come about behind its back: it would need one of them.
+/// It requests promises, as a proposer does. A voter that has promised accepts no older ballot, so no majority that includes a lost vote
+/// can still form: it would need one of those voters.
 /// </remarks>
 internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
 {
     /// <summary>
-    /// Rounds are used up one by one, each some milliseconds of somebody's life. Asking 2³² rounds above everything it was
-    /// told, it is above whatever it promised to a proposer that nobody else has heard of. Proposers count on from there
-    /// one by one, so none ever uses a multiple of this itself.
+    /// Rounds advance by one, and each takes milliseconds. So a ballot 2³² rounds above the highest known one exceeds any lost promise,
+    /// even to a proposer that no other voter has seen. Proposers count on from there, and never reach the next multiple themselves.
     /// </summary>
     private const int RoundBits = 32;
 
@@ -22,20 +21,20 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
     private readonly Dictionary<NodeId, RegisterMessage.Promise> _told = [];
     private readonly HashSet<NodeId> _asked = [];
 
-    /// <summary>The voters of every state that it has heard of. A former voter's state may not name those who know what came later.</summary>
+    /// <summary>The voters of every state seen so far. A former voter's state may not list those that know later ones.</summary>
     private readonly List<NodeId> _voters = [];
     private Ballot _highest;
     private Ballot _ballot;
     private FormationState? _newest;
     private Ballot _newestAt;
 
-    /// <summary>Whether a promise was refused: only a higher ballot will do.</summary>
+    /// <summary>A prepare was rejected, so the next attempt needs a higher ballot.</summary>
     private bool _overtaken;
     private bool _hadConflict;
 
     public Instant? NextDeadline { get; private set; }
 
-    /// <summary>There is a formation, so there may be something to remember.</summary>
+    /// <summary>Starts recovery. A formation exists, so there may be votes to recover.</summary>
     public void Begin(FormationState known, Ballot promised, Instant now, ICollection<AcceptorEffect> effects)
     {
         Include(known);
@@ -61,15 +60,15 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
         NextDeadline = now + AskAgainAfter;
     }
 
-    /// <returns>The memory that this acceptor goes on with; null while too few have told.</returns>
+    /// <returns>The recovered state; null until enough voters have promised.</returns>
     public AcceptorState? Heard(NodeId from, RegisterMessage message, Instant now, ICollection<AcceptorEffect> effects)
     {
         switch (message)
         {
             case RegisterMessage.Conflict conflict when conflict.Ballot == _ballot && _newest is not null:
                 _highest = conflict.Promised > _highest ? conflict.Promised : _highest;
-                // The first ballot is too low if any voter has recovered before. Later conflicts wait, or two voters could outbid
-                // each other without end.
+                // The first ballot is too low if any voter has recovered before. After later conflicts the retry is delayed, or two
+                // voters could outbid each other forever.
                 if (!_hadConflict)
                     NextDeadline = now;
                 _overtaken = _hadConflict = true;
@@ -105,7 +104,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
         }
     }
 
-    /// <summary>Too few are left for a majority without one of those who told, whether this acceptor is in it or not.</summary>
+    /// <summary>Every majority, with or without this acceptor, includes a voter that has promised.</summary>
     private bool IsEnough =>
         _newest!.VoterConfiguration.Lists.All(list =>
             list.Count(v => v != self && _told.ContainsKey(v)) > list.Length - FormationState.MajorityOf(list.Length)

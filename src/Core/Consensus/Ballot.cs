@@ -1,8 +1,8 @@
 namespace Failover.Core.Consensus;
 
 /// <summary>
-/// A proposer's turn at the register. Ordered by round first; the proposing process makes it unique, so that a
-/// proposer that restarted and forgot its rounds can never repeat one.
+/// A Paxos ballot, ordered by round first. The incarnation makes it unique, so a restarted proposer that has lost its round counter never
+/// reuses one.
 /// </summary>
 internal readonly record struct Ballot(long Round, NodeId Proposer, Incarnation Incarnation) : IComparable<Ballot>
 {

@@ -2,13 +2,13 @@ using Failover.Core.Membership;
 
 namespace Failover.Core.Consensus;
 
-/// <summary>The members agree on what all of them can do, so that none does it before the last one can.</summary>
+/// <summary>The members agree on their common capabilities, so that none uses a feature before all support it.</summary>
 internal abstract partial record Change
 {
-    /// <summary>All members speak this level. There is no way back: older releases are refused from now on.</summary>
+    /// <summary>All members support this level. Irreversible: older releases are rejected from now on.</summary>
     public sealed record RaiseLevel(ProtocolLevel To) : Change
     {
-        /// <summary>The list of voters that was checked. A voter that was added since may run an older release.</summary>
+        /// <summary>Identifies the voter list that was checked. A voter added since then may run an older release.</summary>
         internal long? VotersSince { get; init; }
 
         internal ChangeResult Apply(FormationState state, ChangeAuthor author) =>
@@ -23,7 +23,7 @@ internal abstract partial record Change
             );
     }
 
-    /// <summary>All members sign what they say.</summary>
+    /// <summary>All members sign their messages.</summary>
     public sealed record RequireSignatures : Change
     {
         internal static ChangeResult Apply(FormationState state, ChangeAuthor author) =>

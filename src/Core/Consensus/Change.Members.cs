@@ -19,8 +19,8 @@ internal abstract partial record Change
         protected abstract (FormationState Next, string? Refusal) Applied(FormationState state, ChangeAuthor author);
 
         /// <summary>
-        /// "Every data node" depends on the stages, so a stage that brings a node back in changes those placements. The node may
-        /// have deleted its replicas meanwhile, and their earlier acknowledgements must not count.
+        /// "Every data node" depends on the stages, so readmitting a node changes those placements. The node may have deleted its
+        /// replicas meanwhile, and their earlier acknowledgements must not count.
         /// </summary>
         protected static FormationState With(FormationState state, NodeId node, MemberRecord member)
         {
@@ -46,7 +46,7 @@ internal abstract partial record Change
     /// <summary>An operator adds a node, removes one, or does both to replace one.</summary>
     internal sealed record ChangeMembers((NodeId Node, NodeProfile Profile)? Add, NodeId? Remove) : OfMembers
     {
-        /// <summary>The state in which the removal was judged safe. It is void if another member has begun to leave since.</summary>
+        /// <summary>The state in which the removal was checked. It is refused if another member has begun to leave since.</summary>
         public FormationState? Checked { get; init; }
 
         protected override (FormationState, string?) Applied(FormationState state, ChangeAuthor author)
@@ -156,7 +156,7 @@ internal sealed record PlacementStep(
     ImmutableArray<ReplicaId> Keeps
 )
 {
-    /// <returns>Null if the step is void.</returns>
+    /// <returns>Null if the step's conditions no longer hold.</returns>
     public View? Apply(View view, FormationState state)
     {
         var next = view with { Placement = Nodes, PlacedAt = state.Version + 1 };

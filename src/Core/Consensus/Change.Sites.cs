@@ -2,7 +2,7 @@ using Failover.Core.Sites;
 
 namespace Failover.Core.Consensus;
 
-/// <summary>Which of two sites is active, and what this formation has promised to the other one.</summary>
+/// <summary>Changes to which of two sites is active, and to what this formation has granted the other.</summary>
 internal abstract partial record Change
 {
     public abstract record OfSite : Change
@@ -30,7 +30,7 @@ internal abstract partial record Change
     }
 
     /// <summary>The formation becomes one of two sites.</summary>
-    /// <param name="Pair">Null if this one is the first.</param>
+    /// <param name="Pair">Null if this is the first site.</param>
     public sealed record JoinSites(string Name, long Term, string Active, FormationId? Pair) : Change
     {
         /// <inheritdoc cref="SiteState.Witness"/>
@@ -60,13 +60,13 @@ internal abstract partial record Change
                 );
     }
 
-    /// <summary>Grants the active site time. A site that hears of a later term this way follows from now on.</summary>
+    /// <summary>Grants the active site a lease. If the term is newer, this site becomes a follower.</summary>
     public sealed record GrantSite(string To, long Term, FormationId Pair) : OfSite
     {
         /// <inheritdoc cref="SiteState.Witness"/>
         internal AgreedWitness? Witness { get; init; }
 
-        /// <summary>The asking node's <c>site.takeover-after</c>; null if it states none.</summary>
+        /// <summary>The requesting node's <c>site.takeover-after</c>; null if it sent none.</summary>
         internal TimeSpan? Duration { get; init; }
 
         /// <inheritdoc cref="SiteState.OtherStopsWithin"/>
@@ -103,7 +103,7 @@ internal abstract partial record Change
     }
 
     /// <summary>This site becomes active.</summary>
-    /// <param name="IfGrants">Only if the other site was granted no time since; null when it takes over by force.</param>
+    /// <param name="IfGrants">The expected grant count: a newer grant cancels the takeover. Null skips the check.</param>
     public sealed record TakeSite(long Term, long? IfGrants, string Reason) : OfSite
     {
         /// <summary>Replaces the agreed witness, in a forced takeover.</summary>
@@ -132,7 +132,7 @@ internal abstract partial record Change
         }
     }
 
-    /// <summary>One step of a change of the witness. It counts as a grant, which voids a takeover through the previous one.</summary>
+    /// <summary>One step of a witness change. It counts as a grant, which cancels a takeover through the previous witness.</summary>
     internal sealed record AgreeOnWitness(long Term, AgreedWitness? From, AgreedWitness To) : OfSite
     {
         private protected override ChangeResult Apply(FormationState state, SiteState site, ChangeAuthor author) =>
@@ -147,7 +147,7 @@ internal abstract partial record Change
                 : new ChangeResult.Refused("the term or the witness changed concurrently");
     }
 
-    /// <summary>Drops an expired hold, which a restarted node would otherwise wait for again.</summary>
+    /// <summary>Drops an expired site lease, which a restarted node would otherwise wait for again.</summary>
     internal sealed record ReleaseHold(SiteLease Hold) : OfSite
     {
         private protected override ChangeResult Apply(FormationState state, SiteState site, ChangeAuthor author) =>
@@ -160,7 +160,7 @@ internal abstract partial record Change
             );
     }
 
-    /// <summary>The active site hands over: it ends its work, and the other one may begin the next term.</summary>
+    /// <summary>The active site hands over: it stops serving, and the other site may begin the next term.</summary>
     public sealed record CedeSite(string To) : OfSite
     {
         private protected override ChangeResult Apply(FormationState state, SiteState site, ChangeAuthor author) =>
@@ -178,8 +178,8 @@ internal abstract partial record Change
                 : new ChangeResult.Refused($"site {site.Name} is not active");
     }
 
-    /// <summary>The same primary begins a new epoch, because its site has another part to play, its log is replaced, or a restore asks for it.</summary>
-    /// <param name="Alone">The other replicas join anew: their logs are no part of what follows.</param>
+    /// <summary>The same primary begins a new epoch, after a change of its site's role, a log replacement or a restore.</summary>
+    /// <param name="Alone">The other replicas leave the in-sync set and must resynchronize.</param>
     public sealed record BeginEpoch(PartitionId Partition, Epoch Epoch, bool Alone) : OfView(Partition, Epoch)
     {
         /// <inheritdoc cref="View.PrimaryRun"/>

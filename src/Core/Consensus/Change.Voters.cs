@@ -1,6 +1,6 @@
 namespace Failover.Core.Consensus;
 
-/// <summary>The list of voters changes by one node, in three steps.</summary>
+/// <summary>Joint consensus: the voter list changes by one node, in three steps.</summary>
 internal abstract partial record Change
 {
     /// <summary>The first step: from now on majorities of both lists are needed.</summary>
@@ -34,7 +34,6 @@ internal abstract partial record Change
         private protected abstract ImmutableArray<NodeId> Applied(ImmutableArray<NodeId> voters);
     }
 
-    /// <summary>One more node votes.</summary>
     public sealed record AddVoter(NodeId Node) : OfVoters(Node)
     {
         private protected override DecisionKind Kind => DecisionKind.VoterAdded;
@@ -43,7 +42,7 @@ internal abstract partial record Change
             voters.Contains(Node) ? voters : [.. voters.Append(Node).Order()];
     }
 
-    /// <summary>A node votes no more. It keeps its data and its other roles.</summary>
+    /// <summary>The node stops voting, but keeps its data and its other roles.</summary>
     public sealed record RemoveVoter(NodeId Node) : OfVoters(Node)
     {
         private protected override DecisionKind Kind => DecisionKind.VoterRemoved;
@@ -52,8 +51,7 @@ internal abstract partial record Change
     }
 
     /// <summary>
-    /// The next step of the change that is under way: first no lease binds any more that counts the former list alone,
-    /// then the former list counts no more.
+    /// The next step of a voter change: first invalidate the leases that count only the previous list, then drop that list.
     /// </summary>
     public sealed record SettleVoters : Change
     {

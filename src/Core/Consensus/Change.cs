@@ -4,14 +4,14 @@ using Failover.Core.Membership;
 namespace Failover.Core.Consensus;
 
 /// <summary>
-/// A guarded change of the formation state, as a value: the register may apply it to any later state than the
-/// one its proposer saw, so each change names what must still be true.
+/// A conditional change of the formation state. It may be applied to a later state than its proposer saw, so each change carries its
+/// preconditions.
 /// </summary>
 internal abstract partial record Change
 {
     private Change() { }
 
-    /// <summary>The operator who has asked for it, if any.</summary>
+    /// <summary>The operator who requested it, if any.</summary>
     internal string? By { get; init; }
 
     /// <summary>The partition whose view or history it changes, if it changes nothing else.</summary>
@@ -25,7 +25,7 @@ internal abstract partial record Change
 
     /// <summary>Applies this change to <paramref name="current"/>; pure.</summary>
     /// <param name="current">Null before a formation exists.</param>
-    /// <param name="author">Goes into the history.</param>
+    /// <param name="author">Recorded in the history.</param>
     public ChangeResult ApplyTo(FormationState? current, ChangeAuthor author)
     {
         var result = Decide(current, author);
@@ -37,7 +37,7 @@ internal abstract partial record Change
             : result;
     }
 
-    /// <summary>The line by which the history names the operator.</summary>
+    /// <summary>The history line that names the operator.</summary>
     internal static ImmutableArray<string> EvidenceOf(string? by) => by is null ? [] : [$"requested by {by}"];
 
     private ChangeResult Decide(FormationState? current, ChangeAuthor author) =>
@@ -67,7 +67,7 @@ internal abstract partial record Change
     /// <summary>Changes nothing: a linearizable read of the register.</summary>
     public sealed record Confirm : Change;
 
-    /// <summary>Founds the formation.</summary>
+    /// <summary>Bootstraps the formation.</summary>
     /// <param name="Views">The first view of every partition, all in epoch 1.</param>
     public sealed record Create(
         FormationId Formation,
@@ -75,10 +75,10 @@ internal abstract partial record Change
         ImmutableSortedDictionary<PartitionId, View> Views
     ) : Change
     {
-        /// <summary>The newest level that all its first members speak.</summary>
+        /// <summary>The newest level that all initial members support.</summary>
         public ProtocolLevel Level { get; init; } = ProtocolLevel.Minimum;
 
-        /// <summary>All its first members know the secret.</summary>
+        /// <summary>All initial members have the secret.</summary>
         public bool IsSigned { get; init; }
 
         internal ImmutableSortedDictionary<NodeId, MemberRecord> Members { get; init; } =
@@ -102,7 +102,7 @@ internal abstract partial record Change
         }
     }
 
-    /// <summary>A change of one partition's view, void if the view has moved to another epoch meanwhile.</summary>
+    /// <summary>A change of one partition's view. It is refused if the epoch has changed.</summary>
     public abstract record OfView(PartitionId Partition, Epoch Epoch) : Change
     {
         internal ChangeResult Apply(FormationState state, ChangeAuthor author)
@@ -118,7 +118,7 @@ internal abstract partial record Change
 
         private protected abstract ChangeResult Apply(FormationState state, View view, ChangeAuthor author);
 
-        /// <summary>Whether this very change is in the state already, by a round whose answers its proposer did not get.</summary>
+        /// <summary>Whether this change was already applied, in a round whose replies were lost.</summary>
         private protected virtual bool IsIn(FormationState state, ChangeAuthor author) => false;
 
         private protected ChangeResult Committed(
@@ -147,10 +147,10 @@ internal abstract partial record Change
 
     /// <summary>Makes another replica the primary, in the next epoch.</summary>
     /// <param name="Kind">
-    /// Failover, switchover or one of the forced ones. Only <see cref="DecisionKind.Forced"/> may take a replica that is not in
-    /// sync; an operator may take one in maintenance.
+    /// Failover, switchover or a forced kind. Only <see cref="DecisionKind.Forced"/> may promote a replica that is not in sync, and only
+    /// the forced kinds one in maintenance.
     /// </param>
-    /// <param name="Lost">Replicas that leave the in-sync set with this step: the dead primary, and others that are known to be gone.</param>
+    /// <param name="Lost">Replicas that leave the in-sync set: the failed primary, and others known to be down.</param>
     public sealed record Promote(
         PartitionId Partition,
         Epoch Epoch,
@@ -165,8 +165,8 @@ internal abstract partial record Change
         internal Incarnation TargetRun { get; init; }
 
         /// <summary>
-        /// Set if the target has restarted, and no primary has confirmed its log since: the in-sync set that the decider knew. A
-        /// replica that has been added since may have writes that the target has lost.
+        /// The in-sync set that the policy saw. Set only if the target has restarted, and no primary has confirmed its log since. A
+        /// replica added to the set later may have writes that the target has lost.
         /// </summary>
         internal ImmutableArray<ReplicaId>? UnconfirmedAmong { get; init; }
 
@@ -181,7 +181,7 @@ internal abstract partial record Change
 
         private protected override ChangeResult Apply(FormationState state, View view, ChangeAuthor author)
         {
-            // The node that decided this had not heard of the pause yet. The operator was told that the pause holds.
+            // The policy decided this before it learned of the pause, which the operator was told is in effect.
             if (state.Paused && Kind == DecisionKind.Failover)
                 return new ChangeResult.Refused("automatic failover is paused");
             var inSync = view.Contains(Target);
@@ -233,7 +233,7 @@ internal abstract partial record Change
             return view with { Floor = floor, WritableFrom = floor };
         }
 
-        /// <summary>Whether the other one would have the same effect; what they say of their reasons does not matter.</summary>
+        /// <summary>Whether both have the same effect, ignoring reasons and evidence.</summary>
         public bool IsSameAs(Promote other) =>
             (Partition, Epoch, Target, Kind) == (other.Partition, other.Epoch, other.Target, other.Kind);
 
@@ -254,10 +254,10 @@ internal abstract partial record Change
         }
     }
 
-    /// <summary>The primary has a replica that holds all it acknowledged.</summary>
+    /// <summary>Adds a replica that has every acknowledged write to the in-sync set.</summary>
     public sealed record AddInSync(PartitionId Partition, Epoch Epoch, ReplicaId Replica) : OfView(Partition, Epoch)
     {
-        /// <summary>The placement that the replica was known to have survived.</summary>
+        /// <summary>The placement version under which the replica was known to be in sync.</summary>
         internal long PlacedAt { get; init; }
 
         private protected override ChangeResult Apply(FormationState state, View view, ChangeAuthor author) =>
@@ -318,7 +318,7 @@ internal abstract partial record Change
                 );
     }
 
-    /// <summary>Takes a node out of the candidates for primary, or back in.</summary>
+    /// <summary>Excludes a node from the candidates for primary, or includes it again.</summary>
     public sealed record SetMaintenance(NodeId Node, bool Enabled) : Change
     {
         internal ChangeResult Apply(FormationState state, ChangeAuthor author) =>
@@ -338,7 +338,7 @@ internal abstract partial record Change
                 );
     }
 
-    /// <summary>Adds to a promotion's history how long its steps took, once its first write could be acknowledged.</summary>
+    /// <summary>Adds the phase durations to a promotion's history entry, once the new primary can acknowledge writes.</summary>
     public sealed record RecordPhases(PartitionId Partition, Epoch Epoch, PhaseTimes Phases) : Change
     {
         internal ChangeResult Apply(FormationState state)
@@ -371,18 +371,17 @@ internal abstract partial record Change
 /// <param name="By">The proposing node.</param>
 internal sealed record ChangeAuthor(WallTime At, NodeId By)
 {
-    /// <summary>A lower bound of the time that one wrong clock cannot raise; null if the proposer has none.</summary>
+    /// <summary>A lower bound on the wall time that one wrong clock cannot raise; null if the proposer has none.</summary>
     internal WallTime? Earliest { get; init; }
 }
 
-/// <summary>The result of a change.</summary>
 internal abstract record ChangeResult
 {
     private ChangeResult() { }
 
     public sealed record Next(FormationState State) : ChangeResult;
 
-    /// <summary>Nothing to do: the state is already so.</summary>
+    /// <summary>The state already satisfies the change.</summary>
     public sealed record Unchanged(FormationState? State) : ChangeResult;
 
     public sealed record Refused(string Reason) : ChangeResult;

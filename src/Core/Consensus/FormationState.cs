@@ -5,10 +5,10 @@ namespace Failover.Core.Consensus;
 
 /// <summary>The one value in the view register: everything the formation has agreed on besides the data itself.</summary>
 /// <param name="Formation">Chosen once, when the first state was committed.</param>
-/// <param name="Version">Grows by one with every committed change.</param>
-/// <param name="Voters">The nodes whose acceptors form majorities, ordered.</param>
+/// <param name="Version">Incremented by every committed change.</param>
+/// <param name="Voters">The nodes whose acceptors form majorities, sorted.</param>
 /// <param name="Views">One view per partition.</param>
-/// <param name="Paused">Automatic failover is switched off; nothing else is.</param>
+/// <param name="Paused">Automatic failover is disabled. Nothing else is affected.</param>
 /// <param name="Maintenance">Nodes that must not be made primary.</param>
 /// <param name="History">The newest decisions, oldest first, at most <see cref="HistoryLimit"/>.</param>
 internal sealed record FormationState(
@@ -21,25 +21,25 @@ internal sealed record FormationState(
     ImmutableArray<HistoryEvent> History
 )
 {
-    /// <summary>How many decisions the state remembers: it is written whole on every change, so it must stay small.</summary>
+    /// <summary>The whole state is written on every change, so the history must stay short.</summary>
     public const int HistoryLimit = 100;
 
-    /// <summary>The voters before the change of voters that is under way; empty when there is none.</summary>
+    /// <summary>The previous voters during a voter change; otherwise empty.</summary>
     public ImmutableArray<NodeId> Previous { get; init; } = [];
 
-    /// <summary>The version with which the newest change of the voters began; 0 before the first.</summary>
+    /// <summary>The version at which the latest voter change began; 0 if there was none.</summary>
     public long VotersSince { get; init; }
 
-    /// <summary>A primary that knows no version as new as this counts the wrong voters: it is granted no lease.</summary>
+    /// <summary>A primary that knows only older versions counts the wrong voters, and is granted no lease.</summary>
     public long LeasesNeed { get; init; }
 
     /// <summary>Null unless the formation is one of two sites.</summary>
     public SiteState? Site { get; init; }
 
-    /// <summary>The protocol level between the members: all of their programs know it.</summary>
+    /// <summary>The protocol level in use, which all members support.</summary>
     public ProtocolLevel Level { get; init; } = ProtocolLevel.Minimum;
 
-    /// <summary>Every member signs what it says with the secret that they share: nothing else is heard.</summary>
+    /// <summary>Members sign their messages with the shared secret. Unsigned messages are dropped.</summary>
     public bool IsSigned { get; init; }
 
     /// <summary>Has no entry for a node that needs none.</summary>
@@ -52,22 +52,22 @@ internal sealed record FormationState(
     internal ImmutableSortedDictionary<NodeId, MemberRecord> Members { get; init; } =
         ImmutableSortedDictionary<NodeId, MemberRecord>.Empty;
 
-    /// <summary>On how many data nodes each partition is kept; 0 for all.</summary>
+    /// <summary>The number of copies of each partition; 0 for one on every data node.</summary>
     internal int Copies { get; init; }
 
-    /// <summary>How many copies each partition has once the members' changes are complete, including those on nodes that are down.</summary>
+    /// <summary>The copies of each partition once membership changes are complete, including those on nodes that are down.</summary>
     internal int CopyCount =>
         Math.Min(Copies == 0 ? int.MaxValue : Copies, Members.Count(m => m.Value is { Stays: true, HasData: true }));
 
     internal MemberStage? StageOf(NodeId node) => Members.GetValueOrDefault(node)?.Stage;
 
-    /// <summary>Whether a data node is to keep a replica. A joining one waits until it is placed, so that it is filled gradually.</summary>
+    /// <summary>Whether a data node should hold a replica. A joining node waits for explicit placement, so it fills gradually.</summary>
     internal bool Places(NodeId node, View view) =>
         view.Placement.IsEmpty
             ? StageOf(node) is not (MemberStage.Joining or MemberStage.Removed)
             : view.Placement.Contains(node);
 
-    /// <summary>The placement, with "every data node" spelled out.</summary>
+    /// <summary>The placement, with "every data node" expanded.</summary>
     internal ImmutableArray<NodeId> NodesOf(View view) =>
         view.Placement.IsEmpty
             ?
@@ -80,12 +80,11 @@ internal sealed record FormationState(
             ]
             : view.Placement;
 
-    /// <summary>Whether a member votes or is to keep a replica.</summary>
+    /// <summary>Whether a member votes, holds an in-sync replica, or should hold a replica.</summary>
     internal bool DependsOn(NodeId node) =>
         (VoterConfiguration.All.Contains(node) && !Mutant.RemoveVoterEarly)
         || Views.Values.Any(v => v.On(node) is not null || (Members[node].HasData && Places(node, v)));
 
-    /// <summary>Whose majority decides.</summary>
     public VoterConfiguration VoterConfiguration => new(Voters, Previous);
 
     public int Majority => MajorityOf(Voters.Length);
@@ -95,7 +94,7 @@ internal sealed record FormationState(
     /// <summary>The partition's view; null for a partition this formation does not have.</summary>
     public View? ViewOf(PartitionId partition) => Views.GetValueOrDefault(partition);
 
-    /// <summary>The view of the epoch that follows.</summary>
+    /// <summary>The view of the next epoch.</summary>
     internal View After(View previous, ReplicaId primary, ImmutableArray<ReplicaId> inSync)
     {
         // A site uses only the epochs of its term, so it reaches a floor by beginning another term.
@@ -144,10 +143,10 @@ internal sealed record FormationState(
 }
 
 /// <summary>One decision and why it was taken.</summary>
-/// <param name="Version">The state's version that carried it out.</param>
-/// <param name="At">The decider's wall clock, for people.</param>
-/// <param name="By">The node whose proposal it was.</param>
-/// <param name="Evidence">The facts that it was decided on, a sentence each.</param>
+/// <param name="Version">The state version that applied it.</param>
+/// <param name="At">The deciding node's wall clock, for display.</param>
+/// <param name="By">The proposing node.</param>
+/// <param name="Evidence">The facts behind the decision, one sentence each.</param>
 internal sealed record HistoryEvent(
     long Version,
     WallTime At,
@@ -162,7 +161,7 @@ internal sealed record HistoryEvent(
     PhaseTimes? Phases = null
 )
 {
-    /// <summary>For how many more partitions the same was decided. They have no entries of their own.</summary>
+    /// <summary>The number of further partitions with the same decision. They have no entries of their own.</summary>
     internal int Others { get; init; }
 
     /// <summary>The reason, with the count of <see cref="Others"/>.</summary>
@@ -170,15 +169,14 @@ internal sealed record HistoryEvent(
         Others == 0 ? Reason : $"{Reason} (and {Others} more {(Others == 1 ? "partition" : "partitions")})";
 }
 
-/// <summary>How long the steps of a failover or switchover took, in milliseconds, each from the end of the one before.</summary>
+/// <summary>The durations of the consecutive phases of a failover or switchover, in milliseconds.</summary>
 /// <param name="Detected">From the last sign of life to the suspicion.</param>
 /// <param name="Decided">From the suspicion, or the release of the lease, to the committed view.</param>
 /// <param name="Promoted">From the committed view's arrival at the new primary to its barrier's commit.</param>
 internal sealed record PhaseTimes(double Detected, double Decided, double Promoted)
 {
     /// <summary>
-    /// Of a switchover, which begins with it instead of a detection: from the last request that was admitted until all that
-    /// was is committed, and the target holds it.
+    /// Replaces detection in a switchover: from the last admitted request until all admitted writes are committed and on the target.
     /// </summary>
     public double? Drained { get; init; }
 
@@ -200,19 +198,19 @@ internal enum DecisionKind
     VoterAdded,
     VoterRemoved,
 
-    /// <summary>An operator forced it, and the replica that was promoted was in sync: nothing was lost, and nothing failed over by itself.</summary>
+    /// <summary>An operator forced the promotion of an in-sync replica.</summary>
     ForcedInSync,
 
-    /// <summary>Of two sites, this one became the active one.</summary>
+    /// <summary>This site became active.</summary>
     SiteActive,
 
-    /// <summary>Of two sites, the other one is active.</summary>
+    /// <summary>The other site is active.</summary>
     SiteFollows,
 
-    /// <summary>All members run a newer release: what it adds is used from now on, and no older one can join.</summary>
+    /// <summary>All members run a newer release: its features are enabled, and older releases cannot join.</summary>
     LevelRaised,
 
-    /// <summary>All members know the secret: nobody without it is heard from now on.</summary>
+    /// <summary>All members have the secret, so unsigned messages are dropped from now on.</summary>
     SecretRequired,
 
     /// <summary>An import raised all epochs and versions above those of earlier formations.</summary>

@@ -32,7 +32,7 @@ internal static class HistoryFolding
             var entry = history[i];
             if (!AreAlike(entry, decision))
                 continue;
-            // The same decision again is a new event, such as a second failover.
+            // A repeat for the same partition is a new event, such as a second failover.
             if (entry.Partition == decision.Partition)
                 return null;
             newest ??= i;

@@ -9,7 +9,7 @@ internal enum MemberStage
     /// <summary>An operator has removed it, and its replicas and its vote are moving to other nodes.</summary>
     Leaving,
 
-    /// <summary>The entry stays, so that the node is not admitted again just because it runs.</summary>
+    /// <summary>The entry is kept, so that the node is not readmitted automatically.</summary>
     Removed,
 }
 
@@ -24,13 +24,13 @@ internal sealed record MemberRecord(MemberStage Stage, string Zone, bool HasData
 /// <summary>The settings of a node that membership and placement depend on. Its heartbeats carry them.</summary>
 internal sealed record NodeProfile(string Zone, bool HasData, bool MayMonitor)
 {
-    /// <summary>The copies that it asks for: 0 for all data nodes, null to follow the formation.</summary>
+    /// <summary>The configured number of copies: 0 for all data nodes, null to follow the formation.</summary>
     public int? Copies { get; init; }
 
     /// <summary>The setting, which may be <see cref="InSyncMinimum.Auto"/>.</summary>
     public int MinInSync { get; init; } = 1;
 
-    /// <summary>It becomes a member only when an operator adds it. Other nodes do as soon as they run.</summary>
+    /// <summary>It becomes a member only when an operator adds it. Other nodes join when they start.</summary>
     public bool AwaitsAdd { get; init; }
 
     public MemberRecord As(MemberStage stage) => new(stage, Zone, HasData, MayMonitor);

@@ -4,7 +4,7 @@ namespace Failover.Core.Consensus;
 /// Measures how long a majority of the voters takes to promise. A promise is synced to disk and carries the whole state, so with a slow
 /// disk or many partitions this far exceeds the network's round trip.
 /// </summary>
-/// <remarks>Abandoned rounds count too: while the timeout is too short, there are no others.</remarks>
+/// <remarks>Abandoned rounds count too, because no round completes while the timeout is too short.</remarks>
 internal sealed class PromiseLatency
 {
     private const int MaxRounds = 32;

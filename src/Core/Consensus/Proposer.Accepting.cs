@@ -1,6 +1,6 @@
 namespace Failover.Core.Consensus;
 
-/// <summary>The second half of a round: the change applied to what was read, and a majority's acceptance of the result.</summary>
+/// <summary>The accept phase: applies the change to the state that was read, and asks a majority to accept the result.</summary>
 internal sealed partial class Proposer
 {
     private void Apply(FormationState? current, Instant now, ICollection<ProposerEffect> effects)
@@ -8,7 +8,7 @@ internal sealed partial class Proposer
         switch (_current!.Change.ApplyTo(current, _current.Signature))
         {
             case ChangeResult.Next next when LeaseWait(next.State) is var wait && wait > TimeSpan.Zero:
-                // Accepting what a lease forbids would leave it half-accepted. Evidence may shorten the lease any moment.
+                // Only a minority would accept a state that a lease forbids. Recheck soon: the lease may be shortened at any time.
                 _recheck = true;
                 _deadline = now + wait.AtMost(options.RecheckEvery + VoterDelay(now));
                 break;
@@ -25,11 +25,11 @@ internal sealed partial class Proposer
                 Accept(TakeAlong(next.State, mayChange: true), now, effects);
                 break;
             case ChangeResult.Unchanged unchanged:
-                // The state that was read may not be committed yet; accepting it again makes it so.
+                // The state that was read may not be committed yet; accepting it again commits it.
                 Accept(TakeAlong(unchanged.State, mayChange: false), now, effects);
                 break;
             case ChangeResult.Refused refused:
-                // A refusal must not rest on a state that never gets committed, either.
+                // A refusal must be based on a committed state too.
                 _refusal = refused.Reason;
                 Accept(TakeAlong(current, mayChange: false), now, effects);
                 break;
@@ -37,8 +37,8 @@ internal sealed partial class Proposer
     }
 
     /// <summary>
-    /// A node that dies may have led many partitions, and a round for each would keep the last one waiting. So changes of other partitions'
-    /// views go into the same state, unless a lease stands in the way of one: that would hold up the rest.
+    /// Batches changes of other partitions into this round: a failed node may have led many, and one round each would delay the last. A
+    /// change that a lease blocks is left out, because it would hold up the rest.
     /// </summary>
     /// <param name="mayChange">False if the state is only confirmed: then only proposals that leave it unchanged join the round.</param>
     private FormationState? TakeAlong(FormationState? state, bool mayChange)
@@ -64,7 +64,7 @@ internal sealed partial class Proposer
             var result = other.Change.ApplyTo(state, other.Signature);
             if (result is ChangeResult.Next { State: var next })
             {
-                // Only this partition's leases can forbid more than before.
+                // Only this partition's leases can add to the wait.
                 TimeSpan WaitOf(NodeId voter) => waits[voter].AtLeast(LeaseWait(next, leases[voter][partition]));
                 if (!mayChange || LeaseWait(next.VoterConfiguration, WaitOf) > TimeSpan.Zero)
                     return false;
@@ -79,7 +79,7 @@ internal sealed partial class Proposer
         }
     }
 
-    /// <summary>The round has not ended well: each is proposed again, with another one or by itself.</summary>
+    /// <summary>Requeues the batched proposals of a round that did not commit.</summary>
     private void LeaveBehind()
     {
         foreach (var (other, _) in _along)
@@ -88,8 +88,8 @@ internal sealed partial class Proposer
     }
 
     /// <summary>
-    /// Other voters may only follow a state that is committed, by an earlier ballot of this proposer's own: two lists
-    /// that each differ from a third by one node need not have majorities that meet.
+    /// A voter change must build on a state that this proposer committed in an earlier ballot: two lists that each differ from a third by
+    /// one node need not have intersecting majorities.
     /// </summary>
     private bool MustConfirmFirst(FormationState current, FormationState next) =>
         current.Version != _confirmed
@@ -98,9 +98,9 @@ internal sealed partial class Proposer
             != (next.VotersSince, next.LeasesNeed, next.Previous.IsEmpty);
 
     /// <summary>
-    /// Whether majorities of the new lists have answered this round; asks those who were not asked yet.
-    /// A state that is accepted by the old voters, and cannot be by the new ones, could be neither completed nor undone:
-    /// adding a node that does not exist, while another voter is down, would stop the register for good.
+    /// Whether majorities of the new lists have promised in this round. Sends a prepare to voters not yet asked. A state that the old
+    /// voters accept but the new ones cannot could be neither completed nor undone: adding a nonexistent node while another voter is down
+    /// would block the register forever.
     /// </summary>
     private bool CouldBeAccepted(VoterConfiguration voterConfiguration, ICollection<ProposerEffect> effects)
     {
@@ -114,10 +114,10 @@ internal sealed partial class Proposer
         return _silent.IsEmpty;
     }
 
-    /// <summary>A first state that most voters have no memory of yet can be accepted by them, and nothing later.</summary>
+    /// <summary>False if only empty voters could complete a majority. They accept the first state, but no later one.</summary>
     private bool IsRemembered(FormationState state) => VoterConfigurationOf(state).IsMajority(Remembers);
 
-    /// <summary>Whether the voter has promised, and may accept what it is asked to.</summary>
+    /// <summary>Whether the voter has promised and has its votes, so that it can accept.</summary>
     private bool Remembers(NodeId voter) => _promises.TryGetValue(voter, out var promise) && !promise.Forgetful;
 
     private void Accept(FormationState? state, Instant now, ICollection<ProposerEffect> effects)
@@ -135,7 +135,7 @@ internal sealed partial class Proposer
         }
     }
 
-    /// <summary>Waits exactly until enough of the refusing voters may accept, rather than a whole round.</summary>
+    /// <summary>Sets the deadline to when enough leases have expired for a majority to accept, instead of the round timeout.</summary>
     private void RearmForLeases(Instant now)
     {
         var until = now;

@@ -1,6 +1,6 @@
 namespace Failover.Core.Consensus;
 
-/// <summary>The first half of a round: promises, and which state among the answers may be built upon.</summary>
+/// <summary>The prepare phase: collects promises, and chooses the base state that the change is applied to.</summary>
 internal sealed partial class Proposer
 {
     private void Prepare(Instant now, ICollection<ProposerEffect> effects)
@@ -38,20 +38,20 @@ internal sealed partial class Proposer
         ICollection<ProposerEffect> effects
     )
     {
-        // A voter that remembers another formation says nothing about this one: its ballots may be higher, its state is not
-        // newer. Once it accepts a state of this formation its answers count.
+        // Ignore a promise from another formation: its ballots may be higher although its state is not newer. The voter counts again once
+        // it accepts a state of this formation.
         if (promise.State is { } told && _formation is { } mine && told.Formation != mine)
             return;
         _promises[from] = promise;
         AskNewcomers(promise, effects);
-        // While a lease is waited for, each further voter may be the one that lets a majority go ahead.
+        // Reevaluated on every promise: while a lease blocks the change, any further voter may complete a majority.
         if (!HasBase)
             return;
         if (!TryChooseBase(out var current))
         {
             if (_promises.Count < _asked.Count)
             {
-                // The missing voters' answers may allow another base; they are not waited for longer than this.
+                // The missing promises may allow another base. Wait for them, but only briefly.
                 _deadline = Instant.Earliest(_deadline, now + options.RecheckEvery + LatencyMargin);
                 return;
             }
@@ -60,7 +60,7 @@ internal sealed partial class Proposer
         Apply(current, now, effects);
     }
 
-    /// <summary>The state that was read has other voters than this proposer knew: a majority of them must be read, too.</summary>
+    /// <summary>If the promised state lists voters that were not asked, a majority of that list must be read too.</summary>
     private void AskNewcomers(RegisterMessage.Promise promise, ICollection<ProposerEffect> effects)
     {
         foreach (var voter in VoterConfigurationOf(promise.State).All)
@@ -74,8 +74,8 @@ internal sealed partial class Proposer
         _promises.OrderByDescending(p => p.Value.AcceptedAt);
 
     /// <summary>
-    /// Some state is the newest among answers from a majority of its own voters. No other way to read is safe once the
-    /// voters have changed: a majority of an outdated list may know nothing of what was decided since.
+    /// Whether some state is the newest among promises from a majority of its own voters. No other read is safe after a voter change: a
+    /// majority of an outdated list may have missed later decisions.
     /// </summary>
     private bool HasBase => Bases().Any();
 
@@ -93,9 +93,9 @@ internal sealed partial class Proposer
     }
 
     /// <summary>
-    /// While a formation is being founded nobody has a memory of it, and a majority without one agrees that there is none.
-    /// Once somebody has accepted the first state, the others' emptiness may be a loss: only all of them together prove
-    /// that nothing came after it. Once any node knows of a committed state, empty voters prove nothing.
+    /// During a bootstrap all voters are empty, and an empty majority shows that no formation exists. Once a voter has accepted the first
+    /// state, the others may be empty through disk loss: only promises from all voters prove that no later state exists. Once any node
+    /// knows of a committed state, empty voters prove nothing.
     /// </summary>
     private bool BootstrapBase(out FormationState? state)
     {
@@ -116,7 +116,7 @@ internal sealed partial class Proposer
         for (var skip = 0; skip < newestFirst.Length; skip++)
         {
             var state = newestFirst[skip].Value.State;
-            // A voter has accepted a state: a proposer that knows of none may be asking voters of long ago.
+            // Some voter has accepted a state, so "no state" is not a safe base: this proposer's voter list may be outdated.
             if (state is null && skip > 0)
                 yield break;
             var voterConfiguration = VoterConfigurationOf(state);
@@ -127,9 +127,9 @@ internal sealed partial class Proposer
     }
 
     /// <summary>
-    /// The newest state among a majority's answers. A state that one acceptor took but that would depose a primary whose
-    /// lease the others still guard cannot be chosen now: when too many without that acceptor have answered for it to be
-    /// decided, their newest state is as good a base, and a false alarm that got half-way does no harm later.
+    /// Chooses the newest state among a majority's promises. A state that one acceptor took cannot be chosen while it would depose a
+    /// primary whose lease the others still enforce. If enough other voters have replied to prove it uncommitted, their newest state is
+    /// an equally valid base, so a partly accepted false suspicion does no harm later.
     /// </summary>
     /// <returns>False if the base is blocked by a lease.</returns>
     private bool TryChooseBase(out FormationState? state)
@@ -145,7 +145,7 @@ internal sealed partial class Proposer
         return false;
     }
 
-    /// <summary>How long until a majority of those who answered may accept the state.</summary>
+    /// <summary>How long until a majority of the voters that promised may accept the state.</summary>
     private TimeSpan LeaseWait(FormationState state) =>
         LeaseWait(state.VoterConfiguration, voter => LeaseWait(state, _promises[voter].Leases));
 

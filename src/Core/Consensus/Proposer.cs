@@ -3,10 +3,10 @@ using System.Diagnostics;
 namespace Failover.Core.Consensus;
 
 /// <summary>
-/// Changes the view register: one proposal after the other, each a CASPaxos round that reads the newest state from
-/// a majority, applies the change to it and has a majority accept the result.
+/// Changes the view register, one CASPaxos round at a time: reads the newest state from a majority, applies the change, and asks a
+/// majority to accept the result.
 /// </summary>
-/// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
+/// <remarks>A pure state machine: a single owner drives it and executes its effects in order.</remarks>
 internal sealed partial class Proposer(ProposerOptions options)
 {
     private readonly Queue<ProposerInput.Propose> _waiting = new();
@@ -18,10 +18,10 @@ internal sealed partial class Proposer(ProposerOptions options)
     private VoterConfiguration _voterConfiguration = options.VoterConfiguration;
     private FormationId? _formation = options.Formation;
 
-    /// <summary>The newest version that a round of this proposer's own has committed.</summary>
+    /// <summary>The newest version that this proposer has committed itself.</summary>
     private long _confirmed;
 
-    /// <summary>The state that is being accepted is the one to build on, without the change.</summary>
+    /// <summary>This round commits the unchanged base; the change follows in the next round.</summary>
     private bool _confirmsFirst;
     private long _version;
     private long _round;
@@ -36,20 +36,20 @@ internal sealed partial class Proposer(ProposerOptions options)
     private FormationState? _proposed;
     private string? _refusal;
 
-    /// <summary>The promises in hand forbid the change for now, because of a lease: they are asked for again.</summary>
+    /// <summary>The change is blocked for now, so the promises are requested again at the deadline.</summary>
     private bool _recheck;
 
-    /// <summary>A voter has said during this proposal how high the ballots are.</summary>
+    /// <summary>A conflict during this proposal has revealed the current round number.</summary>
     private bool _knowsRound;
     private int _lostRounds;
 
-    /// <summary>Voters that do not answer, and that the proposed state would need.</summary>
+    /// <summary>Unresponsive voters that the proposed state would need.</summary>
     private ImmutableArray<NodeId> _silent = [];
 
-    /// <summary>Somebody was asked to accept these, in this round or an earlier one: they may happen.</summary>
+    /// <summary>Proposals that were sent in an accept, in this round or an earlier one, and so may still commit.</summary>
     private readonly HashSet<ProposalId> _tried = [];
 
-    /// <summary>The state that is being accepted decides these as well.</summary>
+    /// <summary>Further proposals batched into the current round.</summary>
     private readonly List<(ProposerInput.Propose Proposal, string? Refusal)> _along = [];
 
     private enum Phase
@@ -66,7 +66,7 @@ internal sealed partial class Proposer(ProposerOptions options)
     /// <inheritdoc cref="Voting.SharedNodeStatus.LatencyMargin"/>
     internal TimeSpan LatencyMargin { get; set; }
 
-    /// <summary>How long a majority of the voters takes to persist a vote, by their own reports. Zero with fast disks.</summary>
+    /// <summary>How long a majority of the voters takes to persist a vote, as they report it. Zero with fast disks.</summary>
     internal TimeSpan WriteMargin { get; set; }
 
     /// <summary>Names the voters' slow disks if every majority includes one; otherwise null.</summary>
@@ -118,7 +118,7 @@ internal sealed partial class Proposer(ProposerOptions options)
 
     private void OnWithdraw(ProposalId id, Instant now, ICollection<ProposerEffect> effects)
     {
-        // Once acceptors were asked to accept it, it may happen without this proposer's help.
+        // Once an accept was sent, another proposer may commit the change.
         var mayHappen = _tried.Contains(id) || (_current?.Id == id && _phase == Phase.Accepting);
         ProposalOutcome outcome = mayHappen
             ? new ProposalOutcome.Unknown("withdrawn")
@@ -171,7 +171,7 @@ internal sealed partial class Proposer(ProposerOptions options)
         _current = propose;
         _silent = [];
 
-        // Distant rivals need several back-offs to get out of each other's way, and each new proposal starts without one.
+        // Distant rivals need several back-offs to stop colliding, and each new proposal starts without one.
         _givesUpAt = now + propose.Timeout + (LatencyMargin * 30);
     }
 
@@ -202,8 +202,8 @@ internal sealed partial class Proposer(ProposerOptions options)
     }
 
     /// <summary>
-    /// A node that has not proposed for a while begins too low. That says nothing about others that propose now, and the answer
-    /// says where to begin. Only one that loses after that is in another one's way.
+    /// A node that has not proposed for a while starts with too low a round. So the first conflict does not imply contention, and is
+    /// retried at once above the reported round. Later conflicts back off.
     /// </summary>
     private void OnConflict(RegisterMessage.Conflict conflict, Instant now, ICollection<ProposerEffect> effects)
     {
@@ -219,7 +219,7 @@ internal sealed partial class Proposer(ProposerOptions options)
         }
     }
 
-    /// <summary>Two proposers that keep overtaking each other are told apart by their places among the voters.</summary>
+    /// <summary>The back-off depends on the position in the voter list, which separates dueling proposers.</summary>
     private void BackOff(Instant now)
     {
         _phase = Phase.BackingOff;
@@ -242,7 +242,7 @@ internal sealed partial class Proposer(ProposerOptions options)
             return;
         if (now >= _givesUpAt + (WriteMargin * 8))
         {
-            // Nobody was asked to accept it, so it cannot happen any more.
+            // Refusing is safe only if no accept was sent: then the change can never commit.
             End(
                 !_tried.Contains(_current!.Id) && !_silent.IsEmpty
                     ? new ProposalOutcome.Refused(
@@ -260,7 +260,7 @@ internal sealed partial class Proposer(ProposerOptions options)
             AskForPromises(now, effects);
         else if (_phase == Phase.Preparing && HasBase)
             ApplyToBlockedBase(now, effects);
-        // Disks that have just become slow were not known to be when the deadline was set.
+        // The disks may have become slow since the deadline was set.
         else if (_phase != Phase.BackingOff && WriteMargin > TimeSpan.Zero && now < PhaseEndsAt)
             _deadline = PhaseEndsAt;
         else

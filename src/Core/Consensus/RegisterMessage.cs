@@ -1,6 +1,6 @@
 namespace Failover.Core.Consensus;
 
-/// <summary>What voters say to each other: proposers and acceptors (CASPaxos, Rystsov 2018, §2.2), and news of what is committed.</summary>
+/// <summary>Messages between proposers and acceptors (CASPaxos, Rystsov 2018, §2.2), and commit notifications.</summary>
 internal abstract record RegisterMessage
 {
     private RegisterMessage() { }
@@ -18,9 +18,7 @@ internal abstract record RegisterMessage
         IReadOnlyList<HeldLease> Leases
     ) : RegisterMessage
     {
-        /// <summary>
-        /// The acceptor has no memory, and may have had one: its promise binds it from now on and says nothing about before.
-        /// </summary>
+        /// <summary>The acceptor may have lost its votes: the promise binds from now on, but proves nothing about the past.</summary>
         public bool Forgetful { get; init; }
 
         /// <summary>The acceptor knows that a state was committed, so an empty voter may be one that has lost its votes.</summary>
@@ -32,32 +30,31 @@ internal abstract record RegisterMessage
 
     public sealed record Accepted(Ballot Ballot) : RegisterMessage;
 
-    /// <summary>A newer ballot was promised meanwhile.</summary>
+    /// <summary>The acceptor has promised a higher ballot.</summary>
     public sealed record Conflict(Ballot Ballot, Ballot Promised) : RegisterMessage;
 
-    /// <summary>News: this state is committed.</summary>
     public sealed record Committed(FormationState State) : RegisterMessage;
 
-    /// <summary>The sender has seen a sign of a newer committed state than it knows; answered with <see cref="Committed"/>.</summary>
+    /// <summary>The sender has seen that a newer committed state exists. The reply is <see cref="Committed"/>.</summary>
     public sealed record StateRequest : RegisterMessage
     {
         public static readonly StateRequest Instance = new();
     }
 
-    /// <summary>The state deposes a primary that this acceptor still grants a lease: ask again then.</summary>
+    /// <summary>The state would depose a primary that still holds a lease from this acceptor.</summary>
     public sealed record Leased(Ballot Ballot, TimeSpan RetryAfter, NodeId Holder) : RegisterMessage;
 }
 
-/// <summary>An acceptor's promise to a primary: no state with a later epoch of the partition for this long.</summary>
+/// <summary>An acceptor's promise to a primary not to accept a later epoch of the partition for the remaining time.</summary>
 internal readonly record struct HeldLease(PartitionId Partition, Epoch Epoch, NodeId Holder, TimeSpan Remaining)
 {
-    /// <summary>The newest version that the holder knows, if it is older than what the acceptor has accepted; null: it stands in no later version's way.</summary>
+    /// <summary>The holder's newest known version, if it predates the accepted voter change; otherwise null.</summary>
     public long? Known { get; init; }
 
     /// <summary>The holder has exited, and the grant is short enough for its successor to wait it out.</summary>
     internal bool MayOverlap { get; init; }
 
-    /// <summary>Whether a state deposes the holder, or counts on voters that it does not know yet.</summary>
+    /// <summary>Whether the state deposes the holder, or requires voters that the holder does not know yet.</summary>
     public bool Forbids(FormationState state) =>
         Known < state.LeasesNeed
         || (

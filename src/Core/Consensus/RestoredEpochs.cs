@@ -6,7 +6,7 @@ namespace Failover.Core.Consensus;
 /// </summary>
 internal static class RestoredEpochs
 {
-    /// <summary>2025-01-01. No formation gets here by counting, and an earlier clock has not been set.</summary>
+    /// <summary>2025-01-01. Ordinary epochs never get this high, and a clock that shows an earlier time has not been set.</summary>
     public static readonly Epoch First = new(1_735_689_600_000_000);
 
     /// <summary>In 2112. It leaves half of the integers that a JSON number holds exactly.</summary>

@@ -1,14 +1,14 @@
 namespace Failover.Core.Consensus;
 
 /// <summary>The primary of one partition in one epoch, and the replicas that hold everything it has acknowledged.</summary>
-/// <param name="Epoch">Grows by one with every change of primary; changes of the in-sync set keep it.</param>
+/// <param name="Epoch">Increases with every change of primary, but not with changes of the in-sync set.</param>
 /// <param name="Primary">The one replica that may acknowledge in this epoch.</param>
 /// <param name="InSync">Ordered by node; always contains the primary.</param>
 internal sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<ReplicaId> InSync)
 {
     private const int UncleanKept = 8;
 
-    /// <summary>The log is a copy of another site's: the primary reads it there, and acknowledges nothing.</summary>
+    /// <summary>The primary replicates another site's log, and acknowledges no writes.</summary>
     public bool Follows { get; init; }
 
     /// <summary>The process whose log the promotion was decided on; default if unknown. A later process must be promoted again.</summary>
@@ -35,14 +35,14 @@ internal sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Repli
     /// <summary>The nodes that keep a replica, in order. Empty: every data node.</summary>
     internal ImmutableArray<NodeId> Placement { get; init; } = [];
 
-    /// <summary>The version of the state that last changed <see cref="Placement"/>, or added a node to an empty one.</summary>
+    /// <summary>The state version that last changed <see cref="Placement"/>, or added a node while it was empty.</summary>
     internal long PlacedAt { get; init; }
 
     internal bool Allows(NodeId node) => Placement.IsEmpty || Placement.Contains(node);
 
     public bool Contains(ReplicaId replica) => InSync.Contains(replica);
 
-    /// <summary>The in-sync replica that lives on <paramref name="node"/>, if any.</summary>
+    /// <summary>The in-sync replica on <paramref name="node"/>, if any.</summary>
     public ReplicaId? On(NodeId node)
     {
         foreach (var replica in InSync)
@@ -57,7 +57,7 @@ internal sealed record View(Epoch Epoch, ReplicaId Primary, ImmutableArray<Repli
     internal View With(ReplicaId replica) =>
         this with
         {
-            // A node has one replica of a partition: its newer data takes the older one's place.
+            // A node has one replica per partition, so the new one replaces any older one.
             InSync = [.. InSync.Where(r => r.Node != replica.Node).Append(replica).OrderBy(r => r.Node)],
         };
 

@@ -1,21 +1,21 @@
 namespace Failover.Core.Consensus;
 
-/// <summary>Whose majority decides. While the list of voters changes, majorities of both lists are needed.</summary>
-/// <param name="Voters">The list that counts. During a change it is the new one.</param>
-/// <param name="Previous">The list before the change that is under way; empty when there is none.</param>
+/// <summary>The voting nodes. During a voter change, majorities of both lists are needed (joint consensus).</summary>
+/// <param name="Voters">The current list; during a change, the new one.</param>
+/// <param name="Previous">The old list during a change; otherwise empty.</param>
 internal readonly record struct VoterConfiguration(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> Previous)
 {
     public static implicit operator VoterConfiguration(ImmutableArray<NodeId> voters) => new(voters, []);
 
-    /// <summary>Everybody whose vote may be needed, the voters first.</summary>
+    /// <summary>The voters of both lists, the current ones first.</summary>
     public IEnumerable<NodeId> All => Previous.IsEmpty ? Voters : Voters.Union(Previous);
 
-    /// <summary>The lists of which a majority each is needed.</summary>
+    /// <summary>Each of these lists must reach a majority.</summary>
     internal ImmutableArray<ImmutableArray<NodeId>> Lists => Previous.IsEmpty ? [Voters] : [Voters, Previous];
 
     public bool IsMajority(Func<NodeId, bool> votes) => IsMajority(Voters, votes) && IsMajority(Previous, votes);
 
-    /// <summary>Whether each majority has one of them: without them nothing was decided. Of an even number, half is enough.</summary>
+    /// <summary>Whether the nodes intersect every majority. Half of an even-sized list is enough.</summary>
     internal bool IsInEveryMajority(Func<NodeId, bool> votes) =>
         Lists.All(list => list.Count(votes) > list.Length - FormationState.MajorityOf(list.Length));
 

@@ -2,7 +2,6 @@ using Failover.Core.Membership;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>A node's doorkeeper.</summary>
 internal sealed class AdmissionDriver(PeerAdmission admission, IAdmissionHost host) : Driver<AdmissionInput, AdmissionEffect>
 {
     public PeerAdmission Admission => admission;

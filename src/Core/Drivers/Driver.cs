@@ -1,12 +1,8 @@
 namespace Failover.Core.Drivers;
 
-/// <summary>
-/// A state machine of a node with its inbox. It takes one input after the other; all that follows from one is on its way before
-/// the next.
-/// </summary>
+/// <summary>Runs a state machine from an inbox. All effects of one input are dispatched before the next input.</summary>
 /// <remarks>
-/// One thread at a time uses it. An input that comes while the machine takes a step, because the step's own effects led to it, waits
-/// in the inbox. An input costs no allocation here.
+/// Not thread-safe. Reentrant inputs, caused by a step's own effects, wait in the inbox. Queuing an input does not allocate.
 /// </remarks>
 internal abstract class Driver<TInput, TEffect>
 {
@@ -32,7 +28,7 @@ internal abstract class Driver<TInput, TEffect>
         }
         catch
         {
-            // The host will give the machine up, and must be heard before anything that waits.
+            // The host will shut the machine down, and its input must not wait behind older ones.
             _inbox.Clear();
             throw;
         }
@@ -47,9 +43,9 @@ internal abstract class Driver<TInput, TEffect>
 
     protected abstract void Step(TInput input, List<TEffect> effects);
 
-    /// <summary>Sends an effect where <see cref="EffectDispatcher"/> says.</summary>
+    /// <summary>Dispatches an effect, usually through <see cref="EffectDispatcher"/>.</summary>
     protected abstract void Route(TEffect effect);
 
-    /// <summary>Nothing is left to do until something happens, or the next deadline comes.</summary>
+    /// <summary>Called when the inbox is empty, to schedule the next deadline.</summary>
     protected abstract void Rest();
 }

@@ -7,8 +7,8 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>Where each effect of a node's machines goes: to the host, into another machine's inbox, or both.</summary>
-/// <remarks>The host comes first: a machine, or a person, who is told something and looks at the node finds it there.</remarks>
+/// <summary>Routes each effect of a node's state machines to the host, to another machine's inbox, or to both.</summary>
+/// <remarks>The host goes first, so a machine or operator that is notified of a change already finds it on the node.</remarks>
 internal static class EffectDispatcher
 {
     public static void Send(VoterEffect effect, VoterDriver from, IVoterHost host)
@@ -79,7 +79,7 @@ internal static class EffectDispatcher
         }
     }
 
-    /// <summary>The outcome of what a keeper proposes shows in the state.</summary>
+    /// <summary>The coordinator gets no reply to a proposal: it sees the outcome in the state.</summary>
     public static void Send(SiteEffect effect, SiteDriver from, ISiteHost host)
     {
         host.Perform(effect);

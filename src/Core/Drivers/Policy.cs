@@ -5,16 +5,15 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>An event, as a decider is told of it.</summary>
 internal abstract record PolicyInput
 {
     private PolicyInput() { }
 
-    /// <summary>A committed state was heard of; null: a majority says that no formation exists.</summary>
-    /// <param name="WallNow">Tells roughly how old the decisions are that a new watch finds in the history; null: nobody knows.</param>
+    /// <summary>The node learned of a committed state. Null: a majority confirmed that no formation exists.</summary>
+    /// <param name="WallNow">Lets a newly started policy estimate the age of history entries; null if unknown.</param>
     public sealed record StateLearned(FormationState? State, WallTime? WallNow = null) : PolicyInput;
 
-    /// <summary>A node, this one or another, was heard of or judged anew.</summary>
+    /// <summary>A new report or assessment of a node, which may be this one.</summary>
     public sealed record NodeObserved(NodeId Node, NodeReport? Report, Assessment Assessment) : PolicyInput
     {
         /// <inheritdoc cref="VoterEffect.Observed.Slowness"/>
@@ -37,7 +36,7 @@ internal abstract record PolicyInput
     internal sealed record BootstrapForced(OperatorToken Token, string? By) : PolicyInput;
 
     /// <summary>The switchover that <see cref="PolicyEffect.MoveAway"/> asked for has ended.</summary>
-    /// <param name="Refusal">Why the primary did not hand over; null if it did.</param>
+    /// <param name="Refusal">Why the primary refused the switchover; null if it succeeded.</param>
     public sealed record MoveEnded(PartitionId Partition, Epoch Epoch, string? Refusal) : PolicyInput
     {
         public static MoveEnded With(PolicyEffect.MoveAway move, RequestOutcome outcome) =>
@@ -59,10 +58,10 @@ internal abstract record PolicyInput
     }
 }
 
-/// <summary>Names an operator's request.</summary>
+/// <summary>Identifies an operator's request.</summary>
 internal readonly record struct OperatorToken(object ReplyTo);
 
-/// <summary>A task that a decider gives its host. The host does them in order.</summary>
+/// <summary>An action that a policy's host must execute, in order.</summary>
 internal abstract record PolicyEffect
 {
     private PolicyEffect() { }
@@ -70,20 +69,20 @@ internal abstract record PolicyEffect
     /// <summary>Propose the change; answer with <see cref="PolicyInput.ProposalEnded"/>.</summary>
     public sealed record Propose(Change Change) : PolicyEffect;
 
-    /// <summary>The reason for a proposal is gone: drop it if it has not happened yet.</summary>
+    /// <summary>The proposal is no longer needed: drop it unless it has committed.</summary>
     public sealed record Withdraw(Change Change) : PolicyEffect;
 
-    /// <summary>Something stands in the way that only a person can remove.</summary>
+    /// <summary>A problem that needs an operator.</summary>
     public sealed record Alarm(string Message) : PolicyEffect;
 
     public sealed record Refuse(OperatorToken Token, string Reason) : PolicyEffect;
 
-    /// <summary>The operator's wish is done or refused by this proposal's end.</summary>
+    /// <summary>Reply to the operator with the outcome of this proposal.</summary>
     public sealed record AnswerWith(OperatorToken Token, Change Change) : PolicyEffect;
 
     /// <summary>
-    /// Ask the primary to hand over to <paramref name="Target"/>, as for a switchover, with the kind of a failover; answer with
-    /// <see cref="PolicyInput.MoveEnded"/>. No answer is an answer: the policy asks again.
+    /// Ask the primary for a switchover to <paramref name="Target"/>, recorded as a failover; reply with
+    /// <see cref="PolicyInput.MoveEnded"/>. The policy retries if no reply arrives.
     /// </summary>
     public sealed record MoveAway(
         PartitionId Partition,
@@ -102,6 +101,6 @@ internal abstract record PolicyEffect
             new(token, Target, Reason) { Evidence = Evidence, IsAutomatic = !IsPlanned };
     }
 
-    /// <summary>The primary is healthy: a planned switchover serves the operator better than force.</summary>
+    /// <summary>The primary is healthy, so run a planned switchover instead of the forced failover.</summary>
     public sealed record SwitchOver(OperatorToken Token, PartitionId Partition, NodeId Primary) : PolicyEffect;
 }

@@ -1,16 +1,16 @@
 namespace Failover.Core.Drivers;
 
-/// <summary>Decides when a primary is replaced, and by which node. A node knows no more of it than this.</summary>
-/// <remarks>Pure; its <see cref="PolicyDriver"/> drives it.</remarks>
+/// <summary>Decides when a primary is replaced, and by which node.</summary>
+/// <remarks>A pure state machine, run by a <see cref="PolicyDriver"/>.</remarks>
 internal interface IFailoverPolicy
 {
-    /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
+    /// <summary>When <see cref="Step"/> must next be called; null if no timer is needed.</summary>
     Instant? NextDeadline { get; }
 
     void Step(PolicyInput input, Instant now, ICollection<PolicyEffect> effects);
 }
 
-/// <summary>One that decides on this node, beside its voter.</summary>
+/// <summary>Runs a failover policy alongside this node's voter.</summary>
 internal sealed class PolicyDriver(IFailoverPolicy policy, IPolicyHost host) : Driver<PolicyInput, PolicyEffect>
 {
     protected override void Step(PolicyInput input, List<PolicyEffect> effects) =>

@@ -4,8 +4,8 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>One of a node's replicas. Its status, for the voter's thread, stands on the board before any effect is carried out.</summary>
-/// <param name="signOfLifeEvery">How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</param>
+/// <summary>Runs one replica. Publishes its status for the voter's thread before any effect is executed.</summary>
+/// <param name="signOfLifeEvery">How often an idle replica is woken to show that it is responsive. Any other step shows that too.</param>
 internal sealed class ReplicaDriver(
     Replica replica,
     PartitionId partition,
@@ -14,18 +14,18 @@ internal sealed class ReplicaDriver(
     IReplicaHost host
 ) : Driver<ReplicaInput, ReplicaEffect>
 {
-    /// <summary>No disk that is well takes this long for one group.</summary>
+    /// <summary>A healthy disk never takes this long for one group commit.</summary>
     private static readonly TimeSpan DiskHangsAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether something has happened since the last rest that others must know of.</summary>
+    /// <summary>A status was published since the timer was last set.</summary>
     private bool _isNew;
 
-    /// <summary>The partition has moved away. The board may already show a later replica of it.</summary>
+    /// <summary>The partition has moved away. The shared status may already belong to a newer replica of it.</summary>
     private bool _isDeleted;
 
     public Replica Replica => replica;
 
-    /// <summary>Shows how the replica stands before it has done anything.</summary>
+    /// <summary>Publishes the initial status and starts the timer.</summary>
     public void Begin()
     {
         replica.Latencies = board.Latencies;
@@ -34,7 +34,7 @@ internal sealed class ReplicaDriver(
         Rest();
     }
 
-    /// <summary>The lease of a replica that has ended, for whichever reason, must not be renewed any more.</summary>
+    /// <summary>Stops the renewal of the lease. Call it when the replica stops for any reason.</summary>
     public void End()
     {
         if (_isDeleted)
@@ -62,7 +62,7 @@ internal sealed class ReplicaDriver(
             board.LogSyncTime = TimeSpan.Zero;
         }
 
-        // A write that only waits for the others of its batch shows when that is flushed.
+        // A write that was only added to a batch is published when the batch is flushed.
         if (
             input is not ReplicaInput.Write
             || effects.Exists(e => e is ReplicaEffect.Became or ReplicaEffect.ReleaseLease)
@@ -104,7 +104,7 @@ internal sealed class ReplicaDriver(
             board.Post(Status());
     }
 
-    /// <summary>A replica whose disk hangs does nothing that counts, however busy it is.</summary>
+    /// <summary>A replica whose disk hangs is reported as idle, even if it still processes inputs.</summary>
     private ReplicaStatus Status()
     {
         var status = replica.Status(host.Now);

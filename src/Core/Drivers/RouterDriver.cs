@@ -2,7 +2,6 @@ using Failover.Core.Routing;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>A node's router.</summary>
 internal sealed class RouterDriver(Router router, IRouterHost host) : Driver<RouterInput, RouterEffect>
 {
     public Router Router => router;

@@ -3,7 +3,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>The keeper of one of two sites. Until when the site may acknowledge stands on the board before any effect is carried out.</summary>
+/// <summary>Runs the site coordinator. Publishes the expiry of the site's lease before any effect is executed.</summary>
 internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus board, ISiteHost host) : Driver<SiteInput, SiteEffect>
 {
     public SiteCoordinator Coordinator => coordinator;
@@ -11,7 +11,7 @@ internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus b
     protected override void Step(SiteInput input, List<SiteEffect> effects)
     {
         coordinator.Wall = board.Wall?.EarliestAt(host.Now) ?? host.WallNow;
-        // A deadline is judged by how things stand then.
+        // Refresh the site's status first, so that the deadline is not handled with stale data.
         if (input is SiteInput.DeadlineReached && host.Report() is { } own)
             coordinator.Step(new SiteInput.Observed(own), host.Now, effects);
         coordinator.Step(input, host.Now, effects);

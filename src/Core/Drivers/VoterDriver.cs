@@ -2,7 +2,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-/// <summary>A node's voter. It passes on what it hears to this node's deciders.</summary>
+/// <summary>Runs the voter, and forwards its observations to this node's failover policies.</summary>
 internal sealed class VoterDriver(Voter voter, IVoterHost host) : Driver<VoterInput, VoterEffect>
 {
     private readonly List<PolicyDriver> _policies = [];
@@ -12,7 +12,7 @@ internal sealed class VoterDriver(Voter voter, IVoterHost host) : Driver<VoterIn
 
     public Voter Voter => voter;
 
-    /// <summary>From now on it is told what the voter hears; first of all what is known already.</summary>
+    /// <summary>Subscribes the policy, and first sends it the known state and node statuses.</summary>
     public void Add(PolicyDriver policy)
     {
         _policies.Add(policy);
@@ -44,7 +44,7 @@ internal sealed class VoterDriver(Voter voter, IVoterHost host) : Driver<VoterIn
         host.Stepped(effects);
     }
 
-    /// <summary>Heartbeats and grants store nothing under the new identity, and holding them back would make the node look silent.</summary>
+    /// <summary>Heartbeats and grants store nothing under the new identity, and deferring them would make the node look down.</summary>
     protected override void Route(VoterEffect effect)
     {
         if (host.IsSavingFormation && effect is not (VoterEffect.Beat or VoterEffect.Vote))

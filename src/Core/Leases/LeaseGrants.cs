@@ -4,8 +4,8 @@ namespace Failover.Core.Leases;
 
 /// <summary>The leases that a voter has granted. Until one ends, the voter accepts no successor of its holder, except in an <see cref="LeaseOverlap"/>.</summary>
 /// <remarks>
-/// Volatile by design. A voter that has just started does not know what it promised before, so it refuses every
-/// deposition for the longest reliance that the register permits any node. One owner drives it.
+/// Not persisted. A restarted voter does not know its earlier grants, so it refuses to depose any primary for the longest lease validity
+/// that the register permits any node. Not thread-safe.
 /// </remarks>
 internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
 {
@@ -13,7 +13,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     private readonly Dictionary<NodeId, Incarnation> _newest = [];
     private readonly OutstandingGrants _outstandingGrants = new(unknownSince);
 
-    /// <summary>When each partition's lease was last given back, on the clock of its holder.</summary>
+    /// <summary>When each partition's lease was last released, on the holder's clock.</summary>
     private readonly Dictionary<PartitionId, (NodeId Holder, Incarnation Incarnation, Instant SentAt)> _releases = [];
 
     /// <param name="Binds">Until when the holder may rely on it. Only a release ends it sooner.</param>
@@ -30,8 +30,8 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         bool HasExited = false
     );
 
-    /// <summary>A process of <paramref name="node"/> was seen: an older one of it gets nothing more, and is gone.</summary>
-    /// <returns>Whether anything that it held ends earlier now.</returns>
+    /// <summary>Records a process of <paramref name="node"/>. Older ones count as gone, and get no more grants.</summary>
+    /// <returns>Whether any grant was shortened.</returns>
     public bool Saw(NodeId node, Incarnation incarnation)
     {
         if (_newest.TryGetValue(node, out var known) && known >= incarnation)
@@ -78,7 +78,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
             return false;
         if (WasReleased(partition, holder, incarnation, sentAt))
             return false;
-        // Overtaken by a later claim, it still counts from now: the grant must not end before the holder's reliance on it.
+        // A reordered claim still counts from now: the grant must last as long as the holder relies on it.
         var newestSentAt =
             isRenewal && (grant.Holder, grant.Incarnation) == (holder, incarnation) && grant.SentAt > sentAt
                 ? grant.SentAt
@@ -126,14 +126,14 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         && (release.Holder, release.Incarnation) == (holder, incarnation)
         && sentAt < release.SentAt;
 
-    /// <summary>The holder gave its lease back: it serves no more in <paramref name="epoch"/> unless it is granted anew.</summary>
+    /// <summary>The holder released its lease, and does not serve in <paramref name="epoch"/> without a new grant.</summary>
     /// <remarks>
-    /// Messages may overtake each other: (1) the holder gives the lease back, (2) it claims again, in the same epoch,
-    /// (3) the claim arrives and is granted, (4) the release arrives. The grant of (3) stands. The other way round, a claim
-    /// that was sent before the release grants nothing after it.
+    /// Messages may be reordered: (1) the holder releases the lease, (2) it claims again in the same epoch, (3) the claim arrives and is
+    /// granted, (4) the release arrives. The grant of (3) stands. Conversely, a claim that was sent before the release but arrives after
+    /// it is refused.
     /// </remarks>
     /// <param name="sentAt">On the holder's clock.</param>
-    /// <returns>Whether it had one.</returns>
+    /// <returns>Whether a grant was removed.</returns>
     public bool Release(PartitionId partition, NodeId holder, Incarnation incarnation, Epoch epoch, Instant sentAt)
     {
         if (!WasReleased(partition, holder, incarnation, sentAt))
@@ -144,12 +144,12 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
             && _grants.Remove(partition);
     }
 
-    /// <summary>The kernel says that the process is gone: its connections closed and its port refuses.</summary>
-    /// <returns>Whether anything that it held ends earlier now.</returns>
+    /// <summary>The kernel reports that the process has exited: its connections closed, and its port refuses new ones.</summary>
+    /// <returns>Whether any grant was shortened.</returns>
     public bool ProcessGone(NodeId node, Incarnation incarnation) =>
         Shorten(grant => grant.Holder == node && grant.Incarnation == incarnation, hasExited: true);
 
-    /// <summary>It may seem gone and live: what it was granted ends when it can rely on it no more.</summary>
+    /// <summary>A process that seems dead may be alive, so its grants still last as long as it may rely on them.</summary>
     private bool Shorten(Func<Grant, bool> isOfTheDead, bool hasExited)
     {
         var shortened = false;
@@ -164,9 +164,9 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         return shortened;
     }
 
-    /// <summary>How long <paramref name="next"/> must wait, because it deposes somebody who holds a lease.</summary>
+    /// <summary>The lease that <paramref name="next"/> must wait for.</summary>
     /// <param name="accepted">The state that this voter has accepted so far.</param>
-    /// <returns>Null when nothing stands in its way.</returns>
+    /// <returns>Null if no lease blocks it.</returns>
     public HeldLease? Blocks(FormationState next, FormationState? accepted, Instant now)
     {
         HeldLease? max = null;
@@ -183,8 +183,8 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     }
 
     /// <summary>
-    /// A holder that has not heard of a change of voters counts the former ones alone. It must have lost its lease, or
-    /// know better, before the former ones may be forgotten.
+    /// A holder that has not learned of a voter change counts only the previous voters. They cannot be dropped until it learns of the
+    /// change or its lease expires.
     /// </summary>
     private HeldLease? BlockedOutdated(FormationState next, FormationState? accepted, Instant now)
     {
@@ -205,8 +205,8 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     }
 
     /// <summary>
-    /// A lease is also granted to a primary whose view this voter has not accepted yet. After a restart nothing tells of
-    /// such a grant, so until it must have run out every view but a first one may depose its holder.
+    /// A lease may be granted to a primary whose view this voter has not accepted yet. A restart leaves no trace of such a grant, so
+    /// until it must have expired, any view after the first epoch may depose its holder.
     /// </summary>
     private HeldLease? BlockedUnseen(FormationState next, FormationState? accepted, Instant now)
     {
@@ -226,9 +226,9 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         return null;
     }
 
-    /// <summary>Until when grants from before this process may bind; null if there were none.</summary>
+    /// <summary>Until when grants by earlier processes may be valid; null if there were none.</summary>
     /// <param name="limits">A proposed state has every committed limit, even those that this voter has missed or lost.</param>
-    /// <param name="isRenewed">Until the first claim, the holder may be of a release that records no limit.</param>
+    /// <param name="isRenewed">The lease was claimed since the restart. Until then, this node's lease duration is a minimum.</param>
     private Instant? QuarantineEnds(FormationState limits, bool isRenewed)
     {
         var recorded = Mutant.ForgetLeaseLimit ? TimeSpan.Zero : limits.MaxLimits.ValidFor;
@@ -236,8 +236,8 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         return unknownSince + ((isRenewed ? max : max.AtLeast(options.Duration)) * LeaseOptions.Margin);
     }
 
-    /// <summary>The promises that bind now.</summary>
-    /// <param name="accepted">The state that this voter has accepted so far: after a restart it may have promised something to its primaries.</param>
+    /// <summary>The leases in force now.</summary>
+    /// <param name="accepted">This voter's accepted state. Before a restart, it may have granted leases to that state's primaries.</param>
     public IReadOnlyList<HeldLease> Held(FormationState? accepted, Instant now) => Held(accepted, next: null, now);
 
     private List<HeldLease> Held(FormationState? accepted, FormationState? next, Instant now)

@@ -3,44 +3,44 @@ namespace Failover.Core.Leases;
 /// <summary>How long a primary may rely on its voters.</summary>
 internal sealed record LeaseOptions
 {
-    /// <summary>How often a node tells the others that it lives (<c>failover.heartbeat.interval</c>).</summary>
-    /// <value>Default 25 ms. Shorter finds death sooner and costs messages.</value>
+    /// <summary>How often a node sends heartbeats (<c>failover.heartbeat.interval</c>).</summary>
+    /// <value>Default 25 ms. A shorter interval detects failures sooner and sends more messages.</value>
     public TimeSpan Interval
     {
         get;
         init => field = Positive(value, nameof(Interval));
     } = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>For how long a heartbeat keeps a successor away (<c>failover.heartbeat.lease</c>).</summary>
-    /// <value>Default 300 ms. It bounds the failover of a frozen or cut-off primary from below, and the longest pause that is not called death.</value>
+    /// <summary>How long a heartbeat blocks a successor (<c>failover.heartbeat.lease</c>).</summary>
+    /// <value>Default 300 ms. The minimum failover time for a frozen or isolated primary, and the longest tolerated pause.</value>
     public TimeSpan Duration
     {
         get;
         init => field = Positive(value, nameof(Duration));
     } = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How far two clocks' rates may differ, as a share.</summary>
-    /// <value>0.05. The granting side waits that much longer than the holding side relies on.</value>
+    /// <summary>The tolerated relative difference between two clock rates.</summary>
+    /// <value>0.05. A voter waits longer than the holder relies on its grant, to cover this drift.</value>
     public const double ClockRateTolerance = 0.05;
 
     /// <summary>A node that waits out a duration on another node's clock multiplies it by this.</summary>
     internal const double Margin = 1 + (2 * ClockRateTolerance);
 
-    /// <summary>How long the granting side waits. Longer than <see cref="Duration"/> by the tolerated difference of clock rates.</summary>
+    /// <summary>How long a voter enforces a grant: <see cref="Duration"/> plus the margin for clock drift.</summary>
     public TimeSpan GrantDuration => Duration * Margin;
 
-    /// <summary>How often a node that leads does, and claims its leases with it.</summary>
-    /// <remarks>The more often it claims, the shorter may each claim bind, and the sooner may a successor follow when it dies.</remarks>
+    /// <summary>How often a primary's node sends heartbeats, which carry its lease claims.</summary>
+    /// <remarks>More frequent claims allow shorter grants, and so a faster failover after a crash.</remarks>
     public TimeSpan ClaimEvery => Interval / 2;
 
-    /// <summary>How long a grant outlives the last heartbeat of a process that the kernel says is gone.</summary>
+    /// <summary>How long a grant outlives the last heartbeat of a process that the kernel reports as exited.</summary>
     public TimeSpan GraceAfterDeath => ClaimEvery * 3;
 
-    /// <summary>For how long a primary answers on the strength of a heartbeat that a majority has granted, from when it sent it.</summary>
+    /// <summary>How long a primary serves on a majority's grants, from when it sent the claim.</summary>
     /// <remarks>
-    /// Shorter than <see cref="Duration"/>, because any voter may shorten its grant to <see cref="GraceAfterDeath"/>, and
-    /// what makes it do so can be untrue in a way that the primary does not notice: a firewall beside the primary that
-    /// resets what the voters send, and lets the primary's own segments pass.
+    /// Shorter than <see cref="Duration"/>, because any voter may shorten its grant to <see cref="GraceAfterDeath"/>, on false evidence
+    /// that the primary cannot see: a firewall in front of the primary may reset the voters' connections while it lets the primary's own
+    /// segments pass.
     /// </remarks>
     public TimeSpan ValidFor => GraceAfterDeath / Margin < Duration ? GraceAfterDeath / Margin : Duration;
 

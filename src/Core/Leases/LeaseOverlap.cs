@@ -8,7 +8,7 @@ namespace Failover.Core.Leases;
 /// </summary>
 internal static class LeaseOverlap
 {
-    /// <summary>The most that may remain of such a grant. It is part of the protocol, so it cannot be a setting.</summary>
+    /// <summary>The longest remaining time of such a grant. It is part of the protocol, so it cannot be a setting.</summary>
     public static readonly TimeSpan Max = TimeSpan.FromMilliseconds(100);
 
     /// <summary>After this time on any node's clock, the former primary has stopped serving.</summary>

@@ -5,6 +5,6 @@ namespace Failover.Core.Leases;
 /// <param name="Duration">How long a voter keeps successors away unless the primary's process has exited.</param>
 internal readonly record struct LeaseTerms(TimeSpan ValidFor, TimeSpan Duration)
 {
-    /// <summary>Every restarted voter honours this much. A longer reliance must be in the claimant's <see cref="Consensus.NodeLimits"/>.</summary>
+    /// <summary>Every restarted voter honours this much. More must be in the claimant's <see cref="Consensus.NodeLimits"/>.</summary>
     public static readonly TimeSpan UnrecordedValidity = TimeSpan.FromMilliseconds(500);
 }

@@ -18,7 +18,7 @@ internal sealed class LeaseWait(Epoch epoch, Instant learnedAt)
 
     public Instant EndsAt { get; private set; } = learnedAt + LeaseOverlap.EndsWithin;
 
-    /// <param name="remaining">Of the voter's grants to earlier epochs. It already includes the margin for clock drift.</param>
+    /// <param name="remaining">The time left on the voter's grants to earlier epochs, including the margin for clock drift.</param>
     public void OnConfirmed(NodeId voter, TimeSpan remaining, VoterConfiguration voters, Instant now)
     {
         _replies.Add(new Reply(voter, now + remaining));

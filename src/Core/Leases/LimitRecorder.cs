@@ -14,7 +14,7 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
     private Instant _periodStart = startedAt;
     private NodeLimits? _proposed;
 
-    /// <summary>The register records at least this, whatever becomes of a proposal in flight.</summary>
+    /// <summary>The register records at least this, whether or not the proposal in flight commits.</summary>
     public NodeLimits Usable { get; private set; } = recorded;
 
     /// <param name="current">The newest record that this node knows of.</param>
@@ -32,7 +32,7 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
         if (!Usable.Covers(needed))
             return _proposed = wanted.AtLeast(Usable).AtLeast(current);
 
-        // Whatever began before this period, in an earlier process too, has expired by its end.
+        // Any lease from before this period, even an earlier process's, has expired by its end.
         if (
             now - _periodStart
             < ((current.ValidFor + current.StopsWithin) * LeaseOptions.Margin).AtLeast(MinPeriod)

@@ -11,7 +11,7 @@ internal sealed class OutstandingGrants(Instant? startedAt)
 
     private sealed record Grant(NodeId Holder, Epoch Successor, long Known, Instant Ends);
 
-    /// <summary>It replaces an earlier one, whose holder had stopped serving before a second successor could be chosen.</summary>
+    /// <summary>Replaces any earlier grant, whose holder stopped serving before a second successor could be chosen.</summary>
     /// <param name="known">The newest version of the formation's state that the holder knows.</param>
     public void Add(PartitionId partition, NodeId holder, Epoch successor, long known, Instant ends)
     {
@@ -40,8 +40,9 @@ internal sealed class OutstandingGrants(Instant? startedAt)
     }
 
     /// <summary>
-    /// Keeps that promise: (1) this voter accepts a successor, (2) a higher ballot proposes the old view again, (3) a third commits the
-    /// successor without this voter, (4) this voter confirms it, (5) the accept of (2) arrives, and would allow new grants to the old primary.
+    /// Blocks a rollback of a confirmed epoch: (1) this voter accepts a successor, (2) a higher ballot proposes the old view again, (3) a
+    /// third commits the successor without this voter, (4) this voter confirms it, (5) the accept of (2) arrives, and would allow new
+    /// grants to the old primary.
     /// </summary>
     public HeldLease? BlocksRollback(FormationState next, FormationState? accepted, Instant now)
     {

@@ -2,8 +2,8 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Leases;
 
-/// <summary>The primary's side of its lease: what its voters granted, and until when a majority of the grants holds.</summary>
-/// <remarks>One owner drives it. All instants are on the holder's own clock; a grant counts from when its heartbeat was sent.</remarks>
+/// <summary>The primary's side of a lease: tracks the voters' grants, and until when a majority of them is valid.</summary>
+/// <remarks>Not thread-safe. All instants are on the holder's clock; a grant counts from when its heartbeat was sent.</remarks>
 internal sealed class PrimaryLease(LeaseOptions options)
 {
     /// <summary>A list, because searching a few voters is cheaper than hashing a name.</summary>
@@ -13,17 +13,17 @@ internal sealed class PrimaryLease(LeaseOptions options)
     private (VoterConfiguration Voters, Instant? Until)? _held;
     private Epoch _epoch;
 
-    /// <summary>Grants to heartbeats sent until then were given back.</summary>
+    /// <summary>Grants for heartbeats sent up to this time were released.</summary>
     private Instant? _releasedAt;
 
-    /// <summary>When a majority was last held, or could last be expected to be.</summary>
+    /// <summary>When a majority was last held, or when claiming last started.</summary>
     private Instant? _fruitfulAt;
     private Instant? _restsUntil;
 
     /// <summary>The epoch whose grants count.</summary>
     public Epoch Epoch => _epoch;
 
-    /// <summary>Starts anew for an epoch: what was granted for another one counts no more.</summary>
+    /// <summary>Switches to an epoch and discards all grants.</summary>
     public void Begin(Epoch epoch)
     {
         _epoch = epoch;
@@ -35,10 +35,9 @@ internal sealed class PrimaryLease(LeaseOptions options)
     }
 
     /// <summary>
-    /// Whether the holder should give its grants back for a while instead of claiming on. A primary that cannot reach a
-    /// majority serves nobody, but the one grant it keeps renewing can forbid a successor for ever:
-    /// (1) one voter has accepted the successor's view and grants no more, (2) another voter is dead, (3) the old
-    /// primary renews at the third, so that no majority may accept.
+    /// Whether the holder should release its grants and stop claiming for a while. A primary without a majority cannot serve, but a
+    /// single grant that it keeps renewing can block a successor forever: (1) one voter has accepted the successor's view and refuses
+    /// further grants, (2) another voter is down, (3) the old primary renews at the third, so no majority may accept.
     /// </summary>
     public bool Rests(VoterConfiguration voters, Instant now) => Rests(voters, options.Duration, now);
 
@@ -61,8 +60,8 @@ internal sealed class PrimaryLease(LeaseOptions options)
     }
 
     /// <summary>
-    /// Gives the lease back. An answer to an earlier heartbeat may still be under way; the voter has forgotten that
-    /// grant when it hears of the release, so it must not count if the lease is claimed again in the same epoch.
+    /// A reply to an earlier heartbeat may still be in flight. The voter drops that grant when it receives the release, so it must not
+    /// count if the lease is claimed again in the same epoch.
     /// </summary>
     public void Release(Instant now)
     {
@@ -74,12 +73,12 @@ internal sealed class PrimaryLease(LeaseOptions options)
     /// <summary>A voter granted the lease in answer to the heartbeat sent at <paramref name="sentAt"/>.</summary>
     public void Granted(NodeId voter, Epoch epoch, Instant sentAt) => Granted(voter, epoch, sentAt, validFor: null);
 
-    /// <param name="validFor">As the voter has echoed it. A release that echoes none is assumed to have this node's settings.</param>
+    /// <param name="validFor">As echoed by the voter; null to use this node's settings.</param>
     internal void Granted(NodeId voter, Epoch epoch, Instant sentAt, TimeSpan? validFor)
     {
         if (epoch != _epoch || sentAt <= _releasedAt)
             return;
-        // Replies may overtake each other, and terms may shrink.
+        // Replies may be reordered, and terms may shrink.
         var until = sentAt + (validFor ?? options.ValidFor);
         var index = IndexOf(voter);
         if (index < 0)
@@ -89,7 +88,7 @@ internal sealed class PrimaryLease(LeaseOptions options)
         _held = null;
     }
 
-    /// <summary>The connection to a voter broke: it may be gone, and what it granted with it.</summary>
+    /// <summary>Drops a voter's grant after its connection broke: the voter may have exited and lost the grant.</summary>
     public void Forget(NodeId voter)
     {
         if (IndexOf(voter) is var index and >= 0)
@@ -97,7 +96,7 @@ internal sealed class PrimaryLease(LeaseOptions options)
         _held = null;
     }
 
-    /// <summary>Until when a majority of <paramref name="voters"/> keeps its grant whatever it hears; null if there is no such majority.</summary>
+    /// <summary>Until when a majority of <paramref name="voters"/> honours its grants unconditionally; null without a majority.</summary>
     public Instant? HeldUntil(VoterConfiguration voters)
     {
         if (_held is not { } held || held.Voters.Voters != voters.Voters || held.Voters.Previous != voters.Previous)

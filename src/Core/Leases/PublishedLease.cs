@@ -1,6 +1,6 @@
 namespace Failover.Core.Leases;
 
-/// <param name="Epoch">For which the voters granted it.</param>
+/// <param name="Epoch">The epoch that the voters granted it for.</param>
 /// <param name="HeldUntil">Null when no majority grants it.</param>
 internal sealed record Lease(Epoch Epoch, Instant? HeldUntil)
 {
@@ -8,10 +8,10 @@ internal sealed record Lease(Epoch Epoch, Instant? HeldUntil)
 }
 
 /// <summary>
-/// The lease of one partition as this node holds it now. The voter publishes it; the replica reads it before each step.
-/// So the replica knows of a renewal without being woken, and of a loss without waiting for a message.
+/// This node's current lease on one partition. The voter publishes it, and the replica reads it before each step. So the replica sees a
+/// renewal without a wake-up, and a loss without waiting for a message.
 /// </summary>
-/// <remarks>One thread publishes, one awaits, any reads.</remarks>
+/// <remarks>One publisher, one waiter, any number of readers.</remarks>
 internal sealed class PublishedLease
 {
     private Lease _lease = Lease.None;
@@ -26,19 +26,19 @@ internal sealed class PublishedLease
 
     public Lease Current => Volatile.Read(ref _lease);
 
-    /// <summary>In force for every step of the replica that begins after this returned.</summary>
-    /// <returns>Whether the replica waits for it and must be told.</returns>
+    /// <summary>Takes effect for every replica step that begins after this returns.</summary>
+    /// <returns>Whether the replica is waiting and must be notified.</returns>
     public bool Publish(Lease lease)
     {
         if (_lease == lease)
             return false;
-        // A full fence: either Await finds this lease, or this finds that somebody waits.
+        // A full fence: either Await sees this lease, or this sees the waiter.
         Interlocked.Exchange(ref _lease, lease);
         return Volatile.Read(ref _awaited) != 0 && Interlocked.Exchange(ref _awaited, 0) != 0;
     }
 
-    /// <summary>Asks to be told of the next lease.</summary>
-    /// <returns>False if there is another one than <paramref name="known"/> already.</returns>
+    /// <summary>Requests a notification of the next lease.</summary>
+    /// <returns>False if the lease already differs from <paramref name="known"/>.</returns>
     public bool Await(Lease known)
     {
         Interlocked.Exchange(ref _awaited, 1);

@@ -2,10 +2,10 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Membership;
 
-/// <summary>The processes that a node listens to. Immutable; any thread reads.</summary>
+/// <summary>The processes whose messages this node accepts. Immutable.</summary>
 internal sealed record AdmittedPeers
 {
-    /// <param name="formation">The node's own; null before it has heard of one.</param>
+    /// <param name="formation">This node's formation; null if it knows none yet.</param>
     public AdmittedPeers(FormationId? formation)
     {
         Formation = formation;
@@ -17,7 +17,7 @@ internal sealed record AdmittedPeers
     /// <summary>The formation's level; null until its state is known.</summary>
     public ProtocolLevel? Level { get; private init; }
 
-    /// <summary>Nobody is heard who does not sign. A node that knows no formation yet trusts nobody else, either.</summary>
+    /// <summary>Unsigned messages are dropped. Also true while the node knows no formation.</summary>
     public bool MustSign { get; private init; }
 
     public ImmutableDictionary<NodeId, PeerIdentity> ByNode { get; private init; } =
@@ -25,7 +25,7 @@ internal sealed record AdmittedPeers
 
     private ImmutableHashSet<ProcessId> Processes { get; init; } = [];
 
-    /// <summary>Whether a message of this process counts: it was met, has not been replaced, and belongs to the same formation.</summary>
+    /// <summary>Whether the sender was admitted, has not been replaced, and does not belong to another formation.</summary>
     public bool Accepts(Sender sender) =>
         Mutant.HearAnyone
         || (

@@ -3,14 +3,14 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Membership;
 
-/// <summary>What all members of a formation can do.</summary>
-/// <param name="Level">The newest protocol level that all of them speak.</param>
-/// <param name="Sign">All of them know the secret.</param>
-/// <param name="Holding">Members that keep the level down: they speak no newer one, or do not answer.</param>
+/// <summary>The capabilities that all members of a formation share.</summary>
+/// <param name="Level">The newest protocol level that all support.</param>
+/// <param name="Sign">All have the secret.</param>
+/// <param name="Holding">Members that prevent a higher level: they do not support it, or are unreachable.</param>
 internal sealed record CommonCapabilities(ProtocolLevel Level, bool Sign, ImmutableArray<NodeId> Holding)
 {
-    /// <param name="reportOf">The report of a node that lives; null if it does not answer.</param>
-    /// <param name="others">Nodes that live besides the voters and the replicas in sync.</param>
+    /// <param name="reportOf">A live node's report; null if it is unreachable.</param>
+    /// <param name="others">Live nodes besides the voters and the in-sync replicas.</param>
     public static CommonCapabilities Of(FormationState state, Func<NodeId, NodeReport?> reportOf, IEnumerable<NodeId> others) =>
         Of(
             state

@@ -1,9 +1,9 @@
 namespace Failover.Core.Membership;
 
-/// <summary>The processes that have nothing to do with this node, and why; and those that refuse it.</summary>
+/// <summary>Rejections of other processes by this node, and of this node by others.</summary>
 internal sealed partial class PeerAdmission
 {
-    /// <summary>A refusal that is not repeated for so long is over.</summary>
+    /// <summary>A rejection expires unless it is repeated within this time.</summary>
     private static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(5);
 
     private const int MaxRefusals = 50;
@@ -13,7 +13,7 @@ internal sealed partial class PeerAdmission
         (string Message, Instant Until)
     > _refusals = [];
 
-    /// <summary>The reasons why this node and others do not work together now, a sentence each.</summary>
+    /// <summary>The current rejections in both directions, one sentence each.</summary>
     public ImmutableArray<string> Refusals =>
         [
             .. IsExcluded ? [ExclusionReason] : (string[])[],
@@ -41,7 +41,7 @@ internal sealed partial class PeerAdmission
         return RejectionOfRelease(peer) ?? RejectionOfName(peer);
     }
 
-    /// <summary>Release 0.4.0 follows the rules of a level below the minimum, which this release no longer has.</summary>
+    /// <summary>Below the minimum level, release 0.4.0 follows older rules that this release does not implement.</summary>
     private Rejection? RejectionOfRelease(PeerIdentity peer)
     {
         var isMigrating = Peers.Level < ProtocolLevel.Minimum;
@@ -56,7 +56,10 @@ internal sealed partial class PeerAdmission
         return detail is null ? null : new Rejection(RejectionKind.OtherLevel, detail);
     }
 
-    /// <summary>Formations are told apart by their identity. A node without one belongs where one of its voters votes, or, if it names none, where it was told to join.</summary>
+    /// <summary>
+    /// Compares formation IDs. If either is unknown, the voter lists must overlap; a node without a voter list joins the formation of its
+    /// seeds.
+    /// </summary>
     private bool IsOfOurFormation(PeerIdentity peer) =>
         peer.Formation is { } theirs && (_self.Formation ?? _joined) is { } ours
             ? theirs == ours
@@ -71,8 +74,8 @@ internal sealed partial class PeerAdmission
     }
 
     /// <summary>
-    /// Two processes bear this node's name. The one that takes part keeps it. If neither does, one that was turned away before
-    /// comes last, and else the one that began later: the node itself may only have been started again.
+    /// Two processes have this node's name, and an admitted one keeps it. If neither is admitted, one that was rejected before loses.
+    /// Otherwise the newer one loses, because the real node may just have restarted.
     /// </summary>
     private Rejection? RejectionOfDuplicateName(PeerIdentity peer)
     {
@@ -122,10 +125,10 @@ internal sealed partial class PeerAdmission
         }
 
         Note(by.Address, rejection.Kind, ours: false, $"is refused by {by.Node} at {by.Address}: {rejection.Detail}");
-        // A node that some listen to goes on: the name is its own there.
+        // A node that already has peers keeps running: they know it under this name.
         if (rejection.Kind != RejectionKind.NameInUse || !isTrusted || !Peers.ByNode.IsEmpty)
             return;
-        // The one that refuses is asked every second. No objection for longer means that the name is free.
+        // The rejecting peer is asked every second. If the rejections stop for this long, the name is free.
         if (!_self.Waits && options.Self.Formation is not null)
             _effects.Add(new AdmissionEffect.LogMessage(ExclusionReason));
         _self = _self with { IsAdmitted = false, Waits = true };
@@ -143,10 +146,10 @@ internal sealed partial class PeerAdmission
             _effects.Add(new AdmissionEffect.LogMessage($"{_self.Node} {message}"));
     }
 
-    /// <summary>Whether the process at the address has nothing to do with this node.</summary>
+    /// <summary>Whether the process at the address was rejected, or has rejected this node.</summary>
     public bool IsForeignNode(string address) => _refusals.Keys.Any(r => r.Address == address);
 
-    /// <summary>Only the other node can take its own objection back: it is silent about it then.</summary>
+    /// <summary>Clears only this node's rejections. The peer's own expire when it stops repeating them.</summary>
     private void ForgetRefusalOf(string address)
     {
         foreach (var key in _refusals.Keys.Where(r => r.Ours && r.Address == address).ToArray())

@@ -5,41 +5,40 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Membership;
 
-/// <param name="Self">This process. Its voters are the configured ones, its formation the one that its disk remembers.</param>
-/// <param name="Seeds">Where the others may be.</param>
+/// <param name="Self">This process, with the configured voters and the formation ID from its disk.</param>
+/// <param name="Seeds">The addresses to contact first.</param>
 internal sealed record AdmissionOptions(PeerIdentity Self, IReadOnlyCollection<string> Seeds)
 {
-    /// <summary>The formation's state, as far as the disk remembers it. It may be older than the newest.</summary>
+    /// <summary>The formation state on disk, which may be outdated.</summary>
     public FormationState? Remembered { get; init; }
 
-    /// <summary>How often a process is greeted that has not answered.</summary>
+    /// <summary>How often a handshake is retried until the peer replies.</summary>
     public TimeSpan HandshakeInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a process that has just started asks before it takes part, unless everybody answers sooner.</summary>
+    /// <summary>How long a starting process waits for rejections before it is admitted, unless all peers reply sooner.</summary>
     public TimeSpan AskFor { get; init; } = TimeSpan.FromMilliseconds(300);
 }
 
 /// <summary>
-/// Decides which processes this node has to do with. It greets all that it hears of, refuses strangers by name, and keeps this
-/// node out while another process that lives has its name.
+/// Decides which processes this node communicates with. Sends a handshake to every known address, rejects foreign nodes with a reason,
+/// and keeps this node out while another live process has its name.
 /// </summary>
 /// <remarks>
-/// Names and numbers of two formations can be the same, and so can those of two processes: 1. somebody copies a node's
-/// configuration, or its whole disk, and starts it elsewhere; 2. the copy has a larger incarnation, which usually proves that the
-/// older process is gone; 3. voters would free the lease of a primary that serves. So a process takes part only after it has
-/// asked, and under one name the others listen to one process.
-/// Pure; exactly one owner drives it and carries the effects out in their order.
+/// Two formations can use the same names and numbers, and so can two processes: (1) a node's configuration or whole disk is copied and
+/// started elsewhere, (2) the copy has a higher incarnation, which normally proves that the older process has exited, (3) voters would
+/// end the lease of a primary that is still serving. So a process is admitted only after its handshakes, and peers accept one process per
+/// name. A pure state machine: a single owner drives it and executes its effects in order.
 /// </remarks>
-/// <param name="status">The picture that this node's voter has of another node; null if none.</param>
+/// <param name="status">The local voter's status of another node; null if it has none.</param>
 internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeId, PeerStatus?> status)
 {
-    /// <summary>A process on another machine takes the place of one that has been silent for so long.</summary>
+    /// <summary>A process at another address may replace one that has been silent for this long.</summary>
     private static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same for one that was turned away before: its name was in use, and the silence may be a cut.</summary>
+    /// <summary>The same for a process that was rejected as a duplicate: the silence may be a network partition.</summary>
     private static readonly TimeSpan GoneForGoodAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often a process is greeted that refuses this one or was refused, and whether a guest is heard is looked at.</summary>
+    /// <summary>How often handshakes are retried after a rejection, and admitted peers are checked for liveness.</summary>
     private static readonly TimeSpan SlowHandshakeInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, Contact> _contacts = options
@@ -52,10 +51,10 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
     private Instant? _asksUntil;
     private Instant? _nameInUseUntil;
 
-    /// <summary>The formation of the first guest that had one, for a node that has none yet.</summary>
+    /// <summary>The formation that this node is joining, while it has none of its own.</summary>
     private FormationId? _joined;
 
-    // Of the step that is being taken.
+    // Valid during the current step.
     private Instant _now;
     private ICollection<AdmissionEffect> _effects = [];
 
@@ -64,31 +63,31 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
     {
         public Instant NextHandshakeAt { get; set; }
 
-        /// <summary>The process there has said which one it is, or was refused.</summary>
+        /// <summary>The process there has identified itself, or was rejected.</summary>
         public bool HasAnswered { get; set; }
 
-        /// <summary>The guest that was met here.</summary>
+        /// <summary>The peer that was admitted at this address.</summary>
         public NodeId? Met { get; set; }
 
-        /// <summary>Its last greeting.</summary>
+        /// <summary>From its last handshake.</summary>
         public PeerIdentity? Identity { get; set; }
     }
 
-    /// <summary>The processes that this node listens to. Replaced as a whole.</summary>
+    /// <summary>An immutable snapshot, replaced on each change.</summary>
     public AdmittedPeers Peers { get; private set; } =
-        // An accepted state may be that of a founding which came to nothing.
+        // An accepted state may belong to a failed bootstrap.
         options.Remembered
             is { } state
         && state.Formation == options.Self.Formation
             ? new AdmittedPeers(null).In(state)
             : new AdmittedPeers(options.Self.Formation);
 
-    /// <summary>Whether this node takes part. Before that it only asks.</summary>
+    /// <summary>Until it is admitted, this node only exchanges handshakes.</summary>
     public bool IsAdmitted => _self.IsAdmitted;
 
     /// <summary>
-    /// Another process had this node's name while this one already had its data. They may be a copy that lacks what the other one has
-    /// acknowledged since, and nobody but a person can tell.
+    /// Another process had this node's name while this one already had data. The data may be a copy that lacks writes which the other has
+    /// acknowledged since, and only an operator can decide that.
     /// </summary>
     public bool IsExcluded => _self.Waits && options.Self.Formation is not null;
 
@@ -153,7 +152,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
         if (!_contacts.TryGetValue(peer.Address, out var contact))
             _contacts.Add(peer.Address, contact = new Contact { NextHandshakeAt = _now + options.HandshakeInterval });
         contact.Identity = peer;
-        // One that only asks is told who is here, and met once it takes part.
+        // A peer that is still starting only gets a reply. It is added once both sides are admitted.
         if (IsAdmitted && peer.IsAdmitted)
         {
             contact.Met = peer.Node;
@@ -174,7 +173,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
             SendHandshake(peer.Address, answerWanted: false);
     }
 
-    /// <summary>Once everybody has answered whom it can ask, or for a while nobody more has.</summary>
+    /// <summary>Admits this node once all contacts have replied, or the wait has timed out.</summary>
     private void TryEnter()
     {
         if (IsAdmitted || IsExcluded || _nameInUseUntil > _now)
@@ -190,10 +189,10 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
     }
 
     /// <summary>
-    /// A node without a formation belongs to the one that the others have. If they speak of several, it is the one in which this
-    /// node votes: its disk was lost.
+    /// A node without a formation joins that of its peers. If they report several, it joins the one that lists it as a voter, since it
+    /// must have lost its disk.
     /// </summary>
-    /// <returns>False while nobody can tell.</returns>
+    /// <returns>False while the formation is ambiguous.</returns>
     private bool TryJoin()
     {
         if (_self.Formation is not null)
@@ -239,7 +238,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
         {
             if (contact.NextHandshakeAt > _now)
                 continue;
-            // A guest that is silent may hear somebody else under this node's name, or be somebody else by now.
+            // A silent peer may have admitted another process under this node's name, or may have been replaced.
             var isWell =
                 contact.Met is { } node && Peers.ByNode[node].Address == address && IsThere(Peers.ByNode[node]);
             contact.NextHandshakeAt = _now + (isWell || IsForeignNode(address) ? SlowHandshakeInterval : options.HandshakeInterval);

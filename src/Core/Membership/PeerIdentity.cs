@@ -1,32 +1,31 @@
 namespace Failover.Core.Membership;
 
-/// <summary>A process, as it introduces itself.</summary>
-/// <param name="Address">Where the others reach it. No two processes that live have the same one.</param>
+/// <summary>A process's identity, as sent in its handshake.</summary>
+/// <param name="Address">Where peers reach it. Unique among live processes.</param>
 internal sealed record PeerIdentity(NodeId Node, Incarnation Incarnation, string Address)
 {
     public ProcessId Process { get; } = ProcessId.Of(Node, Incarnation);
 
-    /// <summary>The formation that it belongs to; null if it has never heard of one.</summary>
+    /// <summary>Null if it knows no formation yet.</summary>
     public FormationId? Formation { get; init; }
 
-    /// <summary>The formation's voters; before there is one, those that are configured.</summary>
+    /// <summary>The formation's voters, or the configured ones before the bootstrap.</summary>
     public ImmutableArray<NodeId> Voters { get; init; } = [];
 
-    /// <summary>The levels that its program speaks.</summary>
     public ProtocolLevelRange SupportedLevels { get; init; }
 
-    /// <summary>It has asked everybody who could know another process of its name, and takes part.</summary>
+    /// <summary>It has checked with its peers that no other process has its name.</summary>
     public bool IsAdmitted { get; init; }
 
-    /// <summary>It was told that its name is in use, and waits for that to end.</summary>
+    /// <summary>It was rejected as a duplicate, and waits for its name to become free.</summary>
     public bool Waits { get; init; }
 }
 
-/// <summary>What two processes say to each other before anything else.</summary>
-/// <param name="AnswerWanted">The receiver should say in turn who it is.</param>
+/// <summary>The first message between two processes.</summary>
+/// <param name="AnswerWanted">The receiver should reply with its own handshake.</param>
 internal sealed record Handshake(PeerIdentity From, bool AnswerWanted)
 {
-    /// <summary>Why the sender has nothing to do with the receiver; null if it has no objection.</summary>
+    /// <summary>Why the sender rejects the receiver; null if it does not.</summary>
     public Rejection? Rejection { get; init; }
 
     /// <summary>It was signed with the receiver's secret, or the receiver has none.</summary>
@@ -35,22 +34,22 @@ internal sealed record Handshake(PeerIdentity From, bool AnswerWanted)
 
 internal enum RejectionKind
 {
-    /// <summary>The other one belongs to another formation, or wants to found one with other voters.</summary>
+    /// <summary>The peer belongs to another formation, or wants to bootstrap one with other voters.</summary>
     OtherFormation,
 
-    /// <summary>Another process that lives has the name.</summary>
+    /// <summary>Another live process has the name.</summary>
     NameInUse,
 
-    /// <summary>A newer process of the name was known here and is gone: the other one must start again above that.</summary>
+    /// <summary>A newer incarnation of the node was seen, so the peer must restart with a higher one.</summary>
     Outdated,
 
-    /// <summary>The other one's program does not speak the formation's level.</summary>
+    /// <summary>The peer's release does not support the formation's protocol level.</summary>
     OtherLevel,
 
-    /// <summary>The other one does not know the formation's secret.</summary>
+    /// <summary>The peer does not have the formation's secret.</summary>
     NoSecret,
 }
 
-/// <param name="Detail">The rest of a sentence that begins with the names of the two.</param>
-/// <param name="Known">With <see cref="RejectionKind.Outdated"/>: the newest incarnation that is known.</param>
+/// <param name="Detail">Completes a sentence that begins with the names of both nodes.</param>
+/// <param name="Known">With <see cref="RejectionKind.Outdated"/>: the newest known incarnation.</param>
 internal sealed record Rejection(RejectionKind Kind, string Detail, Incarnation? Known = null);

@@ -1,6 +1,6 @@
 namespace Failover.Core.Membership;
 
-/// <summary>One run of one node, in eight bytes: a message can afford to say who sent it.</summary>
+/// <summary>An eight-byte hash of a node's name and incarnation, small enough to send with every message.</summary>
 internal readonly record struct ProcessId(ulong Value)
 {
     /// <summary>The same on every machine and in every release (FNV-1a).</summary>
@@ -16,6 +16,6 @@ internal readonly record struct ProcessId(ulong Value)
     }
 }
 
-/// <summary>The sender of a message, as the message itself names it.</summary>
-/// <param name="Formation">Null: the sender had not heard of one.</param>
+/// <summary>The sender that a message declares.</summary>
+/// <param name="Formation">Null if the sender knew no formation.</param>
 internal readonly record struct Sender(ProcessId Process, FormationId? Formation);

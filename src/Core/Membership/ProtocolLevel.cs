@@ -1,12 +1,12 @@
 namespace Failover.Core.Membership;
 
 /// <summary>
-/// What nodes may say to each other and write to their disks. It grows by one with each release that adds something an
-/// older one cannot read; the formation keeps the level that all its members know.
+/// The version of the wire and disk formats. It is incremented by each release that adds something older ones cannot read. A formation
+/// uses a level that all its members support.
 /// </summary>
 internal readonly record struct ProtocolLevel(int Value) : IComparable<ProtocolLevel>
 {
-    /// <summary>That of release 0.4.0. Nodes behave the same at every level up to this one.</summary>
+    /// <summary>The level of release 0.4.0. Nodes behave the same at every level up to this one.</summary>
     public static readonly ProtocolLevel Minimum = new(4);
 
     /// <summary>Messages, register fields and log entries that release 0.4.0 cannot read.</summary>
@@ -27,10 +27,10 @@ internal readonly record struct ProtocolLevel(int Value) : IComparable<ProtocolL
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>The levels that a node's program speaks.</summary>
+/// <summary>The protocol levels that a release supports.</summary>
 internal readonly record struct ProtocolLevelRange(ProtocolLevel Oldest, ProtocolLevel Newest)
 {
-    /// <summary>This program's. It includes level 0, because a peer that knows no formation yet compares it with that.</summary>
+    /// <summary>This release's range. It includes level 0, which a peer that knows no formation yet checks for.</summary>
     public static readonly ProtocolLevelRange Own = new(default, ProtocolLevel.Newest);
 
     public bool Contains(ProtocolLevel level) => level >= Oldest && level <= Newest;

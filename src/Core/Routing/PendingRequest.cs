@@ -8,36 +8,35 @@ internal enum RequestKind
 {
     Read,
 
-    /// <summary>It keeps its session through every attempt, so being sent twice does no harm.</summary>
+    /// <summary>Keeps its session across attempts, so retries are idempotent.</summary>
     Write,
 
-    /// <summary>A whole map, which comes in parts.</summary>
+    /// <summary>A whole map, transferred in parts.</summary>
     Map,
 
-    /// <summary>Once only: a primary that hands over already would refuse to be told so again.</summary>
+    /// <summary>Not retried on a timeout: a primary would refuse a second request during the switchover.</summary>
     Switchover,
 }
 
-/// <summary>A request that came in on this node, until it is answered. Its <see cref="Router"/> alone uses it.</summary>
+/// <summary>A request that this node has received and not yet answered. Only its <see cref="Router"/> accesses it.</summary>
 internal abstract class PendingRequest(RequestKind kind, PartitionId partition, TimeSpan timeout)
 {
     public RequestKind Kind => kind;
 
     public PartitionId Partition => partition;
 
-    /// <summary>How long it may be held.</summary>
     public TimeSpan Timeout => timeout;
 
-    /// <summary>The one node to ask; null: the primary. Of a switchover: who shall lead; null: anybody else.</summary>
+    /// <summary>The node to ask; null for the primary. For a switchover, the target; null for any other node.</summary>
     public NodeId? Node { get; init; }
 
-    /// <summary>Of a write: the client's own session. Without one the router makes it.</summary>
+    /// <summary>For a write, the client's session. The router assigns one if it is null.</summary>
     public SessionStamp? Stamp { get; set; }
 
-    /// <summary>How many bytes it brings along.</summary>
+    /// <summary>The payload size in bytes.</summary>
     public int Size { get; init; }
 
-    /// <summary>Answers say it.</summary>
+    /// <summary>Correlates replies with the request.</summary>
     public long Id { get; internal set; }
 
     internal Instant Deadline { get; set; }
@@ -51,7 +50,7 @@ internal abstract class PendingRequest(RequestKind kind, PartitionId partition, 
     /// <summary>Attempts were in flight together, so a refusal may be older than the execution of another one.</summary>
     internal bool HasOverlappingAttempts { get; set; }
 
-    /// <summary>An attempt was answered with "not primary", which a deposed primary also says of a write that it has logged.</summary>
+    /// <summary>An attempt got "not primary", which a deposed primary also returns for a write that it has logged.</summary>
     internal bool MayBeLogged { get; set; }
 
     /// <summary>The failure of one attempt while another was unanswered.</summary>
@@ -60,27 +59,27 @@ internal abstract class PendingRequest(RequestKind kind, PartitionId partition, 
     /// <inheritdoc cref="ReplicaInput.Write.IsAbandoned"/>
     internal bool IsAbandoned { get; set; }
 
-    /// <summary>It has no purpose without its client, like a blocking pop.</summary>
+    /// <summary>The request is pointless once its client has disconnected, like a blocking pop.</summary>
     internal virtual bool NeedsClient => false;
 
-    /// <summary>Asked before each attempt, and several times a second while the request waits.</summary>
+    /// <summary>Polled before each attempt, and several times a second while the request waits.</summary>
     internal virtual bool HasClientLeft() => false;
 
-    /// <summary>It is to be sent as soon as there is somebody to ask.</summary>
+    /// <summary>The request must be sent as soon as there is a node to send it to.</summary>
     internal bool Waits { get; set; } = true;
 
-    /// <summary>The node that was asked last, when, and in which epoch; null before.</summary>
+    /// <summary>The target, time and epoch of the last attempt; null before the first.</summary>
     internal (NodeId Node, Instant At, Epoch Epoch)? Asked { get; set; }
 
     /// <summary>The parts of a map that have arrived.</summary>
     internal List<RouterInput.PartReceived> Parts => field ??= [];
 
-    /// <summary>A read of one key has turned out to need parts.</summary>
+    /// <summary>A single-key read whose reply turned out to need several parts.</summary>
     internal bool IsLarge { get; set; }
 
     internal bool MayBeRepeated => Kind != RequestKind.Switchover;
 
-    /// <summary>Whether a switchover is done, although the former primary's answer is still under way or will never come.</summary>
+    /// <summary>Whether the view shows the switchover as complete. The former primary's reply may be in flight or lost.</summary>
     internal bool IsDoneIn(View view) =>
         Kind == RequestKind.Switchover
         && Asked is { } asked
@@ -89,14 +88,13 @@ internal abstract class PendingRequest(RequestKind kind, PartitionId partition, 
         && view.Primary.Node != asked.Node;
 }
 
-/// <summary>How an errand ended.</summary>
 internal abstract record RoutingResult
 {
     private RoutingResult() { }
 
     public sealed record Outcome(RequestOutcome Value) : RoutingResult;
 
-    /// <summary>A map as it came. Putting it together takes the longer the larger it is, and is the asker's work.</summary>
+    /// <summary>A map's parts as received. The caller joins them, because that takes time proportional to the size.</summary>
     public sealed record Map(IReadOnlyList<ImmutableArray<KeyValuePair<Bytes, StoredValue>>> Parts) : RoutingResult
     {
         internal Bytes[] Chunks { get; init; } = [];
@@ -115,6 +113,8 @@ internal abstract record RoutingResult
         }
     }
 
-    /// <summary>The outcome is unknown, usually because no reply arrived in time. A write may have been executed, but will not be if it has not.</summary>
+    /// <summary>
+    /// The outcome is unknown, usually because no reply arrived in time. A write may have been executed, but cannot be executed later.
+    /// </summary>
     public sealed record TimedOut(string Why) : RoutingResult;
 }

@@ -6,17 +6,14 @@ using Failover.Core.Consensus;
 namespace Failover.Core.Routing;
 
 /// <summary>
-/// Brings every request to the primary, wherever it is, and holds it while there is none. A write keeps its session
-/// through every attempt, so a retry is safe. Each attempt carries the request's deadline, after which no primary executes it.
+/// Routes each request to the primary, and holds it while there is none. A write keeps its session across attempts, so a retry is safe.
+/// Each attempt carries the request's deadline, after which no primary executes it.
 /// </summary>
-/// <remarks>
-/// Reads no clock and does no I/O: the owner passes the current instant in and carries out the effects in the order they were added.
-/// Exactly one owner drives an instance.
-/// </remarks>
+/// <remarks>A pure state machine: a single owner drives it, passes in the current time, and executes its effects in order.</remarks>
 /// <param name="self">This node.</param>
-/// <param name="incarnation">The run of its process: sessions of another one are another's.</param>
-/// <param name="isMet">Whether there is a way to a node.</param>
-/// <param name="reached">How far a partition's log is known to have come; null if nothing was heard of it.</param>
+/// <param name="incarnation">Separates this process's sessions from those of earlier processes.</param>
+/// <param name="isMet">Whether a node is an admitted peer, or this node.</param>
+/// <param name="reached">A partition's highest known log position; null if none is known.</param>
 internal sealed class Router(
     NodeId self,
     Incarnation incarnation,
@@ -24,23 +21,23 @@ internal sealed class Router(
     Func<PartitionId, Position?> reached
 )
 {
-    /// <summary>How often all requests are looked through.</summary>
+    /// <summary>How often all pending requests are scanned.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// How soon a request is sent again that a primary-to-be was not ready for: the view that makes it one is on its way
-    /// to it, most likely. Twice as long each time, so that a node without a primary is not asked without pause.
+    /// The first retry delay after "not primary": the view that promotes the node is probably in flight. The delay doubles, so that a
+    /// partition without a primary is not polled in a tight loop.
     /// </summary>
     private static readonly TimeSpan LookSoonIn = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan LookLaterIn = TimeSpan.FromMilliseconds(16);
 
     /// <summary>
-    /// After how long an unanswered request is sent again: it or its answer may have been lost. A large one gets as much more for each
-    /// MiB: it travels to the primary and on to the standbys, maybe behind others, and each time it is sent it does so anew.
+    /// When an unanswered request is retried, since it or its reply may have been lost. Each MiB adds the same time again: a large
+    /// request travels to the primary and on to the standbys, possibly behind others, and every retry repeats that.
     /// </summary>
     private static readonly TimeSpan SendAgainAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>The '@' keeps it apart from clients that name themselves.</summary>
+    /// <summary>The '@' prevents collisions with IDs that clients choose.</summary>
     private readonly Bytes _client = $"@{self}-{incarnation}";
     private readonly Dictionary<long, PendingRequest> _pendingRequests = [];
     private readonly Queue<long> _oldestWrites = new();
@@ -52,10 +49,9 @@ internal sealed class Router(
 
     internal PeerClocks Clocks { get; init; } = new(_ => null);
 
-    /// <summary>When <see cref="Step"/> must next be called with <see cref="RouterInput.DeadlineReached"/>; null while nothing waits.</summary>
+    /// <summary>When <see cref="Step"/> must next be called with <see cref="RouterInput.DeadlineReached"/>; null if idle.</summary>
     public Instant? NextDeadline => Instant.Earliest(_lookAt, _lookSoonAt);
 
-    /// <summary>All that are not answered yet.</summary>
     public IReadOnlyCollection<PendingRequest> PendingRequests => _pendingRequests.Values;
 
     public bool Awaits(long id) => _pendingRequests.ContainsKey(id);
@@ -103,7 +99,7 @@ internal sealed class Router(
         Send(request, now, effects);
     }
 
-    /// <summary>No request of this router below this one waits any more: its answers need not be kept.</summary>
+    /// <summary>The lowest pending write ID. The primary may discard the replies to earlier ones.</summary>
     private long OldestWrite(long newest)
     {
         while (_oldestWrites.Peek() != newest && !_pendingRequests.ContainsKey(_oldestWrites.Peek()))
@@ -147,10 +143,10 @@ internal sealed class Router(
         request is { Kind: RequestKind.Write, Asked: { } asked } && asked.Epoch == view?.Epoch && request.Unanswered > 0;
 
     /// <summary>
-    /// A write carries how far the log had come before it was sent for the first time. A node that has just started waits for
-    /// the first word of that: with nothing to say, it would be taken for the retry of a request that is forgotten.
+    /// Stamps a write with the log position before its first attempt. A node that has just started waits briefly to learn one: without
+    /// it, the write would look like a retry from an evicted session.
     /// </summary>
-    /// <returns>False while it is better to wait.</returns>
+    /// <returns>False if the write should wait.</returns>
     private bool SaysSince(PendingRequest request, Instant now)
     {
         if (request.Stamp is not { Since: null } stamp)
@@ -163,8 +159,7 @@ internal sealed class Router(
     }
 
     /// <summary>
-    /// A map is asked for anew under a number of its own: parts for an earlier attempt may still be under way, and are
-    /// of another instant.
+    /// A multi-part read is retried under a new ID: parts of an earlier attempt may still be in flight, and belong to another snapshot.
     /// </summary>
     private void Renumber(PendingRequest request)
     {
@@ -224,7 +219,7 @@ internal sealed class Router(
             request.MayBeLogged = true;
         }
 
-        // Held until the view changes or the next look: the node that was asked does not lead, or not yet.
+        // The node is not primary, or not yet. Hold the request until the view changes or the retry timer fires.
         request.Waits = true;
         if (_lookSoonAt is not null)
             return;
@@ -251,8 +246,8 @@ internal sealed class Router(
             : new RoutingResult.Outcome(outcome);
 
     /// <remarks>
-    /// A primary finds a conflict or a full store only after it has searched its sessions, so no
-    /// earlier attempt is in its log. A conflict is also permanent. All other refusals precede that search.
+    /// A primary detects a conflict or a full store only after the session lookup, so no earlier attempt is in its log. A conflict is
+    /// also permanent. All other refusals precede that lookup.
     /// </remarks>
     private bool CoversAllAttempts(PendingRequest request, RefusalKind kind) =>
         (request.Unanswered == 0 && !request.MayBeLogged)

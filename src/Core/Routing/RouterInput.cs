@@ -4,7 +4,6 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Routing;
 
-/// <summary>An event, as a router is told of it.</summary>
 internal abstract record RouterInput
 {
     private RouterInput() { }
@@ -31,14 +30,14 @@ internal abstract record RouterInput
     }
 }
 
-/// <summary>A task that a router gives its host. The host does them in order.</summary>
+/// <summary>An action that the router's host must execute, in order.</summary>
 internal abstract record RouterEffect
 {
     private RouterEffect() { }
 
-    /// <summary>Ask the replica of the errand's partition on that node; answer with <see cref="RouterInput.Answered"/>.</summary>
+    /// <summary>Send the request to its partition's replica on that node; reply with <see cref="RouterInput.Answered"/>.</summary>
     public sealed record Ask(NodeId Node, PendingRequest Request) : RouterEffect;
 
-    /// <summary>The errand is over. It comes once for each.</summary>
+    /// <summary>The request is complete. Emitted exactly once per request.</summary>
     public sealed record End(PendingRequest Request, RoutingResult Answer) : RouterEffect;
 }

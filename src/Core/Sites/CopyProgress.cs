@@ -3,7 +3,7 @@ using Failover.Core.Replication;
 namespace Failover.Core.Sites;
 
 /// <summary>Measures how recent this site's copy is, by comparing its log positions with those that the other site reports.</summary>
-/// <remarks>It is not persisted: a process that has not heard the other site cannot know what was written while it was down.</remarks>
+/// <remarks>Not persisted: a restarted process cannot know what the other site wrote while it was down.</remarks>
 internal sealed class CopyProgress
 {
     private Sample? _newest;

@@ -2,7 +2,7 @@ using Failover.Core.Membership;
 
 namespace Failover.Core.Sites;
 
-/// <summary>Where this node's settings differ from what the pair has agreed on, the register counts.</summary>
+/// <summary>Where this node's settings differ from what the sites have agreed on, the register takes precedence.</summary>
 internal sealed partial class SiteCoordinator
 {
     /// <inheritdoc cref="SiteReport.Witness"/>
@@ -12,7 +12,7 @@ internal sealed partial class SiteCoordinator
     internal TimeSpan Silence =>
         options.TakeoverAfter.AtLeast(_registerHolds.Holds.Max).AtLeast(_witnessHolds.Holds.Max);
 
-    /// <summary>Why neither site can follow the other; null if they fit.</summary>
+    /// <summary>Why neither site can follow the other; null if they are compatible.</summary>
     internal string? Mismatch =>
         _other is null ? null
         : _other.Name == Name
@@ -32,7 +32,7 @@ internal sealed partial class SiteCoordinator
         || Mutant.AnyWitness
         || (agreed.Id == OwnWitness && (!agreed.IsPending || Mutant.SwitchWitnessEarly));
 
-    /// <summary>An older release does not say which witness it uses, but it cannot be an empty one.</summary>
+    /// <summary>Without an agreed witness, one that already has a record is assumed to be the shared one.</summary>
     private bool IsWitnessShared => State?.Witness is not null || _witness?.Record.Number > 0;
 
     private string WitnessDifference =>
@@ -86,10 +86,10 @@ internal sealed partial class SiteCoordinator
             return theirs.Generation > ours?.Generation ? theirs with { IsPending = false } : null;
         if (ours is null || (theirs.Generation >= ours.Generation && theirs != ours))
             return theirs;
-        // One change at a time: two nodes with different witnesses would outbid each other without end.
+        // One change at a time: two nodes with different witnesses would outbid each other forever.
         if (ours.IsPending)
             return null;
-        // An old reply would start a change that a site which is down by now cannot complete.
+        // A stale reply could start a change that the other site, if it is down by now, cannot complete.
         return OwnWitness is { } own && own != ours.Id && own == _other.Witness && _now - _otherAt < options.PollInterval
             ? new AgreedWitness(own, ours.Generation + 1, IsPending: true)
             : null;

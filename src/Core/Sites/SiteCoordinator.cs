@@ -6,14 +6,13 @@ using Failover.Core.Consensus;
 namespace Failover.Core.Sites;
 
 /// <summary>
-/// Decides, on each data node, whether its site may acknowledge, and whether it takes over. The active site needs time
-/// granted by the other site or by the witness. To begin a term, a site needs the witness's record and its own register,
-/// and each only after it was silent for as long as the former one may rely on it.
+/// Decides, on each data node, whether its site may acknowledge writes, and whether it takes over. The active site needs a lease from the
+/// other site or from the witness. To begin a term, a site must win both the witness's record and its own register, each only after the
+/// former active site's lease there has expired.
 /// </summary>
 /// <remarks>
-/// Reads no clock and does no I/O. A site that grants time does not measure it. A site that wants to take over waits, on its
-/// own clock, until no more time has been asked for. So neither wall clocks nor the dates of files matter, nor how many nodes
-/// of a site ask.
+/// Reads no clock and does no I/O. A site does not time the leases it grants. A site that wants to take over waits on its own clock until
+/// renewals have stopped. So wall clocks, file timestamps and the number of renewing nodes do not matter.
 /// </remarks>
 internal sealed partial class SiteCoordinator(SiteOptions options, Instant startedAt)
 {
@@ -28,20 +27,20 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
     private SiteReport? _other;
     private Instant? _otherAt;
 
-    /// <summary>The site that this formation granted time last, and when.</summary>
+    /// <summary>The site state after this formation's last grant, and when it was first seen.</summary>
     private (SiteState State, Instant Since)? _granted;
     private (WitnessRecord Record, Instant Since)? _witness;
 
     /// <summary>When this process last found a new record of the other site at the witness.</summary>
     private Instant? _otherRenewedAt;
 
-    /// <summary>When this site asked for the newest time that it was granted, and for which term.</summary>
+    /// <summary>The term and request time of the newest grant from the other site.</summary>
     private (long Term, Instant AskedAt)? _byOther;
 
-    /// <summary>Until when this node may rely on its newest record.</summary>
+    /// <summary>Until when this node may rely on its newest witness record.</summary>
     private (long Term, Instant Until)? _byWitness;
 
-    /// <summary>This process saw its site become active: nobody can have taken over before it started.</summary>
+    /// <summary>This process saw its site become active, so it cannot have missed a takeover from before its start.</summary>
     private bool _sawBeginning;
     private Instant? _orderedUntil;
     private bool _isForced;
@@ -49,17 +48,16 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
     private Instant? _proposeAgainAt;
     private Instant _nextAsk = startedAt;
 
-    // Of the step that is being taken.
+    // Valid during the current step.
     private Instant _now;
     private ICollection<SiteEffect> _effects = [];
 
     /// <summary>When <see cref="Step"/> must next be called.</summary>
     public Instant NextDeadline => _nextAsk;
 
-    /// <summary>How the other site stood when it last answered.</summary>
+    /// <summary>The other site's last report.</summary>
     public SiteReport? Other => _other;
 
-    /// <summary>When it last answered.</summary>
     public Instant? OtherHeardAt => _otherAt;
 
     /// <summary>The wall time, which the owner sets before each step. Null if it has no clock.</summary>
@@ -67,10 +65,10 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
 
     private SiteState? State => _own?.State;
 
-    /// <summary>The other site belongs to another pair: one of the two was founded anew, and neither may copy the other.</summary>
+    /// <summary>The other site belongs to another pair: one was bootstrapped again, and neither may copy the other.</summary>
     public bool IsForeignNode => State is { } own && _other?.State is { } other && own.Pair != other.Pair;
 
-    /// <summary>Until when this site may acknowledge; null: not now.</summary>
+    /// <summary>Until when this site may acknowledge writes; null if it may not.</summary>
     public Instant? HeldUntil(Instant now)
     {
         if (State is not { IsActive: true } state)
@@ -117,7 +115,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             Decide();
     }
 
-    /// <returns>Why an operator's order to take over would be wrong or in vain; null if nothing speaks against it.</returns>
+    /// <returns>Why an operator's takeover would be unsafe or pointless; null if it may proceed.</returns>
     public string? WhyNotTakeOver(Instant now) => WhyNotTakeOver(now, isForced: false);
 
     internal string? WhyNotTakeOver(Instant now, bool isForced)
@@ -144,7 +142,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             _proposeAgainAt = null;
         if (state.IsActive && !isFirstSight && before is not { IsActive: true })
             _sawBeginning = true;
-        // The operator gave the order on the strength of the previous witness.
+        // The operator's order was based on the previous witness.
         if (before?.Witness is not null && state.Witness != before.Witness)
             _orderedUntil = null;
         _registerHolds.Observe(state.Holds, _now);
@@ -177,14 +175,14 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         if (answered.IsWritten)
         {
             _proposeAgainAt = null;
-            // A node that raced for the same number may have stated its holds first.
+            // A node that raced for the same number may have stored its own leases first.
             var stated = newest.Holds.All is [.., var hold] ? hold.Duration : options.TakeoverAfter;
             var until = answered.AskedAt + options.ValidFor.AtMost(stated / LeaseOptions.Margin);
             if (_byWitness?.Term != newest.Term || _byWitness?.Until < until)
                 _byWitness = (newest.Term, until);
         }
-        // Another node of this site was faster. Its grant is older than this node's question, perhaps. An answer may be late:
-        // only the newest record can be built on.
+        // Another node of this site won the race, and its grant may predate this node's request. Replies can be late, so renew from the
+        // newest known record.
         else if (IsMine(_witness.Value.Record))
             Renew();
     }
@@ -270,7 +268,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             odd: State is { } state && !Mutant.TrustFirst ? state.HasOddTerms : options.IsFirst
         );
 
-    /// <summary>Without a handover, the other site may have issued versions that this one has never seen.</summary>
+    /// <summary>After an unplanned takeover, the other site may have issued versions that this one has never seen.</summary>
     private long AboveLostWrites(long term)
     {
         var mayLoseWrites = State is { IsActive: false } ? !MaySucceed : IsOrdered;
@@ -279,7 +277,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             : term;
     }
 
-    /// <summary>The other site has ended its work for this one to go on: nothing need be waited for.</summary>
+    /// <summary>The other site has handed over and this one has caught up, so no lease needs to expire.</summary>
     private bool MaySucceed => _other is { } other && _own!.MaySucceed(other);
 
     private string Why =>
@@ -290,7 +288,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
 
     private void Join()
     {
-        // A site that lost its data follows, even if it was active: the other one has what is left.
+        // A site that lost its data follows, even if it was active: the other site has the surviving copy.
         if (_other?.State is { } theirs)
         {
             if (Mismatch is null)
@@ -304,7 +302,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         }
         else if (IsOrdered || (options.IsFirst && IsNew && _other is not { IsFirst: true }))
         {
-            // What the other formation holds from a restore must not pass for a copy of this term.
+            // The other formation's restored data must not be mistaken for a copy of this term.
             var used = _other?.Partitions.Max(p => p.Last?.Epoch) ?? default;
             var term = After(Math.Max(_witness?.Record.Term ?? 0, SiteState.TermOf(used)));
             Propose(
@@ -317,12 +315,12 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         }
     }
 
-    /// <summary>Nobody knows of a pair that has begun already.</summary>
+    /// <summary>Neither the other site nor the witness shows an existing pair.</summary>
     private bool IsNew =>
         (_other is not null || _now - _startedAt >= options.TakeoverAfter)
         && (!options.HasWitness || _witness?.Record.Number == 0);
 
-    /// <summary>First the witness, then the own register: from then on no older term is granted anything by either.</summary>
+    /// <summary>Claims the witness, then this site's register. After that, neither grants a lease to an older term.</summary>
     private void Take(SiteState state)
     {
         if (_witness is not ({ } record, var recordedAt))
@@ -366,8 +364,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
     }
 
     /// <summary>
-    /// The active site lost the witness to the other one. That may have begun a term, unless it has granted this one more
-    /// time since.
+    /// Whether the active site may reclaim the witness. The other site may have begun a term, unless it has granted a lease since.
     /// </summary>
     private bool MayGoOn(SiteState state, WitnessRecord record, Instant recordedAt) =>
         record.Term <= state.Term

@@ -1,18 +1,18 @@
 namespace Failover.Core.Sites;
 
-/// <summary>A node of the active site relies on a grant: no takeover may begin until this has been visible for its duration.</summary>
-/// <param name="Number">Of the grant in the register, or of the record at the witness.</param>
+/// <summary>A grant that a node of the active site relies on. No takeover may begin until it has been visible for its duration.</summary>
+/// <param name="Number">The number of the grant in the register, or of the record at the witness.</param>
 /// <param name="Duration">That node's <c>site.takeover-after</c>.</param>
 internal readonly record struct SiteLease(long Number, TimeSpan Duration);
 
-/// <summary>The holds that may still bind, oldest first. There are several only if nodes differ in their durations.</summary>
+/// <summary>The site leases that may still be valid, oldest first. There are several only if nodes' durations differ.</summary>
 internal sealed record SiteLeases(ImmutableArray<SiteLease> All)
 {
     public static readonly SiteLeases None = new([]);
 
     public TimeSpan Max => All.IsEmpty ? TimeSpan.Zero : All.Max(hold => hold.Duration);
 
-    /// <summary>A new hold outlasts, and so replaces, all that are no longer than it.</summary>
+    /// <summary>A new lease outlasts, and so replaces, all those of the same or a shorter duration.</summary>
     public SiteLeases With(SiteLease hold) =>
         new([.. All.Where(older => older.Duration > hold.Duration && !Mutant.ForgetLongerHold), hold]);
 
@@ -23,7 +23,7 @@ internal sealed record SiteLeases(ImmutableArray<SiteLease> All)
     public override string ToString() => string.Join(", ", All);
 }
 
-/// <summary>Times the holds of the register or of the witness on this node's clock, each from when it was first seen.</summary>
+/// <summary>Times the leases in the register or at the witness on this node's clock, each from when it was first seen.</summary>
 internal sealed class HoldTimer
 {
     private Dictionary<SiteLease, Instant> _ends = [];

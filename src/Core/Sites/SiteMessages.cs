@@ -2,16 +2,16 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Sites;
 
-/// <summary>The witness's record of who reigns. Each record has the next number, and a number is given out once.</summary>
-/// <param name="Number">0: there is nothing yet.</param>
+/// <summary>The witness's record of the active site. Records are numbered consecutively, and each number is used once.</summary>
+/// <param name="Number">0 if the witness has no record yet.</param>
 internal sealed record WitnessRecord(long Number, long Term, string Holder)
 {
     public static readonly WitnessRecord None = new(0, 0, "");
 
-    /// <summary>The witness that it is in, or is meant for.</summary>
+    /// <summary>The ID of the witness that stores it, or is to store it.</summary>
     internal Guid? Witness { get; init; }
 
-    /// <summary>None if an older release wrote it.</summary>
+    /// <summary>Empty in a record that an older release stored.</summary>
     internal SiteLeases Holds { get; init; } = SiteLeases.None;
 
     public bool Equals(WitnessRecord? other) => (Number, Term, Holder) == (other?.Number, other?.Term, other?.Holder);
@@ -19,7 +19,6 @@ internal sealed record WitnessRecord(long Number, long Term, string Holder)
     public override int GetHashCode() => HashCode.Combine(Number, Term, Holder);
 }
 
-/// <summary>What happened, as a <see cref="SiteCoordinator"/> is told.</summary>
 internal abstract record SiteInput
 {
     private SiteInput() { }
@@ -29,15 +28,15 @@ internal abstract record SiteInput
         public static readonly DeadlineReached Instance = new();
     }
 
-    /// <summary>How this site stands.</summary>
+    /// <summary>This site's current status.</summary>
     public sealed record Observed(SiteReport Own) : SiteInput;
 
-    /// <param name="AskedAt">When <see cref="SiteEffect.AskOther"/> was asked for, on this process's clock.</param>
-    /// <param name="Granted">The term for which time is granted; null if none is.</param>
+    /// <param name="AskedAt">When <see cref="SiteEffect.AskOther"/> was issued, on this process's clock.</param>
+    /// <param name="Granted">The term that the lease is granted for; null if none is granted.</param>
     public sealed record OtherAnswered(Instant AskedAt, SiteReport Other, long? Granted) : SiteInput;
 
     /// <param name="Newest">The newest record.</param>
-    /// <param name="IsWritten">It is the one that <see cref="SiteEffect.WriteWitness"/> asked for. False: its number was taken, or nothing was to be written.</param>
+    /// <param name="IsWritten"><see cref="SiteEffect.WriteWitness"/> stored it. False if its number was taken, or after a read.</param>
     public sealed record WitnessAnswered(Instant AskedAt, WitnessRecord Newest, bool IsWritten) : SiteInput;
 
     /// <summary>An operator wants this site to take over.</summary>
@@ -45,7 +44,7 @@ internal abstract record SiteInput
     {
         public static readonly TakeoverOrdered Instance = new();
 
-        /// <summary>Even without the pair's witness: the operator vouches that the other site is down.</summary>
+        /// <summary>Proceed without the agreed witness: the operator guarantees that the other site is down.</summary>
         internal bool IsForced { get; init; }
 
         /// <inheritdoc cref="Consensus.Change.By"/>
@@ -53,13 +52,13 @@ internal abstract record SiteInput
     }
 }
 
-/// <summary>A task that a <see cref="SiteCoordinator"/> gives its host. A failed request is left unanswered.</summary>
+/// <summary>An action for the host of a <see cref="SiteCoordinator"/>. A failed request gets no reply.</summary>
 internal abstract record SiteEffect
 {
     private SiteEffect() { }
 
-    /// <summary>Ask the other site how it stands.</summary>
-    /// <param name="Term">For which it is to grant this site time; null: for none.</param>
+    /// <summary>Request the other site's status.</summary>
+    /// <param name="Term">The term to request a lease for; null to request none.</param>
     public sealed record AskOther(Instant AskedAt, long? Term) : SiteEffect;
 
     public sealed record ReadWitness(Instant AskedAt) : SiteEffect;
@@ -67,6 +66,6 @@ internal abstract record SiteEffect
     /// <summary>Add the record, unless its number is taken.</summary>
     public sealed record WriteWitness(Instant AskedAt, WitnessRecord Record) : SiteEffect;
 
-    /// <summary>Propose the change to this formation's register; its outcome shows in the state.</summary>
+    /// <summary>Propose the change to this formation's register. There is no reply: the state shows the outcome.</summary>
     public sealed record Propose(Change Change) : SiteEffect;
 }

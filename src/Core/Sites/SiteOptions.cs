@@ -7,20 +7,20 @@ internal sealed record SiteOptions
     /// <summary>This site's name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whether this site begins as the active one when the pair is new.</summary>
+    /// <summary>Whether this site is the active one when the pair is created.</summary>
     public required bool IsFirst { get; init; }
 
-    /// <summary>Whether there is a third place that decides between the two.</summary>
+    /// <summary>Whether a third location arbitrates between the two sites.</summary>
     public required bool HasWitness { get; init; }
 
-    /// <summary>Whether this site takes over by itself; it needs the witness for that.</summary>
+    /// <summary>Whether this site takes over automatically. Requires a witness.</summary>
     public required bool IsAutomatic { get; init; }
 
-    /// <summary>For how long the active site must be silent, here and at the witness, before another one may take over.</summary>
-    /// <value>Default 10 s. Shorter takes over for a disturbance that would have passed; longer nobody serves for as long.</value>
+    /// <summary>How long the active site must be silent, here and at the witness, before the other may take over.</summary>
+    /// <value>Default 10 s. A shorter time risks takeovers on transient faults; a longer one prolongs the outage.</value>
     public TimeSpan TakeoverAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>For how long the active site relies on one grant, from when it asked. Shorter by the tolerated difference of clock rates.</summary>
+    /// <summary>How long the active site relies on one grant, from its request. Reduced by the margin for clock drift.</summary>
     public TimeSpan ValidFor => TakeoverAfter / LeaseOptions.Margin;
 
     public TimeSpan PollInterval => TakeoverAfter / 8;

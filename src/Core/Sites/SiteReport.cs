@@ -5,12 +5,12 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Sites;
 
-/// <summary>How far one site is, as it tells the other one.</summary>
+/// <summary>A site's state and log positions, as reported to the other site.</summary>
 /// <param name="State">Null before it has joined the pair.</param>
 internal sealed record SiteReport(string Name, SiteState? State, ImmutableArray<SiteReport.Partition> Partitions)
 {
     /// <param name="Last">The primary's last entry; null if no primary answers.</param>
-    /// <param name="Settled">The primary plays the part that its site has now: what an active site had begun is over.</param>
+    /// <param name="Settled">The primary has adopted its site's current role. After a handover, it accepts no more writes.</param>
     public readonly record struct Partition(PartitionId Id, Position? Last, bool Settled);
 
     /// <summary>The reporting node's <c>site.first</c>.</summary>
@@ -31,7 +31,7 @@ internal sealed record SiteReport(string Name, SiteState? State, ImmutableArray<
     /// <summary>The partitions that have too few live in-sync replicas to accept writes there.</summary>
     internal int BelowMinInSync { get; init; }
 
-    /// <param name="reportOf">The report of a living node on its replica of the partition; null if it does not live or has none.</param>
+    /// <param name="reportOf">A live node's report on its replica of the partition; null if it is down or has none.</param>
     public static SiteReport Of(string name, FormationState? state, Func<NodeId, PartitionId, ReplicaReport?> reportOf)
     {
         var partitions = ImmutableArray.CreateBuilder<Partition>();
@@ -53,11 +53,11 @@ internal sealed record SiteReport(string Name, SiteState? State, ImmutableArray<
         };
     }
 
-    /// <summary>Whether this site holds something of every partition from the term that it knows: an older copy must not take over by itself.</summary>
+    /// <summary>Whether every partition has an entry from the current term. An older copy must not take over automatically.</summary>
     public bool IsCurrent =>
         State is { } site && Partitions.All(p => p.Last is { } last && SiteState.TermOf(last.Epoch) == site.Term);
 
-    /// <summary>Whether the other site has ended its work, and this one holds all of it.</summary>
+    /// <summary>Whether the other site has handed over, and this one has all of its entries.</summary>
     public bool MaySucceed(SiteReport other) =>
         other.State is { IsCeded: true } ceded
         && ceded.Term == State?.Term

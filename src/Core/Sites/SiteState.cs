@@ -2,24 +2,24 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Sites;
 
-/// <summary>A formation's agreement on the pair of sites that it belongs to.</summary>
-/// <param name="Name">This site.</param>
-/// <param name="Term">The reign of one site. It grows with every change of the active site.</param>
-/// <param name="Active">The site that reigns in the term, or may begin the next one.</param>
-/// <param name="Pair">The formation that was active first: a site that was founded anew is no part of the pair any more.</param>
-/// <param name="Grants">How often this formation has granted the other site time: a takeover is void if that goes on.</param>
+/// <summary>A formation's committed state about the pair of sites that it belongs to.</summary>
+/// <param name="Name">This site's name.</param>
+/// <param name="Term">Increases with every change of the active site.</param>
+/// <param name="Active">The site that is active in the term, or may begin the next one.</param>
+/// <param name="Pair">The formation that was active first. A site that bootstraps a new pair gets a different value.</param>
+/// <param name="Grants">The number of leases granted to the other site. A further grant cancels a takeover in progress.</param>
 internal sealed record SiteState(string Name, long Term, string Active, FormationId Pair, long Grants = 0)
 {
-    /// <summary>This site has handed over: it serves no more, and the other one need not wait.</summary>
+    /// <summary>This site has handed over: it no longer serves, and the other site need not wait.</summary>
     public bool IsCeded { get; init; }
 
-    /// <summary>The time that this formation has granted the other site.</summary>
+    /// <summary>The leases that this formation has granted the other site.</summary>
     internal SiteLeases Holds { get; init; } = SiteLeases.None;
 
     /// <summary>How long the other site's services may run after it has stopped acknowledging.</summary>
     internal TimeSpan OtherStopsWithin { get; init; }
 
-    /// <summary>Null in a term that an older release runs: each node then trusts its own setting.</summary>
+    /// <summary>Null if none is recorded yet: each node then trusts its own setting.</summary>
     internal AgreedWitness? Witness { get; init; }
 
     /// <summary>Fixed when the site joins; null where the current term implies it.</summary>
@@ -33,23 +33,23 @@ internal sealed record SiteState(string Name, long Term, string Active, Formatio
 
     internal bool HasOddTerms => OddTerms ?? (OwnsTerm == long.IsOddInteger(Term));
 
-    /// <summary>One site has the odd terms and the other the even ones, so not even two mistaken operators begin the same.</summary>
+    /// <summary>One site uses odd terms and the other even ones, so even two forced takeovers never begin the same term.</summary>
     internal long OwnTermAfter(long term) => TermAfter(Math.Max(term, Term), HasOddTerms);
 
     internal static long TermAfter(long term, bool odd) => long.IsEvenInteger(term) == odd ? term + 1 : term + 2;
 
     /// <summary>
-    /// Every term has epochs of its own. So a position names one entry at both sites, and a copy can be compared with its
-    /// original as two replicas are.
+    /// Each term has its own range of epochs. So a position identifies the same entry at both sites, and their logs can be compared like
+    /// those of two replicas.
     /// </summary>
     public Epoch FirstEpoch => FirstEpochOf(Term);
 
     internal static Epoch FirstEpochOf(long term) => new((term * EpochsPerTerm) + 1);
 
-    /// <returns>0 for what was written before there was a pair.</returns>
+    /// <returns>0 for entries written before the pair existed.</returns>
     public static long TermOf(Epoch epoch) => epoch.Value / EpochsPerTerm;
 
-    /// <summary>Whether the primary of this view plays the part that its site has.</summary>
+    /// <summary>Whether the view's primary has the role that its site's state requires.</summary>
     public bool Suits(View view) => IsActive ? !view.Follows && view.Epoch >= FirstEpoch : view.Follows;
 }
 

@@ -4,7 +4,7 @@ using Failover.Core.Consensus;
 namespace Failover.Core.Voting;
 
 /// <summary>Tracks the acceptor's write in flight: what is durable meanwhile, which inputs wait, and how long it takes.</summary>
-/// <remarks>One owner drives it.</remarks>
+/// <remarks>Not thread-safe.</remarks>
 internal sealed class AcceptorWrites(AcceptorState recovered)
 {
     /// <summary>The file is replaced atomically, which syncs both the file and its directory.</summary>
@@ -44,8 +44,8 @@ internal sealed class AcceptorWrites(AcceptorState recovered)
     public void Hold(AcceptorInput input) => _held.Add(input);
 
     /// <summary>
-    /// Takes the oldest held input, except that the highest ballot overtakes other prepares. Those are then rejected without a
-    /// write, so a backlog of any length costs one. The network may reorder messages in the same way.
+    /// Takes the oldest held input, except that the highest ballot overtakes other prepares. Those are then rejected without a write, so
+    /// a backlog of any length costs one write. The network may reorder messages in the same way.
     /// </summary>
     /// <returns>Null while a write is in flight, or if nothing is held.</returns>
     public AcceptorInput? TakeHeld()

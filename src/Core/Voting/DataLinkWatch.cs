@@ -43,7 +43,7 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
             _replies[peer] = sentAt;
     }
 
-    /// <summary>Call it before each heartbeat.</summary>
+    /// <summary>Call before each heartbeat.</summary>
     public void Review(FormationState? state, Instant now, ICollection<VoterEffect> effects)
     {
         if (_startedAt is not null)

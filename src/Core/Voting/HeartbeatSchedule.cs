@@ -39,7 +39,7 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     /// <summary>How often a peer's heartbeat without claims gets a reply, so that the peer can measure the round trip.</summary>
     /// <remarks>One late reply returns the peer to the full rate of heartbeats, which restores the full rate of replies.</remarks>
     /// <param name="gap">Between the send times of the peer's last two heartbeats.</param>
-    /// <param name="interval">The peer's.</param>
+    /// <param name="interval">The peer's heartbeat interval.</param>
     public TimeSpan EchoEvery(TimeSpan? gap, TimeSpan? interval, Instant now) =>
         gap >= interval * 1.5 && IsIdle(now) ? IdleEchoEvery : BusyEchoEvery;
 
@@ -79,8 +79,8 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
         return true;
     }
 
-    /// <summary>Call it before a periodic heartbeat.</summary>
-    /// <returns>How late that is.</returns>
+    /// <summary>Call before a periodic heartbeat.</summary>
+    /// <returns>How late the heartbeat is.</returns>
     public TimeSpan OnDue(Instant now)
     {
         if (!_hasUnsentChange)
@@ -91,13 +91,13 @@ internal sealed class HeartbeatSchedule(VoterOptions options, Instant start)
     }
 
     /// <summary>Records that a heartbeat is sent, and schedules the next.</summary>
-    /// <param name="validFor">Of the lease that it claims; null if it claims none.</param>
+    /// <param name="validFor">The validity of the lease that it claims; null if it claims none.</param>
     /// <returns>Its send time. No two are equal, because peers would take the second for a replay.</returns>
     public Instant Advance(TimeSpan? validFor, Instant now)
     {
         var isIdle = IsIdle(now);
         (_hasUnsentChange, _followsClaimFrom) = (false, null);
-        // The register may permit less than the configured reliance.
+        // The register may permit less than the configured validity.
         if (validFor is { } claimed)
             Next = now + (isIdle ? Interval.AtMost(claimed * 0.75) : options.Lease.ClaimEvery.AtMost(claimed / 2));
         else if (isIdle && MaxGap * 3 <= options.Detection.SilenceAllowed)

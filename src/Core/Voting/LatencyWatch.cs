@@ -2,7 +2,7 @@ using Failover.Core.Detection;
 
 namespace Failover.Core.Voting;
 
-/// <summary>A voter's part in finding slow nodes: it reports this node's latencies, and judges everyone's reports.</summary>
+/// <summary>The voter's share of slow-node detection: reports this node's latencies, and evaluates all nodes' reports.</summary>
 internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board, Instant start)
 {
     private readonly PauseMeter _pauses = new(start);
@@ -41,7 +41,7 @@ internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board,
         return report;
     }
 
-    /// <summary>Posts the verdicts on the board.</summary>
+    /// <summary>Publishes the verdicts in the shared node status.</summary>
     /// <returns>The nodes whose verdict has changed, in order.</returns>
     public NodeId[] Publish(Instant now)
     {

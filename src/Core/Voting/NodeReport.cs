@@ -5,7 +5,7 @@ using Failover.Core.Replication;
 namespace Failover.Core.Voting;
 
 /// <summary>A node's report on itself in each heartbeat.</summary>
-/// <param name="Formation">The formation it belongs to; null if it has never heard of one.</param>
+/// <param name="Formation">Null if it knows no formation yet.</param>
 /// <param name="Version">The newest committed state it knows; 0 for none.</param>
 /// <param name="Monitoring">The Monitor singleton runs on it.</param>
 /// <param name="Replicas">Sorted by partition.</param>
@@ -18,25 +18,23 @@ internal sealed record NodeReport(
     ImmutableArray<ReplicaReport> Replicas
 )
 {
-    /// <summary>The protocol levels that its program speaks.</summary>
     public ProtocolLevelRange SupportedLevels { get; init; }
 
-    /// <summary>It signs what it says.</summary>
+    /// <summary>It signs its messages.</summary>
     public bool Signs { get; init; }
 
-    /// <summary>Its process ends because it was asked to: that is no failure.</summary>
+    /// <summary>It is shutting down gracefully, which does not count as a failure.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>The run before this one ended because it was asked to.</summary>
+    /// <summary>Its previous process shut down gracefully.</summary>
     public bool WasStopped { get; init; }
 
-    /// <summary>Null until the node has counted.</summary>
+    /// <summary>Null until the counters are first collected.</summary>
     public NodeCounters? Figures { get; init; }
 
-    /// <summary>The settings by which its peers judge it; null from a release that does not send them.</summary>
+    /// <summary>The settings that its peers use to detect its failure.</summary>
     internal NodeTiming? Timing { get; init; }
 
-    /// <summary>Null from a release that does not send it.</summary>
     internal Consensus.NodeProfile? Profile { get; init; }
 
     /// <summary>It has joined an Akka.NET cluster, or is the first seed and about to start one. Its peers must not start another.</summary>
@@ -45,10 +43,10 @@ internal sealed record NodeReport(
     /// <summary>It cannot vote: it has not recovered its votes since it started with an empty data directory, or it cannot store them.</summary>
     internal bool HasNoVotes { get; init; }
 
-    /// <summary>How long its disk takes to sync. Zero if it is fast or idle, and from a release that does not send it.</summary>
+    /// <summary>How long its disk takes to sync. Zero if it is fast or idle.</summary>
     internal TimeSpan SyncTime { get; init; }
 
-    /// <summary>The soft limit of all its replicas together, in bytes. Zero from a release that does not send it.</summary>
+    /// <summary>The soft limit of all its replicas together, in bytes.</summary>
     internal long DataLimit { get; init; }
 
     /// <summary>One of its primaries has lost all standbys, and every node is to check its data links.</summary>
@@ -84,7 +82,10 @@ internal sealed record NodeReport(
         return null;
     }
 
-    /// <summary>Whether it says anything else than <paramref name="told"/> did that matters at once. Positions always differ, and the version is repaired in passing.</summary>
+    /// <summary>
+    /// Whether a change since <paramref name="told"/> must be reported at once. Ignores positions, which always differ, and the version,
+    /// which catches up by itself.
+    /// </summary>
     public bool DiffersFrom(NodeReport told)
     {
         if (
@@ -129,23 +130,23 @@ internal enum UnavailabilityCause
     Isolated,
 }
 
-/// <summary>A node's counts since its start. People look at them, and no decision depends on them.</summary>
+/// <summary>A node's counters since its start. For monitoring only: no decision depends on them.</summary>
 /// <param name="Writes">Writes that it has acknowledged as primary.</param>
-/// <param name="WriteTime">How long they took, added up.</param>
-/// <param name="Data">Bytes of memory that its data takes. Releases up to 0.3.0 report their fullest partition.</param>
-/// <param name="MaxData">How many it may take; 0: the node holds no data.</param>
+/// <param name="WriteTime">Their total latency.</param>
+/// <param name="Data">The memory that its data uses, in bytes.</param>
+/// <param name="MaxData">The limit on that memory; 0 if the node holds no data.</param>
 internal sealed record NodeCounters(long Writes, TimeSpan WriteTime, long Data, long MaxData)
 {
-    /// <summary>Its memory budget; null from a release that has none.</summary>
+    /// <summary>Its memory budget.</summary>
     internal IReadOnlyList<MemoryShare>? Memory { get; init; }
 }
 
-/// <param name="Epoch">The newest epoch the replica has heard of.</param>
+/// <param name="Epoch">The newest epoch that the replica knows.</param>
 /// <param name="Last">Its last entry, committed or not.</param>
-/// <param name="Commit">Sequence up to which it knows entries to be committed.</param>
-/// <param name="Released">It has given its lease back and serves no more in this epoch.</param>
-/// <param name="Idle">For how long the replica's own work has stood still. Heartbeats carry zero until it counts as hung.</param>
-/// <param name="Fault">Why it cannot take part; null when all is well.</param>
+/// <param name="Commit">The highest sequence number that it knows to be committed.</param>
+/// <param name="Released">It has released its lease and stopped serving in this epoch.</param>
+/// <param name="Idle">How long the replica has been inactive. Heartbeats carry zero until it counts as hung.</param>
+/// <param name="Fault">Why it is unhealthy; null if it is healthy.</param>
 internal sealed record ReplicaReport(
     PartitionId Partition,
     ReplicaId Replica,
@@ -163,12 +164,12 @@ internal sealed record ReplicaReport(
 
     internal UnavailabilityCause Unavailability { get; init; }
 
-    /// <summary>The memory that its data takes, in bytes. Zero from a release that does not send it.</summary>
+    /// <summary>The memory that its data uses, in bytes.</summary>
     internal long Size { get; init; }
 
     /// <summary>
-    /// Whether the sender claims the primary's lease with this report. One that hangs does not: the heartbeat of its node
-    /// goes on, and renewing its lease would keep every successor away for as long as it hangs.
+    /// Whether this report claims the primary's lease. A hung replica does not: its node still sends heartbeats, and renewing the lease
+    /// would block every successor.
     /// </summary>
     public bool Claims(TimeSpan hungAfter) =>
         !Released && Idle < hungAfter && Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining;

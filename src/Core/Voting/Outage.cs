@@ -1,6 +1,6 @@
 namespace Failover.Core.Voting;
 
-/// <summary>Why requests to a partition fail. The names are released: they appear in metrics and documents.</summary>
+/// <summary>Why requests to a partition fail. The names are public: they appear in metrics and documents.</summary>
 internal enum OutageCause
 {
     NoMajority,

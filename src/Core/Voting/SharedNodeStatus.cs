@@ -7,7 +7,7 @@ using Failover.Core.Replication;
 namespace Failover.Core.Voting;
 
 /// <summary>A replica's role and position.</summary>
-/// <param name="ActiveAt">When it last did anything.</param>
+/// <param name="ActiveAt">When it was last active.</param>
 internal sealed record ReplicaStatus(
     PartitionId Partition,
     ReplicaId Replica,
@@ -30,10 +30,10 @@ internal sealed record ReplicaStatus(
     /// <inheritdoc cref="ReplicaReport.Size"/>
     internal long Size { get; init; }
 
-    /// <summary>When a primary counts as <see cref="UnavailabilityCause.Stalled"/> unless it commits; null while nothing waits.</summary>
+    /// <summary>When a primary counts as <see cref="UnavailabilityCause.Stalled"/> unless it commits; null if nothing is pending.</summary>
     internal Instant? StallsAt { get; init; }
 
-    /// <param name="fault">The node's, which counts for a replica without trouble of its own.</param>
+    /// <param name="fault">The node's fault, reported unless the replica has its own.</param>
     internal ReplicaReport ToReport(Instant now, string? fault) =>
         new(Partition, Replica, Role, Epoch, Last, Commit, Released, IdleAt(now), Fault ?? fault)
         {
@@ -46,10 +46,10 @@ internal sealed record ReplicaStatus(
 }
 
 /// <summary>
-/// The state that the parts of one node share without a message. Each replica posts its status, the voter reads it
-/// for its heartbeats and publishes the leases. A replica that hangs shows as idle and does not silence its node.
+/// State that a node's components share without messages. Each replica publishes its status; the voter reads it for its heartbeats and
+/// publishes the leases. A hung replica shows as idle, and does not stop its node's heartbeats.
 /// </summary>
-/// <remarks>Each entry has one writer; any thread reads.</remarks>
+/// <remarks>Each entry has one writer; any thread may read.</remarks>
 internal sealed class SharedNodeStatus(int partitions)
 {
     private readonly ReplicaStatus?[] _replicas = new ReplicaStatus?[partitions];
@@ -73,7 +73,7 @@ internal sealed class SharedNodeStatus(int partitions)
     private volatile IReadOnlyList<Outage>? _outages;
     private volatile ImmutableDictionary<NodeId, Slowness> _slowNodes = ImmutableDictionary<NodeId, Slowness>.Empty;
 
-    /// <summary>How many of the board's partitions exist. Replicas beyond that are not reported.</summary>
+    /// <summary>The number of partition slots in use. Replicas beyond it are not reported.</summary>
     internal int Count
     {
         get => _count;
@@ -101,7 +101,7 @@ internal sealed class SharedNodeStatus(int partitions)
 
     public PublishedLease LeaseOf(PartitionId partition) => _leases[partition.Value];
 
-    /// <summary>Until when this node's site may acknowledge anything; null: not now. Without a second site, for ever.</summary>
+    /// <summary>Until when this node's site may acknowledge writes; null if it may not. Unlimited without a second site.</summary>
     public Instant? SiteHeldUntil
     {
         get => Volatile.Read(ref _siteHeldUntil) is var ticks and >= 0 ? new Instant(TimeSpan.FromTicks(ticks)) : null;
@@ -156,7 +156,7 @@ internal sealed class SharedNodeStatus(int partitions)
         set => _alarms = [.. value];
     }
 
-    /// <summary>This node knows a secret, and signs what it says.</summary>
+    /// <summary>This node has a secret and signs its messages.</summary>
     public bool Signs
     {
         get => _signs;
@@ -190,7 +190,7 @@ internal sealed class SharedNodeStatus(int partitions)
     /// <inheritdoc cref="NodeReport.WasStopped"/>
     public bool WasStopped { get; init; }
 
-    /// <summary>Why the application on this node is unhealthy; null while it is healthy, or nobody asks it.</summary>
+    /// <summary>Why the application on this node is unhealthy; null if it is healthy or not checked.</summary>
     public string? Fault => _health ?? _handler ?? _site;
 
     /// <summary>Why this node's site settings keep it from being primary.</summary>
@@ -200,13 +200,13 @@ internal sealed class SharedNodeStatus(int partitions)
         set => _site = value;
     }
 
-    /// <summary>The complaint of the application's health check.</summary>
+    /// <summary>The failure that the application's health check reports.</summary>
     public string? HealthFault
     {
         set => _health = value;
     }
 
-    /// <summary>The complaint of the handler that puts the application into its role.</summary>
+    /// <summary>The failure of the handler that applies the application's role.</summary>
     public string? HandlerFault
     {
         get => _handler;
@@ -227,7 +227,7 @@ internal sealed class SharedNodeStatus(int partitions)
         set => _applicationHasStarted = value;
     }
 
-    /// <summary>How far a partition's log has come, for all that this node knows of it; null if it has heard nothing.</summary>
+    /// <summary>A partition's highest log position on this node or in its peers' reports; null if none is known.</summary>
     public Position? FurthestOf(PartitionId partition, IEnumerable<PeerStatus> peers)
     {
         Position? furthest = Of(partition)?.Last;
@@ -240,7 +240,7 @@ internal sealed class SharedNodeStatus(int partitions)
         return furthest;
     }
 
-    /// <summary>The part of a heartbeat that tells of this node's replicas.</summary>
+    /// <summary>The replica reports for a heartbeat.</summary>
     public ImmutableArray<ReplicaReport> Report(Instant now)
     {
         var reports = ImmutableArray.CreateBuilder<ReplicaReport>(_count);

@@ -2,7 +2,7 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
-/// <summary>Reports violations of what the protocol relies on: once in the log, and in every heartbeat while they last.</summary>
+/// <summary>Reports violated protocol assumptions: once in the log, and in every heartbeat while they last.</summary>
 internal sealed partial class Voter
 {
     private ImmutableArray<string> _warnings = [];
@@ -23,7 +23,7 @@ internal sealed partial class Voter
             _warnings = _warnings.Remove(warning);
     }
 
-    /// <summary>Committed states form one history. They fork only if voters have forgotten votes without noticing.</summary>
+    /// <summary>Committed states form one history. It forks only if voters have lost votes without noticing.</summary>
     private void CheckHistory(FormationState other)
     {
         if (_state is null || _state.Formation != other.Formation)

@@ -5,10 +5,10 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
-/// <summary>The leases of what this node leads: claimed with each heartbeat, held by the voters' answers.</summary>
+/// <summary>The leases of this node's primaries: claimed with each heartbeat, and granted by the voters' replies.</summary>
 internal sealed partial class Voter
 {
-    /// <summary>A shorter lapse only delays requests, and is not reported as an obstacle.</summary>
+    /// <summary>A shorter lapse only delays requests, and is not reported as unavailability.</summary>
     private static readonly TimeSpan ReportLapseAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<PartitionId, PrimaryLease> _leases = [];
@@ -25,13 +25,13 @@ internal sealed partial class Voter
         _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new PrimaryLease(_options.Lease);
 
     /// <summary>
-    /// A lease that bears no fruit is given back for a while. The end of a lease is published before any voter hears that
-    /// it was given back: from then on the voters' grants are void.
+    /// Releases a lease for a while if its claims keep failing to reach a majority. The end of a lease is published locally before any
+    /// voter receives the release, which cancels its grant.
     /// </summary>
     private ReplicaReport UnlessItRests(ReplicaReport replica)
     {
         var lease = LeaseOf(replica.Partition);
-        // A grant for another epoch counts no more.
+        // Grants for another epoch no longer count.
         if (lease.Epoch != replica.Epoch)
             lease.Begin(replica.Epoch);
         if (replica.Released)
@@ -61,7 +61,7 @@ internal sealed partial class Voter
         var bySite = _board.SiteHeldUntil;
         if (bySite is null || bySite < until)
             until = bySite;
-        // An epoch of an earlier term ends first.
+        // An epoch from an earlier term must not serve.
         if (_state?.Site is { } site && lease.Epoch < site.FirstEpoch)
             until = null;
         if (_board.LeaseOf(partition).AwaitsPredecessor)
@@ -117,7 +117,7 @@ internal sealed partial class Voter
         );
     }
 
-    /// <summary>An instant means nothing to another process: the answer goes to the one that asked, or nowhere.</summary>
+    /// <summary>The send time is valid only on the claimant's clock, so the reply goes to that process or is dropped.</summary>
     private void AnswerClaims(AcceptorEffect.AnswerClaims answer)
     {
         var responses = new LeaseResponses(_options.Self, answer.SentAt, answer.Answers)
@@ -167,7 +167,7 @@ internal sealed partial class Voter
         }
     }
 
-    /// <summary>A voter that cannot be reached may shorten what it granted.</summary>
+    /// <summary>An unreachable voter may shorten its grants.</summary>
     private void ForgetGrants(NodeId voter)
     {
         foreach (var (partition, lease) in _leases)

@@ -4,7 +4,7 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
-/// <summary>A voter's newest picture of another node.</summary>
+/// <summary>A voter's latest status of another node.</summary>
 /// <param name="LastHeartbeat">On this node's clock.</param>
 internal sealed record PeerStatus(
     NodeReport? Report,
@@ -24,10 +24,10 @@ internal sealed record PeerStatus(
     internal Routing.ClockSample? Clock { get; init; }
 }
 
-/// <summary>Which nodes live, and who is told of it.</summary>
+/// <summary>Tracks which nodes are alive, and notifies observers.</summary>
 internal sealed partial class Voter
 {
-    /// <summary>How often everybody who watches is told of every node. News are told at once.</summary>
+    /// <summary>How often observers get the status of every node. Changes are reported at once.</summary>
     private static readonly TimeSpan TellEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Added to that while all nodes are alive and idle, because each round wakes the thread pool.</summary>
@@ -37,14 +37,14 @@ internal sealed partial class Voter
     private readonly Peer _itself;
     private Instant _tellAllAt;
 
-    /// <summary>Until then, a peer has just failed, and the deciders get every change of this node's log positions.</summary>
+    /// <summary>After a peer fails, the policies get every change of this node's log positions until this time.</summary>
     private Instant _tellsPositionsUntil;
 
     private sealed class Peer(NodeId node, DetectionOptions options)
     {
         public PeerHealth Health { get; } = new(node, options);
 
-        /// <summary>The process that was met; none before.</summary>
+        /// <summary>The admitted process; null until there is one.</summary>
         public Incarnation? Incarnation { get; set; }
 
         public NodeReport? Report { get; set; }
@@ -55,7 +55,7 @@ internal sealed partial class Voter
         /// <summary>When its newest heartbeat was sent, on its own clock, and when that arrived.</summary>
         public Routing.ClockSample? ClockSample { get; set; }
 
-        /// <summary>Between the send times of its last two heartbeats.</summary>
+        /// <summary>The time between the sending of its last two heartbeats.</summary>
         public TimeSpan? HeartbeatGap { get; set; }
 
         /// <summary>The connection of its last heartbeat.</summary>
@@ -66,13 +66,13 @@ internal sealed partial class Voter
 
         public ClockCheck Clock { get; set; } = new();
 
-        /// <summary>The last report on it.</summary>
+        /// <summary>The last observation sent to observers.</summary>
         public VoterEffect.Observed? Told { get; set; }
 
         public Verdict ToldVerdict => Told?.Assessment.Verdict ?? Verdict.Unknown;
     }
 
-    /// <summary>All nodes as this one sees them now, itself among them, for people who look.</summary>
+    /// <summary>The current status of all nodes, including this one, for monitoring.</summary>
     public ImmutableDictionary<NodeId, PeerStatus> PeerStatuses(Instant now) => CopySights(now).ToImmutableDictionary();
 
     /// <summary>The same in a collection that is cheaper to build, for the snapshot after each heartbeat.</summary>
@@ -104,7 +104,7 @@ internal sealed partial class Voter
             }
             : null;
 
-    /// <summary>All that is known of every node, this one included, for somebody who begins to watch.</summary>
+    /// <summary>The current observation of every node, including this one, for a new observer.</summary>
     public IEnumerable<VoterEffect.Observed> Everybody(Instant now) =>
         _peers
             .Values.Select(peer => Observation(peer, peer.Health.Assess(now)))
@@ -146,7 +146,7 @@ internal sealed partial class Voter
             OnDeadline();
     }
 
-    /// <returns>False if it says nothing about any peer: it is late, repeated, of a process that was not met, or of another formation.</returns>
+    /// <returns>False if the heartbeat is ignored: it is late, a duplicate, or from an unadmitted process or another formation.</returns>
     private bool TryHear(Heartbeat heartbeat, [NotNullWhen(true)] out Peer? peer)
     {
         var report = heartbeat.Report;
@@ -189,7 +189,7 @@ internal sealed partial class Voter
         Judge(peer);
     }
 
-    /// <summary>Peers are judged with each heartbeat, so an idle node would suspect one later than a busy node.</summary>
+    /// <summary>Peers are assessed at each heartbeat, so an idle node would suspect one later than a busy node.</summary>
     private bool IsVerdictImminent()
     {
         var latest = _now + _schedule.MaxGap;
@@ -251,7 +251,7 @@ internal sealed partial class Voter
         }
 
         var assessment = peer.Health.Assess(_now);
-        // A process that was gone and has been replaced is not heard yet, which is no news.
+        // Do not announce a dead peer again just because its new process has sent no heartbeat yet.
         var isNew =
             peer.ToldVerdict == Verdict.Unknown
                 ? assessment.IsDown
@@ -259,12 +259,12 @@ internal sealed partial class Voter
         if (assessment.IsDown)
             TellOfTheOthers(peer);
         Tell(peer, assessment);
-        // Last, so that a command given in response to the event finds the deciders informed.
+        // Last, so that the policies are up to date when a command in response to the event arrives.
         if (isNew)
             Announce(peer, assessment);
     }
 
-    /// <summary>The decision after a death depends on what the survivors hold now.</summary>
+    /// <summary>A failover decision depends on the survivors' current log positions.</summary>
     private void TellOfTheOthers(Peer dead)
     {
         Tell(_itself, new Assessment(Verdict.Alive, [], _now));
@@ -277,8 +277,8 @@ internal sealed partial class Voter
     }
 
     /// <summary>
-    /// A stand-in leaves the promotion to a node with a longer log. If its own position were older than the one that it has sent to that
-    /// node, each could wait for the other.
+    /// A stand-in policy leaves the promotion to a node with a longer log. If it saw an older local position than this node has reported
+    /// to that one, each could wait for the other.
     /// </summary>
     private void TellOfItself()
     {

@@ -6,7 +6,7 @@ namespace Failover.Core.Voting;
 /// <summary>Makes this node's replicas follow the placement in the register.</summary>
 internal sealed partial class Voter
 {
-    /// <summary>The replicas that the host has been asked to start or to delete, and has not yet.</summary>
+    /// <summary>The replicas that the host is still starting or deleting.</summary>
     private readonly HashSet<PartitionId> _changing = [];
 
     private void FollowPlacement()
@@ -21,7 +21,7 @@ internal sealed partial class Voter
         FollowPlacement(partition);
     }
 
-    /// <summary>Only after a majority has been read: a state that a peer reports may be older than one that this node acted on before.</summary>
+    /// <summary>Waits for a majority read: a state from a peer may be older than one that this node has already acted on.</summary>
     private void FollowPlacement(PartitionId partition)
     {
         if (!IsRead || _options.Profile is not { HasData: true } profile || _state?.ViewOf(partition) is not { } view)

@@ -10,10 +10,10 @@ internal sealed partial class Voter
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>This voter's own proposal, by which it reads the state when it starts.</summary>
+    /// <summary>The ID of the voter's own read of the state.</summary>
     private static readonly ProposalId Reading = new(-1);
 
-    /// <summary>Proposals from this node that have not ended, and when each began.</summary>
+    /// <summary>This node's pending proposals, and when each began.</summary>
     private readonly Dictionary<ProposalId, (VoterInput.Propose Proposal, Instant Since)> _proposals = [];
     private long _lastProposal;
 
@@ -27,8 +27,8 @@ internal sealed partial class Voter
     private bool _reading;
 
     /// <summary>
-    /// The committed state is not known here: this process has just started, or something that it proposed may have been accepted
-    /// by a majority all the same. Then that majority grants the former primary no lease any more, and somebody has to find out.
+    /// The committed state is unknown: this process has just started, or a proposal with an unknown outcome may have reached a majority.
+    /// That majority would refuse the former primary its lease, so the state must be read.
     /// </summary>
     private bool _mustRead = true;
     private FormationId? _refused;
@@ -36,7 +36,7 @@ internal sealed partial class Voter
     /// <summary>When a peer was asked for a newer state that has not arrived yet.</summary>
     private Instant? _askedForStateAt;
 
-    /// <summary>Why the state could not be read last.</summary>
+    /// <summary>Why the last read of the state failed.</summary>
     private string? _unread;
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed partial class Voter
             _effects.Add(new VoterEffect.Send(to, message));
     }
 
-    /// <summary>Not for every heartbeat: each reply is a whole state, and would put a busy node further behind.</summary>
+    /// <summary>Rate-limited: each reply is a whole state, and would put a busy node further behind.</summary>
     private void AskForState(NodeId peer)
     {
         if (_now - _askedForStateAt < AskAgainAfter + (_board.LatencyMargin * 2))
@@ -84,7 +84,7 @@ internal sealed partial class Voter
                     Send(from, new RegisterMessage.Committed(_state));
                 break;
             default:
-                // An acceptor without memory asks the others, too. Each side knows its own ballots.
+                // A recovering acceptor sends prepares too. It and the proposer each ignore the other's ballots.
                 if (message is RegisterMessage.Promise { Forgetful: false, State: { } state })
                     StepAcceptor(new AcceptorInput.Remembered(state));
                 StepAcceptor(new AcceptorInput.RecoveryResponse(from, message));
@@ -125,7 +125,7 @@ internal sealed partial class Voter
         PerformUntilSaving();
     }
 
-    /// <summary>A promise is on disk before any other node hears of it.</summary>
+    /// <summary>A promise must be durable before it is sent.</summary>
     private void PerformUntilSaving(bool haveWaited = false)
     {
         while (!_writes.IsInFlight && _owed.TryDequeue(out var effect))
@@ -158,7 +158,7 @@ internal sealed partial class Voter
             StepAcceptor(input);
     }
 
-    /// <summary>A voter that cannot remember must not vote. The formation goes on with the others.</summary>
+    /// <summary>A voter that cannot persist its votes must not vote. The formation continues with the others.</summary>
     private void OnVotesLost(string reason)
     {
         _votesLost = true;
@@ -234,7 +234,7 @@ internal sealed partial class Voter
         }
     }
 
-    /// <summary>It is tried again and again, and said once.</summary>
+    /// <summary>The read is retried indefinitely, so a repeated reason is logged only once.</summary>
     private void NoteUnread(string? why)
     {
         if (why is not null && why != _unread)
@@ -254,7 +254,7 @@ internal sealed partial class Voter
     {
         if (state is not null && IsNew(state))
         {
-            // The others first: a client that hears of it here sends its requests to the new primary at once.
+            // Notify the peers first: a client that learns of it here sends requests to the new primary at once.
             foreach (var node in _peers.Keys)
                 Send(node, new RegisterMessage.Committed(state));
             Learn(state);
@@ -263,7 +263,7 @@ internal sealed partial class Voter
         _mustRead = false;
         if (IsRead)
             return;
-        // A majority took part in whichever proposal or read came first: that is the read that was waited for.
+        // Any committed round reached a majority, so it serves as the initial read.
         IsRead = true;
         TellReplicas(WhatWasRead);
         _effects.Add(new VoterEffect.FormationRead(_state));
@@ -293,17 +293,17 @@ internal sealed partial class Voter
         if (_limits is null)
             _board.LimitsArePending = _options.Application != default;
         _leaseWaits.OnLearned(before, state, _now);
-        // The next heartbeat says that this node counts by these voters: no replica may rely on others then.
+        // The next heartbeat reports that this node counts these voters, so no replica may still rely on the previous ones.
         PublishAll();
         StepProposer(new ProposerInput.Learned(state));
         StepAcceptor(new AcceptorInput.Learned(state));
-        // The replicas first: anything else that hears of a new primary sends it requests at once.
+        // Notify the replicas first: other components send requests to a new primary at once.
         TellOfViews(before, state);
         _effects.Add(new VoterEffect.StateLearned(state));
         FollowPlacement();
     }
 
-    /// <summary>Epochs and ballots of two formations cannot be compared: data of one must not pass for the other's.</summary>
+    /// <summary>Epochs and ballots of two formations are not comparable, so their data must never mix.</summary>
     private void Refuse(FormationId mine, FormationId other)
     {
         if (_refused == other)

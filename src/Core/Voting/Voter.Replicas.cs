@@ -4,13 +4,13 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
-/// <summary>The voter's news for this node's replicas.</summary>
+/// <summary>The voter's notifications to this node's replicas.</summary>
 internal sealed partial class Voter
 {
     private void TellReplica(PartitionId partition, ReplicaInput input) =>
         _effects.Add(new VoterEffect.TellReplica(partition, input));
 
-    /// <param name="update">What concerns the replica of a partition; null: nothing.</param>
+    /// <param name="update">The input for a partition's replica; null for none.</param>
     private void TellReplicas(Func<PartitionId, ReplicaInput?> update)
     {
         foreach (var partition in _board.Partitions)
@@ -47,8 +47,8 @@ internal sealed partial class Voter
     }
 
     /// <summary>
-    /// A replica adopts the view in its proposal's outcome if that version is newer than the last it was told of. It is not told of
-    /// every version, so an outdated outcome could otherwise replace the current view.
+    /// A replica adopts the view in its proposal's outcome if that version is newer than the last it received. It does not receive every
+    /// version, so an outdated outcome could otherwise replace the current view.
     /// </summary>
     private void TellOfViewIfNewer(object replyTo, ProposalOutcome outcome)
     {
@@ -68,7 +68,7 @@ internal sealed partial class Voter
         TellReplicas(_ => gone);
     }
 
-    /// <summary>A replica that follows has no use for the news that a process is gone. One that begins to lead has.</summary>
+    /// <summary>A standby ignores notices that a process has exited, so they are repeated when it is promoted.</summary>
     private void TellWhoIsGone(NodeReport? before, NodeReport report)
     {
         foreach (var (node, peer) in _peers)

@@ -91,7 +91,7 @@ internal sealed partial class Voter
         if (responses.Wall is not { } wall || responses.Run != peer.Incarnation)
             return;
 
-        // These votes may grant the first lease, and a primary needs the wall time to serve.
+        // This reply may grant the first lease, and a primary needs the wall time to serve.
         _wallClocks.Sample(responses.Voter, wall, responses.SentAt, _now);
         AgreeOnWallTime();
     }

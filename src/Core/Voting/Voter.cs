@@ -10,13 +10,11 @@ internal sealed record VoterOptions
 {
     public required NodeId Self { get; init; }
 
-    /// <summary>This process's run.</summary>
     public required Incarnation Incarnation { get; init; }
 
     /// <summary>The configured voters, for a node that has never accepted anything.</summary>
     public required VoterConfiguration Voters { get; init; }
 
-    /// <summary>The protocol levels that this program speaks.</summary>
     public ProtocolLevelRange SupportedLevels { get; init; } = ProtocolLevelRange.Own;
 
     public LeaseOptions Lease { get; init; } = new();
@@ -37,13 +35,12 @@ internal sealed record VoterOptions
 }
 
 /// <summary>
-/// A node's part in the formation besides its data. It tells the others that this node lives, judges whether they do,
-/// votes on changes of the formation's state and on leases, proposes changes, and holds the leases of what this node leads.
+/// A node's control plane. Sends heartbeats, detects failed peers, votes on state changes and leases, proposes changes, and holds the
+/// leases of this node's primaries.
 /// </summary>
 /// <remarks>
-/// Reads no clock and does no I/O: the owner passes the current instant in and carries the effects out in the order they
-/// were added. Exactly one owner drives an instance. It puts together <see cref="Acceptor"/>, <see cref="Proposer"/>,
-/// <see cref="PeerHealth"/> and <see cref="PrimaryLease"/>.
+/// A pure state machine: a single owner drives it, passes in the current time, and executes its effects in order. It combines
+/// <see cref="Acceptor"/>, <see cref="Proposer"/>, <see cref="PeerHealth"/> and <see cref="PrimaryLease"/>.
 /// </remarks>
 internal sealed partial class Voter
 {
@@ -61,13 +58,13 @@ internal sealed partial class Voter
     private FormationState? _state;
     private bool _monitors;
 
-    // Of the step that is being taken.
+    // Valid during the current step.
     private Instant _now;
     private ICollection<VoterEffect> _effects = [];
 
-    /// <param name="board">Where this node's replicas post their status, and find their leases.</param>
+    /// <param name="board">Where this node's replicas publish their status and read their leases.</param>
     /// <param name="recovered">This node's earlier promises and its accepted state, from its disk.</param>
-    /// <param name="formation">The formation that this node belongs to; null if it has never heard of one.</param>
+    /// <param name="formation">This node's formation; null if it knows none yet.</param>
     public Voter(VoterOptions options, SharedNodeStatus board, AcceptorState recovered, FormationId? formation, Instant now)
     {
         _options = options;
@@ -75,14 +72,14 @@ internal sealed partial class Voter
         _reports = new ReportCache(board, options.Detection.HungAfter, UnlessItRests);
         _leaseWaits = new LeaseWaits(options.Self, board);
         _formation = formation;
-        // The configured list founds a formation. Later the voters may be others.
+        // The configured list only bootstraps a formation. The voters may have changed since.
         _voters = recovered.State?.VoterConfiguration ?? options.Voters;
         _schedule = new HeartbeatSchedule(options, now);
         _latency = new LatencyWatch(options, board, now);
         _dataLinks = new DataLinkWatch(options.Self, board, LivePeerReports);
         _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
         _itself = new Peer(options.Self, options.Detection);
-        // Even an empty memory may be one that was lost just after a lease was granted.
+        // Even an empty voter may have lost its disk just after granting a lease.
         _grants = new LeaseGrants(options.Lease, now);
         _acceptor = new Acceptor(recovered, _grants, options.Self, options.Incarnation, formation);
         _writes = new AcceptorWrites(recovered);
@@ -97,10 +94,10 @@ internal sealed partial class Voter
         );
     }
 
-    /// <summary>The newest committed state that this node has heard of.</summary>
+    /// <summary>The newest committed state that this node knows.</summary>
     public FormationState? State => _state;
 
-    /// <summary>Whether a majority has told the state since this process started. Before that nobody acts on it.</summary>
+    /// <summary>Whether this process has read the state from a majority. Until then, nothing acts on it.</summary>
     public bool IsRead { get; private set; }
 
     /// <summary>When <see cref="Step"/> must next be called.</summary>
@@ -208,7 +205,7 @@ internal sealed partial class Voter
             ReadFromMajority();
     }
 
-    /// <summary>Tells everybody how this node stands. With it the node claims the leases of what it leads, from itself as well.</summary>
+    /// <summary>Sends a heartbeat to all peers. It claims the leases of this node's primaries, from the local acceptor too.</summary>
     private void Beat()
     {
         AdaptToNetwork();

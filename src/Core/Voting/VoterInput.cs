@@ -6,35 +6,33 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
-/// <summary>A node says that it lives, and claims the leases of what it leads.</summary>
-/// <param name="SentAt">On the sender's clock; the answer gives it back unchanged.</param>
+/// <summary>A node's periodic report, which also claims the leases of its primaries.</summary>
+/// <param name="SentAt">On the sender's clock; the reply echoes it.</param>
 internal sealed record Heartbeat(NodeReport Report, Instant SentAt)
 {
-    /// <summary>Null from a release that states none.</summary>
     internal LeaseTerms? Terms { get; init; }
 
-    /// <summary>Null in most heartbeats, and from a release that sends none.</summary>
+    /// <summary>Null in most heartbeats.</summary>
     internal LatencyReport? Latency { get; init; }
 }
 
-/// <summary>A voter's answer to the claims of a heartbeat.</summary>
-/// <param name="SentAt">The heartbeat's instant.</param>
+/// <summary>A voter's reply to a heartbeat's claims.</summary>
+/// <param name="SentAt">The heartbeat's send time.</param>
 internal sealed record LeaseResponses(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
 {
-    /// <summary>The claim's <see cref="LeaseTerms.ValidFor"/>, which the voter will honour; null from a release that ignores terms.</summary>
+    /// <summary>The claim's <see cref="LeaseTerms.ValidFor"/>, which the voter will honour; null in a plain echo.</summary>
     internal TimeSpan? ValidFor { get; init; }
 
     /// <summary>On the voter's clock, to compare clock rates.</summary>
     internal Instant? AnsweredAt { get; init; }
 
-    /// <summary>The voter's wall clock when it replied; null from a release that does not send it.</summary>
+    /// <summary>The voter's wall clock when it replied.</summary>
     internal WallTime? Wall { get; init; }
 
     /// <summary>The voter's process: each has its own clock.</summary>
     internal Incarnation Run { get; init; }
 }
 
-/// <summary>What happened, as a voter is told.</summary>
 internal abstract record VoterInput
 {
     private VoterInput() { }
@@ -44,25 +42,25 @@ internal abstract record VoterInput
         public static readonly DeadlineReached Instance = new();
     }
 
-    /// <summary>Another node's voter says something about the register.</summary>
+    /// <summary>A register message from another node's voter.</summary>
     public sealed record Received(NodeId From, RegisterMessage Message) : VoterInput;
 
-    /// <param name="Link">The connection it came on: the votes go back there.</param>
+    /// <param name="Link">The connection that it arrived on, which the reply uses.</param>
     public sealed record HeartbeatReceived(Heartbeat Heartbeat, object Link) : VoterInput;
 
     public sealed record LeaseResponsesReceived(LeaseResponses Votes) : VoterInput;
 
     /// <summary>The connection to another node's heartbeat port changed.</summary>
-    /// <param name="Incarnation">The process that it led to.</param>
+    /// <param name="Incarnation">The process at the other end.</param>
     public sealed record LinkChanged(NodeId Node, Incarnation Incarnation, ProbeState State) : VoterInput;
 
     /// <summary>The reply to <see cref="VoterEffect.ProbeDataLink"/>.</summary>
     internal sealed record DataLinkReplied(NodeId Node, Instant SentAt) : VoterInput;
 
-    /// <summary>There is such a node, and this process is it: no other is heard under its name.</summary>
+    /// <summary>This process was admitted for the node. Heartbeats of other processes with its name are ignored.</summary>
     public sealed record PeerAdmitted(NodeId Node, Incarnation Incarnation) : VoterInput;
 
-    /// <summary>A replica of this node has started, and waits to hear of the formation.</summary>
+    /// <summary>A local replica has started, and waits for the formation state.</summary>
     public sealed record ReplicaStarted(PartitionId Partition) : VoterInput;
 
     internal sealed record ReplicaDeleted(PartitionId Partition) : VoterInput;
@@ -70,49 +68,49 @@ internal abstract record VoterInput
     /// <summary>The node was removed from the formation, and its process is gone.</summary>
     internal sealed record PeerRemoved(NodeId Node) : VoterInput;
 
-    /// <summary>A replica of this node plays another role, or gave its lease back: the others hear of it at once.</summary>
+    /// <summary>A local replica changed its role or released its lease. Triggers an early heartbeat.</summary>
     public sealed record ReplicaChanged : VoterInput
     {
         public static readonly ReplicaChanged Instance = new();
     }
 
-    /// <summary>The Monitor runs on this node, or runs no more.</summary>
+    /// <summary>The Monitor has started or stopped on this node.</summary>
     public sealed record MonitorRuns(bool Running) : VoterInput;
 
-    /// <summary>The cluster's own failure detector changed its mind about a node.</summary>
+    /// <summary>Akka.NET's failure detector changed its verdict on a node.</summary>
     public sealed record ClusterReachability(NodeId Node, bool Reachable) : VoterInput;
 
-    /// <summary>A watched actor of another node ended.</summary>
+    /// <summary>A watched actor on another node has terminated.</summary>
     public sealed record ActorEnded(NodeId Node) : VoterInput;
 
-    /// <summary>Somebody on this node wants the formation's state changed.</summary>
-    /// <param name="ReplyTo">The end comes back with it: a partition for its replica, or whatever tells the host who wants to know.</param>
+    /// <summary>A local request to change the formation state.</summary>
+    /// <param name="ReplyTo">Returned with the outcome: a replica's partition, or any object that identifies the caller to the host.</param>
     /// <param name="At">The wall clock, for the history.</param>
-    /// <param name="Timeout">After how long to give up without a majority.</param>
+    /// <param name="Timeout">How long to wait for a majority.</param>
     public sealed record Propose(object ReplyTo, Change Change, WallTime At, TimeSpan Timeout) : VoterInput;
 
-    /// <summary>The asker's reason for this proposal is gone.</summary>
+    /// <summary>The caller no longer needs this proposal.</summary>
     public sealed record Withdraw(object ReplyTo, Change Change) : VoterInput;
 
-    /// <summary>What <see cref="VoterEffect.SaveVotes"/> asked for is on disk.</summary>
+    /// <summary>The state from <see cref="VoterEffect.SaveVotes"/> is durable.</summary>
     public sealed record VotesSaved : VoterInput
     {
         public static readonly VotesSaved Instance = new();
     }
 
-    /// <summary>It is not, and never will be: this node votes no more.</summary>
+    /// <summary>Saving the votes failed permanently, so this node stops voting.</summary>
     public sealed record VotesLost(string Reason) : VoterInput;
 }
 
-/// <summary>A task that a voter gives its host. The host does them in order.</summary>
+/// <summary>An action that the voter's host must execute, in order.</summary>
 internal abstract record VoterEffect
 {
     private VoterEffect() { }
 
-    /// <summary>Write down which formation this node belongs to, before any later effect other than a heartbeat or its reply.</summary>
+    /// <summary>Persist this node's formation ID, before any later effect other than a heartbeat or its reply.</summary>
     public sealed record SaveFormation(FormationId Formation) : VoterEffect;
 
-    /// <summary>Write the votes down; answer with <see cref="VoterInput.VotesSaved"/>. What depends on it waits in the voter.</summary>
+    /// <summary>Persist the votes; reply with <see cref="VoterInput.VotesSaved"/>. The voter holds back dependent effects.</summary>
     public sealed record SaveVotes(AcceptorState State) : VoterEffect;
 
     public sealed record Send(NodeId To, RegisterMessage Message) : VoterEffect;
@@ -120,8 +118,8 @@ internal abstract record VoterEffect
     /// <summary>Send it to every other node.</summary>
     public sealed record Beat(Heartbeat Heartbeat) : VoterEffect;
 
-    /// <summary>Answer a heartbeat on the connection that it came on.</summary>
-    /// <param name="To">The process that asked.</param>
+    /// <summary>Reply to a heartbeat on the connection that it arrived on.</summary>
+    /// <param name="To">The process that sent the heartbeat.</param>
     public sealed record Vote(object Link, ProcessId To, LeaseResponses Votes) : VoterEffect;
 
     /// <summary>Send a ping on the data connection; report its reply with <see cref="VoterInput.DataLinkReplied"/>.</summary>
@@ -130,28 +128,28 @@ internal abstract record VoterEffect
     /// <summary>Create a replica; answer with <see cref="VoterInput.ReplicaStarted"/>.</summary>
     internal sealed record StartReplica(PartitionId Partition, int Partitions) : VoterEffect;
 
-    /// <summary>One of this node's replicas must know something.</summary>
+    /// <summary>Deliver the input to a local replica.</summary>
     public sealed record TellReplica(PartitionId Partition, ReplicaInput Input) : VoterEffect;
 
-    /// <summary>A majority has told the formation's state for the first time since this process started.</summary>
+    /// <summary>This process has read the formation state from a majority for the first time.</summary>
     /// <param name="State">Null: there is no formation yet.</param>
     public sealed record FormationRead(FormationState? State) : VoterEffect;
 
-    /// <summary>A state newer than all before is committed.</summary>
+    /// <summary>The node learned of a newer committed state.</summary>
     public sealed record StateLearned(FormationState State) : VoterEffect;
 
-    /// <param name="Took">Since it was asked for.</param>
+    /// <param name="Took">The time since it was proposed.</param>
     public sealed record ProposalEnded(object ReplyTo, Change Change, ProposalOutcome Outcome, TimeSpan Took)
         : VoterEffect;
 
-    /// <summary>Tell everybody who watches the nodes.</summary>
+    /// <summary>Notify the observers of node status.</summary>
     public sealed record Observed(NodeId Node, NodeReport? Report, Assessment Assessment) : VoterEffect
     {
         /// <summary>Null unless the node is slow.</summary>
         internal Slowness? Slowness { get; init; }
     }
 
-    /// <summary>Something for an operator to read.</summary>
-    /// <param name="Kind">Which events it belongs to.</param>
+    /// <summary>A message for operators.</summary>
+    /// <param name="Kind">The event category.</param>
     public sealed record LogMessage(string Kind, string Message) : VoterEffect;
 }
