@@ -8,7 +8,7 @@ internal readonly record struct NodeId(string Value) : IComparable<NodeId>
     public override string ToString() => Value ?? "";
 }
 
-/// <summary>One run of a node's process. Grows with every start, so a larger one proves that the smaller one is dead.</summary>
+/// <summary>One run of a node's process. It increases with every start, so a higher one proves that lower ones have exited.</summary>
 internal readonly record struct Incarnation(long Value) : IComparable<Incarnation>
 {
     public int CompareTo(Incarnation other) => Value.CompareTo(other.Value);
@@ -24,13 +24,13 @@ internal readonly record struct Incarnation(long Value) : IComparable<Incarnatio
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>One life of a node's data: made when its data directory is created empty, gone when the data is lost.</summary>
+/// <summary>Identifies a node's data. It is generated with an empty data directory, so it changes when the data is lost.</summary>
 internal readonly record struct DataId(Guid Value)
 {
     public override string ToString() => Value.ToString("N")[..8];
 }
 
-/// <summary>A replica is a node together with the data it holds: a node that lost its data is another replica.</summary>
+/// <summary>A node together with its data. A node that has lost its data is a different replica.</summary>
 internal readonly record struct ReplicaId(NodeId Node, DataId Data)
 {
     public override string ToString() => $"{Node}/{Data}";
@@ -50,7 +50,7 @@ internal readonly record struct PartitionId(int Value) : IComparable<PartitionId
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>The reign of one primary of one partition. Replicas refuse whatever comes from an older one.</summary>
+/// <summary>The term of one primary of one partition. Replicas reject messages from older epochs.</summary>
 internal readonly record struct Epoch(long Value) : IComparable<Epoch>
 {
     public static readonly Epoch None;
@@ -71,9 +71,8 @@ internal readonly record struct Epoch(long Value) : IComparable<Epoch>
 }
 
 /// <summary>
-/// Where an entry stands in a partition's log. <paramref name="Sequence"/> counts entries from 1 without gaps;
-/// the zero position stands before the first entry. Two logs that hold the same position hold the same
-/// entries up to it (Raft's log matching property, §5.3).
+/// An entry's position in a partition's log. <paramref name="Sequence"/> numbers entries from 1 without gaps; the zero position precedes
+/// the first entry. Two logs that contain the same position are identical up to it (Raft's log matching property, §5.3).
 /// </summary>
 internal readonly record struct Position(Epoch Epoch, long Sequence) : IComparable<Position>
 {
@@ -103,5 +102,5 @@ internal readonly record struct Position(Epoch Epoch, long Sequence) : IComparab
     public override string ToString() => $"{Epoch}:{Sequence}";
 }
 
-/// <summary>Wall-clock time in Unix milliseconds. For the history and for raising epochs only: no failover compares two of them.</summary>
+/// <summary>Unix time in milliseconds. Used for the history and for raising epochs, never to detect a failure.</summary>
 internal readonly record struct WallTime(long UnixMilliseconds);

@@ -5,7 +5,6 @@ internal readonly record struct Instant(TimeSpan SinceStart) : IComparable<Insta
 {
     public static readonly Instant Zero;
 
-    /// <summary>Later than any clock will show.</summary>
     public static readonly Instant Never = new(TimeSpan.MaxValue);
 
     public int CompareTo(Instant other) => SinceStart.CompareTo(other.SinceStart);
@@ -24,7 +23,7 @@ internal readonly record struct Instant(TimeSpan SinceStart) : IComparable<Insta
 
     public static bool operator >=(Instant left, Instant right) => left.SinceStart >= right.SinceStart;
 
-    /// <summary>The earlier of two deadlines, where null means "none".</summary>
+    /// <summary>The earlier of two deadlines. Null means no deadline.</summary>
     public static Instant? Earliest(Instant? left, Instant? right) =>
         (left, right) switch
         {

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Failover.Core;
 
-/// <summary>Conditions that only a bug can break. They stay on in release builds: a node stops serving rather than guess.</summary>
+/// <summary>Asserts conditions that only a bug can break. Enabled in release builds too: a node stops serving rather than guess.</summary>
 internal static class Invariant
 {
     /// <exception cref="InvariantViolatedException">The condition is false.</exception>
@@ -17,5 +17,5 @@ internal static class Invariant
     }
 }
 
-/// <summary>The impossible happened. The caller must stop using the state machine.</summary>
+/// <summary>Indicates a bug. The caller must stop using the state machine.</summary>
 internal sealed class InvariantViolatedException(string what) : Exception($"Invariant violated: {what}");

@@ -1,6 +1,6 @@
 namespace Failover.Core;
 
-/// <summary>Lists in messages for people.</summary>
+/// <summary>Formats lists for human-readable messages.</summary>
 internal static class ListFormatting
 {
     private const int MaxListed = 4;

@@ -5,7 +5,7 @@ using Failover.Messages;
 
 namespace Failover.Monitor;
 
-/// <summary>Turns what the cluster's own failure detector says about members into evidence about nodes.</summary>
+/// <summary>Forwards Akka.Cluster's reachability events to the voter as failure evidence.</summary>
 internal sealed class ClusterCollector : ReceiveActor
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);

@@ -8,18 +8,15 @@ using Failover.Messages;
 
 namespace Failover.Monitor;
 
-/// <summary>
-/// Takes a member out of the cluster when its process is gone for good, so that the Monitor can move to another node and
-/// new members can join.
-/// </summary>
+/// <summary>Downs a cluster member whose process has exited, so that the Monitor can move to another node and new members can join.</summary>
 /// <remarks>
-/// A firewall that rejects looks like a process that is gone, and a member that was taken out can only come back as a new
-/// one. So nothing is taken out that any partition counts as in sync, nor by a node that is cut off itself. One node
-/// does it: the first of those that live.
+/// A firewall that rejects connections looks like an exited process, and a downed member can only rejoin as a new one. So a node is never
+/// downed while it is in sync for any partition, nor by a node that cannot reach a majority. Only the live node with the lowest name
+/// acts.
 /// </remarks>
 internal sealed class DeadMemberRemover : ReceiveActor
 {
-    /// <summary>For how long nothing may have been heard of a member.</summary>
+    /// <summary>How long after its last heartbeat a dead member is downed.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -73,7 +70,7 @@ internal sealed class DeadMemberRemover : ReceiveActor
 
     private bool Lives(NodeId node) => _verdicts.GetValueOrDefault(node) == Verdict.Alive;
 
-    /// <summary>A member is taken out by its address, where by now its successor may live.</summary>
+    /// <summary>Members are downed by address, which a newer incarnation may be using by now, so the UID must match too.</summary>
     private bool IsMember(NodeInfo info)
     {
         var member = new UniqueAddress(Address.Parse(info.Address), info.Uid);

@@ -9,8 +9,8 @@ using Failover.Monitor.Policy;
 namespace Failover.Monitor;
 
 /// <summary>
-/// The host of one <see cref="MonitorPolicy"/>. As the cluster singleton it is the Monitor; on every data node one more stands by,
-/// which may only make its own node primary and only while no Monitor is heard of.
+/// Hosts one <see cref="MonitorPolicy"/>. The cluster singleton is the Monitor. Every data node also runs a stand-in, which may promote
+/// only its own node, and only while no Monitor is reachable.
 /// </summary>
 internal sealed class MonitorActor : ReceiveActor, IPolicyHost
 {
@@ -46,8 +46,6 @@ internal sealed class MonitorActor : ReceiveActor, IPolicyHost
 
     public TimeSpan Timeout => _setup.Timeout;
 
-    /// <param name="setup">Where the node's other actors are.</param>
-    /// <param name="policyRole">The decisions that this instance may take.</param>
     public static Props Props(MonitorSetup setup, PolicyRole policyRole) =>
         Akka.Actor.Props.Create(() => new MonitorActor(setup, policyRole));
 
@@ -91,7 +89,7 @@ internal sealed class MonitorActor : ReceiveActor, IPolicyHost
         _policy.Tell(ended);
     }
 
-    /// <summary>Asks the primary itself: nobody else can let requests wait until the next one serves.</summary>
+    /// <summary>Sends the switchover to the primary, because only it can hold requests until its successor serves.</summary>
     private void MoveAway(PolicyEffect.MoveAway move)
     {
         var why = string.Join("; ", move.Evidence);
@@ -170,8 +168,8 @@ internal sealed class MonitorActor : ReceiveActor, IPolicyHost
 }
 
 /// <summary>The parts of the node that a <see cref="MonitorActor"/> uses.</summary>
-/// <param name="Replica">The actor of a partition's replica on a node; null while the node has not been met.</param>
-/// <param name="Timeout">How long one proposal may take before it is given up and judged anew.</param>
+/// <param name="Replica">Resolves a partition's replica actor on a node; null until that node is admitted.</param>
+/// <param name="Timeout">How long a proposal may take before it is abandoned and the decision is made again.</param>
 internal sealed record MonitorSetup(
     PolicyOptions Policy,
     IActorRef Voter,

@@ -4,7 +4,7 @@ using Failover.Messages;
 
 namespace Failover.Monitor;
 
-/// <summary>Watches an actor that lives as long as each data node does. Its end is evidence.</summary>
+/// <summary>Watches each data node's router actor, and reports its termination to the voter as failure evidence.</summary>
 internal sealed class TerminationCollector : ReceiveActor
 {
     private readonly Dictionary<ActorPath, NodeId> _watched = [];
@@ -26,7 +26,7 @@ internal sealed class TerminationCollector : ReceiveActor
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
     private static void OnPeerAdmitted(NodeInfo node) =>
-        // A path alone names no incarnation; only a resolved reference ends when its actor does.
+        // A path does not identify an incarnation, so it is resolved to a reference before it is watched.
         Context.ActorSelection($"{node.Address}/user/{ActorNames.Router}").Tell(new Identify(node.Node.Value));
 
     private void Watch(NodeId node, IActorRef replica)

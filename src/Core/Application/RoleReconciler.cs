@@ -10,25 +10,25 @@ internal enum ApplicationRole
 }
 
 /// <summary>The role that a node's application should have.</summary>
-/// <param name="Epoch">Of the view that says so: the application's fencing token.</param>
-/// <param name="Primary">The node that leads, which may be this one; null while there is none.</param>
+/// <param name="Epoch">The epoch of the view that assigns the role. It is the application's fencing token.</param>
+/// <param name="Primary">The current primary, which may be this node; null if there is none.</param>
 internal sealed record DesiredRole(ApplicationRole Role, Epoch Epoch, NodeId? Primary);
 
-/// <param name="Timeout">How long a new primary waits for the others to make theirs a standby.</param>
+/// <param name="Timeout">How long a new primary waits for the other nodes to demote their applications.</param>
 /// <param name="Settle">
-/// How long it waits for a node whose process seems to be gone. A firewall can make a living one seem so, which notices within
-/// this time that it does not lead any more.
+/// How long it waits for a node that appears dead. A firewall can make a live node appear dead; that node notices within this time that
+/// it is no longer primary.
 /// </param>
-/// <param name="Repeat">From the end of a run to the next one for the same role, also after a failure.</param>
+/// <param name="Repeat">The delay before the handler runs again for the same role, even after a failure.</param>
 internal sealed record RoleReconcilerOptions(TimeSpan Timeout, TimeSpan Settle, TimeSpan Repeat);
 
 internal abstract record RoleReconcilerInput
 {
     private RoleReconcilerInput() { }
 
-    /// <summary>How things are now. Comes with every change, and regularly without one, because it is also the clock.</summary>
+    /// <summary>The current state. Sent on every change, and also periodically to drive the timers.</summary>
     /// <param name="Others">The other data nodes.</param>
-    /// <param name="Gone">Those among them whose process seems to be gone.</param>
+    /// <param name="Gone">The other data nodes that appear dead.</param>
     public sealed record Observed(DesiredRole Desired, ImmutableArray<NodeId> Others, ImmutableArray<NodeId> Gone)
         : RoleReconcilerInput
     {
@@ -40,13 +40,13 @@ internal abstract record RoleReconcilerInput
         internal PartitionId Partition { get; init; }
     }
 
-    /// <summary>Another node wants to be primary in this epoch, once this one's application is not.</summary>
+    /// <summary>Another node asks this one to demote its application, so that it can become primary in this epoch.</summary>
     public sealed record Asked(NodeId By, Epoch Epoch) : RoleReconcilerInput;
 
-    /// <summary>Another node's application is no primary, and becomes none in this epoch or an older one.</summary>
+    /// <summary>Another node's application is demoted, and will not become primary in this epoch or an older one.</summary>
     public sealed record Demoted(NodeId Node, Epoch Epoch) : RoleReconcilerInput;
 
-    /// <param name="Failure">What went wrong; null if the application is now what it was told to be.</param>
+    /// <param name="Failure">The error; null if the application now has the requested role.</param>
     public sealed record RunEnded(string? Failure) : RoleReconcilerInput;
 }
 
@@ -54,32 +54,31 @@ internal abstract record RoleReconcilerEffect
 {
     private RoleReconcilerEffect() { }
 
-    /// <summary>Make the application so. <see cref="RoleReconcilerInput.RunEnded"/> must follow.</summary>
+    /// <summary>Run the handler for this role. <see cref="RoleReconcilerInput.RunEnded"/> must follow.</summary>
     public sealed record Run(DesiredRole Desired) : RoleReconcilerEffect;
 
-    /// <summary>End the run under way: its role is lost. Its <see cref="RoleReconcilerInput.RunEnded"/> still comes.</summary>
+    /// <summary>Cancel the running handler, whose role is lost. <see cref="RoleReconcilerInput.RunEnded"/> must still follow.</summary>
     public sealed record Abort : RoleReconcilerEffect;
 
     public sealed record RequestDemotion(NodeId Node, Epoch Epoch) : RoleReconcilerEffect;
 
     public sealed record Demote(NodeId For, Epoch Epoch) : RoleReconcilerEffect;
 
-    /// <summary>These did not answer in time. The application becomes primary all the same.</summary>
+    /// <summary>These nodes did not confirm their demotion in time. The application is promoted anyway.</summary>
     public sealed record DemotionTimedOut(ImmutableArray<NodeId> For) : RoleReconcilerEffect;
 }
 
 /// <summary>
-/// Keeps an application in its node's role by calling its handler, at each change and regularly after that. One run at a
-/// time; the newest wish wins. An application becomes primary only when every other living node has said that its own is
-/// a standby.
+/// Keeps an application in its node's role by calling its handler on each change, and periodically after that. One handler runs at a
+/// time, and the latest desired role wins. Promotion waits until every other live node confirms its demotion.
 /// </summary>
-/// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
+/// <remarks>A pure state machine. Exactly one owner drives it and executes its effects in order.</remarks>
 internal sealed class RoleReconciler(RoleReconcilerOptions options)
 {
     private readonly Dictionary<NodeId, Epoch> _replyTargets = [];
     private readonly HashSet<NodeId> _aside = [];
 
-    /// <summary>When each node may last have been the primary, for all that this process knows.</summary>
+    /// <summary>The latest time at which each node may have been primary, as far as this process knows.</summary>
     private readonly Dictionary<NodeId, Instant> _ledAt = [];
     private FormationState? _state;
     private DesiredRole? _desired;
@@ -94,10 +93,10 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
     private Instant _askedSince;
     private bool _isClear;
 
-    /// <summary>The application's role by its handler's last word; null while it changes, or after a failure.</summary>
+    /// <summary>The role that the handler last applied; null during a change or after a failure.</summary>
     public DesiredRole? Is { get; private set; }
 
-    /// <summary>When it stops waiting for a node that does not answer; null if it does not wait.</summary>
+    /// <summary>When the wait for nodes that appear dead ends; null if no promotion is waiting.</summary>
     public Instant? NextDeadline =>
         _asking is null || _isClear ? null : _askedSince + _gone.Select(SettleOf).DefaultIfEmpty(options.Settle).Max();
 
@@ -128,7 +127,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
             Advance(desired, now, effects, mayAsk: input is RoleReconcilerInput.Observed);
     }
 
-    /// <summary>A former primary may still run its application although this process has never met it.</summary>
+    /// <summary>A former primary may still run its application even if this process has never connected to it.</summary>
     private void AddUnmet(RoleReconcilerInput.Observed looked, Instant now)
     {
         if (looked.State is not { } state)
@@ -159,7 +158,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
     private void OnRunEnded(string? failure, Instant now)
     {
         Is = failure is null && !_aborted ? _running : null;
-        // An attempt that was broken off says nothing about the next one.
+        // An aborted run does not delay the next one.
         _again = _aborted ? now : now + options.Repeat;
         (_running, _aborted) = (null, false);
     }
@@ -188,7 +187,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
 
     private void Run(DesiredRole desired, List<RoleReconcilerEffect> effects)
     {
-        // A repetition changes nothing while all is well. Anything else leaves it open what the application is.
+        // Repeating the current role keeps it known. During any other run, the application's role is unknown.
         if (Is != desired)
             Is = null;
         (_running, _tried) = (desired, desired);

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace Failover.Core.Detection;
 
-/// <summary>When an application's failing checks become trouble, and when they end to be.</summary>
-/// <param name="failures">So many in a row make it unhealthy. At least 1.</param>
-/// <param name="recoveries">So many good ones in a row make it healthy again. At least 1.</param>
-/// <param name="check">What fails, as the subject of a sentence.</param>
-/// <remarks>Healthy until proven otherwise: a node that has just started has not been asked yet.</remarks>
+/// <summary>Turns consecutive health check results into a healthy or unhealthy state.</summary>
+/// <param name="failures">Consecutive failures that make the application unhealthy. At least 1.</param>
+/// <param name="recoveries">Consecutive successes that make it healthy again. At least 1.</param>
+/// <param name="check">The name of the check, used as the subject of the fault message.</param>
+/// <remarks>The application counts as healthy until its checks fail, including before the first check.</remarks>
 internal sealed class ApplicationHealth(int failures, int recoveries, string check = "the application's health check")
 {
     private int _failed;
@@ -23,12 +23,12 @@ internal sealed class ApplicationHealth(int failures, int recoveries, string che
             Fault = null;
     }
 
-    /// <param name="reason">The check's own words, on one line.</param>
+    /// <param name="reason">The check's error message, on one line.</param>
     public void Failed(string reason)
     {
         _passed = 0;
         _failed++;
-        // The sentence stays as it was first found: one that counts on would be news with every check.
+        // Keep the first message. A running count would make every check look like a new fault.
         if (_failed == failures)
             Fault ??= string.Create(CultureInfo.InvariantCulture, $"{check} failed {Times(_failed)}: {reason}");
     }

@@ -1,6 +1,6 @@
 namespace Failover.Core.Detection;
 
-/// <summary>When silence becomes suspicion.</summary>
+/// <summary>Settings of the failure detector.</summary>
 internal sealed record DetectionOptions
 {
     /// <summary>How often heartbeats are sent (<c>failover.heartbeat.interval</c>).</summary>
@@ -10,22 +10,22 @@ internal sealed record DetectionOptions
     /// <value>Default 7. One more interval passes as grace.</value>
     public int Misses { get; init; } = 7;
 
-    /// <summary>How surprising the silence must be as well (<c>failover.heartbeat.phi</c>).</summary>
+    /// <summary>The φ threshold that must also be reached before a peer is suspected (<c>failover.heartbeat.phi</c>).</summary>
     /// <value>Default 8.</value>
     public double Phi { get; init; } = 8;
 
-    /// <summary>No rhythm is believed to be steadier than this.</summary>
+    /// <summary>The lower bound on the estimated standard deviation of heartbeat intervals.</summary>
     /// <value>Default 10 ms: about what a busy scheduler adds.</value>
     public TimeSpan MinDeviation { get; init; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>How many intervals make the rhythm.</summary>
+    /// <summary>How many recent heartbeat intervals the estimate uses.</summary>
     /// <value>Default 100.</value>
     public int Window { get; init; } = 100;
 
-    /// <summary>After how long a replica whose heartbeat goes on, but whose own work stands still, counts as hung.</summary>
+    /// <summary>How long a replica may make no progress, while its heartbeats continue, before it counts as hung.</summary>
     /// <value>Default 3 s.</value>
     public TimeSpan HungAfter { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Silence that counts as missed heartbeats and their grace.</summary>
+    /// <summary>The allowed misses plus one interval of grace.</summary>
     public TimeSpan SilenceAllowed => Interval * (Misses + 1);
 }

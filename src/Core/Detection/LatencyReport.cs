@@ -3,7 +3,7 @@ namespace Failover.Core.Detection;
 /// <summary>What one data node measured since its previous report. A few of its heartbeats each second carry one.</summary>
 /// <param name="Sync">The mean duration of its log's syncs; null if none completed.</param>
 /// <param name="Paused">How much of each second its process could not run.</param>
-/// <param name="Acks">As a primary: each follower's mean acknowledgement delay, less the usual round trip to it.</param>
+/// <param name="Acks">Reported by primaries: each follower's mean acknowledgement delay, minus its baseline round trip.</param>
 internal sealed record LatencyReport(TimeSpan? Sync, TimeSpan Paused, ImmutableArray<AckDelay> Acks)
 {
     /// <summary>
@@ -16,8 +16,8 @@ internal sealed record LatencyReport(TimeSpan? Sync, TimeSpan Paused, ImmutableA
 internal readonly record struct AckDelay(NodeId Follower, TimeSpan Mean);
 
 /// <summary>Why a node counts as slow.</summary>
-/// <param name="Evidence">The measurement that decided it. It stays the same while the node is slow.</param>
-/// <param name="IsOutlier">It is much slower than all its peers, so it pays to take it out of the write path.</param>
+/// <param name="Evidence">The measurement that triggered the verdict. It does not change while the node is slow.</param>
+/// <param name="IsOutlier">The node is much slower than all its peers, so it is worth removing from the write path.</param>
 internal sealed record Slowness(string Evidence, bool IsOutlier)
 {
     /// <summary>The outlier's latest measurements are normal, but its probation has not ended.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Failover.Core.Detection;
 
-/// <summary>The state of the plain connection to a peer's probe port.</summary>
+/// <summary>The state of the connection to a peer's probe port.</summary>
 internal enum ProbeState
 {
     /// <summary>Never connected yet.</summary>
@@ -10,28 +10,28 @@ internal enum ProbeState
 
     Connected,
 
-    /// <summary>Closed or cut; whether the process lives is not known.</summary>
+    /// <summary>The connection was closed or broken. The process may still be alive.</summary>
     Lost,
 
-    /// <summary>Closed, and the peer's host refuses a new one: the process is gone.</summary>
+    /// <summary>The connection was closed and the peer's host refuses a new one, so the process has exited.</summary>
     Refused,
 }
 
 internal enum Verdict
 {
-    /// <summary>Nothing was ever heard of it.</summary>
+    /// <summary>No heartbeat has been received yet.</summary>
     Unknown,
     Alive,
 
-    /// <summary>Silent for too long: frozen, cut off or dead.</summary>
+    /// <summary>No heartbeat for too long: the peer is paused, partitioned or dead.</summary>
     Suspected,
 
-    /// <summary>Its process is gone: its host said so.</summary>
+    /// <summary>Its host refuses connections, so the process has exited.</summary>
     Dead,
 }
 
-/// <summary>A judgement with its reasons.</summary>
-/// <param name="Since">When the last sign of life came.</param>
+/// <summary>A verdict and the evidence for it.</summary>
+/// <param name="Since">When the last heartbeat arrived.</param>
 internal sealed record Assessment(Verdict Verdict, ImmutableArray<string> Evidence, Instant? Since)
 {
     public static Assessment Unknown { get; } = new(Verdict.Unknown, [], null);
@@ -39,8 +39,8 @@ internal sealed record Assessment(Verdict Verdict, ImmutableArray<string> Eviden
     public bool IsDown => Verdict is Verdict.Suspected or Verdict.Dead;
 }
 
-/// <summary>All that is known about the life of one other process, from every source, and what follows from it.</summary>
-/// <remarks>One owner drives it. Heartbeats decide; the cluster's own detector and watched actors only add to the evidence.</remarks>
+/// <summary>Collects liveness signals for one peer and derives a verdict from them.</summary>
+/// <remarks>One owner drives it. Heartbeats decide; Akka's failure detector and death watch only add evidence.</remarks>
 internal sealed class PeerHealth(NodeId node, DetectionOptions options)
 {
     private DetectionOptions _options = options;
@@ -61,7 +61,7 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
 
     public double Phi(Instant now) => _phi.Phi(now);
 
-    /// <summary>A peer is judged by the interval at which it sends, and the misses that it allows itself.</summary>
+    /// <summary>Adopts the peer's own heartbeat interval and allowed misses.</summary>
     internal void Expect(TimeSpan interval, int misses)
     {
         if ((_options.Interval, _options.Misses) == (interval, misses))
@@ -95,10 +95,10 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
         Probe = state;
     }
 
-    /// <summary>The cluster's own failure detector speaks.</summary>
+    /// <summary>Records the verdict of Akka.Cluster's failure detector.</summary>
     public void ClusterReachability(bool reachable) => _clusterUnreachable = !reachable;
 
-    /// <summary>A watched actor of the peer ended, or its node was given up.</summary>
+    /// <summary>A watched actor on the peer terminated, or its node was removed from the cluster.</summary>
     public void ActorTerminated() => _actorTerminated = true;
 
     public Assessment Assess(Instant now)
@@ -109,7 +109,6 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
         return new Assessment(verdict, verdict == Verdict.Alive ? [] : Evidence(now), LastHeartbeat);
     }
 
-    /// <summary>The judgement without its reasons.</summary>
     public Verdict VerdictAt(Instant now)
     {
         if (Probe == ProbeState.Refused)

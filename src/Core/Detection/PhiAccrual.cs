@@ -1,8 +1,8 @@
 namespace Failover.Core.Detection;
 
 /// <summary>
-/// How surprising the present silence of a peer is, judged by the rhythm of its past heartbeats (Hayashibara et al.
-/// 2004): φ = 1 means a silence as long as this would be wrong once in 10 times, φ = 8 once in 10⁸.
+/// The φ accrual failure detector (Hayashibara et al. 2004), based on a peer's past heartbeat intervals. Suspecting the peer at φ = 1 is
+/// wrong once in 10 times, and at φ = 8 once in 10⁸.
 /// </summary>
 internal sealed class PhiAccrual(DetectionOptions options)
 {
@@ -21,7 +21,7 @@ internal sealed class PhiAccrual(DetectionOptions options)
         LastHeartbeat = now;
     }
 
-    /// <summary>Forgets the rhythm: another process is heard now.</summary>
+    /// <summary>Discards the samples, because the peer has restarted.</summary>
     public void Reset()
     {
         LastHeartbeat = null;
@@ -34,7 +34,7 @@ internal sealed class PhiAccrual(DetectionOptions options)
         if (LastHeartbeat is not { } last)
             return 0;
         var (mean, deviation) = Rhythm();
-        // The logistic approximation of the normal distribution's tail; exact enough where decisions are taken.
+        // A logistic approximation of the normal distribution's tail. It is accurate enough near the threshold.
         var y = ((now - last - options.Interval).TotalMilliseconds - mean) / deviation;
         var e = Math.Exp(-y * (1.5976 + (0.070566 * y * y)));
         return y > 0 ? -Math.Log10(e / (1 + e)) : -Math.Log10(1 - (1 / (1 + e)));
@@ -53,7 +53,7 @@ internal sealed class PhiAccrual(DetectionOptions options)
     private void Add(double delay)
     {
         var interval = options.Interval.TotalMilliseconds;
-        // A silence that was survived must not teach that such silences are normal.
+        // Clamp outliers, so that one long pause does not make such pauses look normal.
         delay = Math.Clamp(delay, -interval, interval * (options.Misses - 1));
         if (_count == _delays.Length)
         {

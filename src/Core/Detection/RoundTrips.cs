@@ -26,13 +26,13 @@ internal sealed class RoundTrips
     /// <summary>The lowest <see cref="Median"/> so far: the round trip of the network when nothing is slow.</summary>
     public TimeSpan? Lowest { get; private set; }
 
-    /// <summary>How much longer than usual a round trip takes.</summary>
+    /// <summary>How far the current round trip is above the baseline.</summary>
     public TimeSpan? Added => Median - Lowest;
 
     /// <summary>The time that a timeout adds for each round trip to this peer.</summary>
     public TimeSpan LatencyMargin => Median > Lan ? Median.Value.AtMost(Max) - Lan : TimeSpan.Zero;
 
-    /// <summary>A new process of the peer may run somewhere else, so the earlier samples must first leave the window.</summary>
+    /// <summary>A restarted peer may run on another host, so the baseline ignores medians that include older samples.</summary>
     public void ResetLowest() => (Lowest, _lowestFrom) = (null, _count == 0 ? 0 : _count + Window);
 
     public void Replied(Instant sentAt, Instant now)

@@ -10,7 +10,7 @@ namespace Failover.Core.Detection;
 /// Like TiKV's slow-store eviction, it handles one slow node. Comparing with the slowest peer instead of the median keeps the
 /// replicas of a busy partition from counting as slow beside idle nodes.
 /// </remarks>
-/// <param name="probation">How long a node must keep up before it no longer counts as slow. It doubles with each relapse.</param>
+/// <param name="probation">How long a slow node must perform normally before it is cleared. It doubles with each relapse.</param>
 internal sealed class SlowNodeDetector(TimeSpan probation)
 {
     public static readonly TimeSpan ReportEvery = TimeSpan.FromMilliseconds(250);
@@ -42,11 +42,11 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
         Network,
         Acks,
 
-        /// <summary>The sync time against <see cref="SyncTimes.Slow"/>, whatever the peers do.</summary>
+        /// <summary>Compares the sync time with <see cref="SyncTimes.Slow"/> rather than with the peers.</summary>
         AbsoluteSync,
     }
 
-    /// <param name="Until">When the node has kept up for long enough, unless it is slow again before.</param>
+    /// <param name="Until">When the probation ends, unless the node is slow again before then.</param>
     private sealed record Episode(Slowness Slowness, Instant Until, TimeSpan Probation, int Relapses);
 
     /// <summary>Replaced whenever it changes.</summary>

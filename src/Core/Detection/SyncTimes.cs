@@ -2,13 +2,13 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Detection;
 
-/// <summary>How measured disk syncs enter timeouts and messages. Safety never depends on them.</summary>
+/// <summary>Adjusts timeouts and status messages to measured disk sync times. Safety never depends on them.</summary>
 internal static class SyncTimes
 {
-    /// <summary>How long a completed sync says something about its disk.</summary>
+    /// <summary>How long a sync measurement stays valid.</summary>
     public static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>From this sync time on, operators are told that a disk is slow.</summary>
+    /// <summary>The sync time at which a disk is reported as slow.</summary>
     public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The default timeouts already cover shorter syncs.</summary>

@@ -9,7 +9,7 @@ internal enum UnitOutcome
     /// <summary>Done, and the rest of the payload must not run.</summary>
     Last,
 
-    /// <summary>It would hold up the event loop. Nothing was changed, and no reply was written.</summary>
+    /// <summary>It would block the event loop. Nothing was changed, and no reply was written.</summary>
     TooSlow,
 }
 

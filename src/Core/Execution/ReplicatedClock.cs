@@ -2,7 +2,7 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Execution;
 
-/// <summary>A replica's reading of its partition's time, in ticks that are whole milliseconds.</summary>
+/// <summary>A replica's view of its partition's clock, in ticks rounded down to milliseconds.</summary>
 /// <remarks>
 /// The primary's monotonic clock drives it. A follower's reading lags by a message delay, so a failover cannot expire a key
 /// early. Only a replica that has no reading from a primary estimates the elapsed time from wall clocks.
@@ -11,17 +11,17 @@ internal sealed class ReplicatedClock
 {
     public const long Resolution = TimeSpan.TicksPerMillisecond;
 
-    /// <summary>The wall offset is logged again when it is off by more, so <c>EXPIRETIME</c> is stable in between.</summary>
+    /// <summary>The wall offset is logged again only when it drifts further than this, which keeps <c>EXPIRETIME</c> stable.</summary>
     private const long Tolerance = 100 * TimeSpan.TicksPerMillisecond;
 
     private Epoch _epoch;
     private long _reading;
     private Instant _readAt;
 
-    /// <summary>It continues a primary's clock, as opposed to an old stamp from the log.</summary>
+    /// <summary>Whether the reading comes from a primary's running clock rather than an old timestamp in the log.</summary>
     public bool IsSynchronized { get; private set; }
 
-    /// <summary>Null while this node has compared its wall clock with no other.</summary>
+    /// <summary>Null until this node has compared its wall clock with another node's.</summary>
     public WallClock? Wall { get; set; } = default(WallClock);
 
     /// <returns>0 while the clock has not started.</returns>
@@ -40,13 +40,13 @@ internal sealed class ReplicatedClock
     public void Lead(Epoch epoch, StoredMap map, Instant now) =>
         (_reading, _readAt, _epoch, IsSynchronized) = (map.Time == 0 ? Resolution : Read(map, now), now, epoch, true);
 
-    /// <param name="isCurrent">It is the primary's reading when it sent a message, not a stamp of unknown age.</param>
+    /// <param name="isCurrent">True for the primary's reading at send time; false for a timestamp of unknown age.</param>
     public void Observe(Epoch epoch, long time, bool isCurrent, Instant now)
     {
         if (epoch < _epoch)
             return;
         IsSynchronized = isCurrent || (IsSynchronized && epoch == _epoch);
-        // A delayed reading is ignored. Local time is discounted, so that a fast local clock cannot run ahead for good.
+        // Ignore delayed readings. Elapsed local time is discounted, so that a fast local clock cannot stay ahead forever.
         if (
             (epoch > _epoch && !(Mutant.KeepOldClock && _reading > 0))
             || time > _reading + ((now - _readAt).Ticks / 10 * 9)
@@ -65,7 +65,7 @@ internal sealed class ReplicatedClock
                 - _reading
         );
 
-    /// <summary>The <see cref="StoredMap.WallOffset"/> that the next entry must leave behind.</summary>
+    /// <summary>The <see cref="StoredMap.WallOffset"/> that must be in effect after the next entry.</summary>
     public long WallOffset(StoredMap map, long time, Instant now) =>
         Wall is { } wall
             ? Steady(map, now.SinceStart.Ticks + (Mutant.StampEarliestWall ? wall.Low : wall.High) - time)
@@ -74,7 +74,7 @@ internal sealed class ReplicatedClock
     /// <summary>Whether the logged <see cref="StoredMap.WallOffset"/> is outdated.</summary>
     public bool HasWallClockMoved(StoredMap map, Instant now) => WallOffset(map, Read(map, now), now) != map.WallOffset;
 
-    /// <summary>The offset that translates Unix times. Of two clocks that disagree, it uses this node's.</summary>
+    /// <summary>The offset for converting Unix times. If two clocks disagree, this node's clock is used.</summary>
     public long UnixOffset(StoredMap map, long time, Instant now) =>
         Wall is { } wall
             ? Steady(map, now.SinceStart.Ticks + Math.Min(Math.Max(wall.Own, wall.Low), wall.High) - time)

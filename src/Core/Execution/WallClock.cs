@@ -1,7 +1,7 @@
 namespace Failover.Core.Execution;
 
 /// <summary>Wall time as offsets: Unix time in ticks, minus this process's <see cref="Instant"/>.</summary>
-/// <param name="Own">By this node's clock.</param>
+/// <param name="Own">The offset according to this node's clock.</param>
 /// <param name="Low">A bound that one wrong clock cannot raise.</param>
 /// <param name="High">A bound that one wrong clock cannot lower.</param>
 internal readonly record struct WallClock(long Own, long Low, long High)

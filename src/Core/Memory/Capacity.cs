@@ -1,7 +1,7 @@
 namespace Failover.Core.Memory;
 
-/// <summary>Decides whether a write fits into the data that a partition's in-sync nodes can hold.</summary>
-/// <param name="Used">The data of all partitions on the fullest of them.</param>
+/// <summary>Decides whether a write fits in the memory of a partition's in-sync nodes.</summary>
+/// <param name="Used">The size of all partitions' data on the fullest in-sync node.</param>
 /// <param name="Limit">The soft limit.</param>
 /// <param name="Reserve">The distance from the soft limit to the hard one.</param>
 /// <param name="Peer">The fullest node, unless that is the primary's own.</param>
@@ -35,7 +35,7 @@ internal readonly record struct Capacity(long Used, long Limit, long Reserve, No
 }
 
 /// <summary>By how many bytes a write enlarges the data. Negative if it frees memory.</summary>
-/// <param name="ByProducers">The same, without the changes that may use the reserve.</param>
+/// <param name="ByProducers">The growth without the changes that may use the reserve.</param>
 internal readonly record struct MemoryDelta(long Total, long ByProducers)
 {
     public static MemoryDelta operator +(MemoryDelta left, MemoryDelta right) =>

@@ -18,8 +18,8 @@ internal sealed class MemoryAccount(NodeMemory node, Action closed) : IDisposabl
     }
 
     /// <summary>
-    /// How much of a share the replica may keep: whatever the others leave, and at least an equal part. So one busy partition
-    /// can use the whole share, and gives way as the others need theirs.
+    /// This replica's quota of a share: whatever the others leave, but at least an equal part. One busy partition can use the whole
+    /// share, and its quota shrinks as the others need theirs.
     /// </summary>
     public long QuotaOf(MemoryUse use) =>
         Math.Max(node.Budget[use] - UsedByOthers(use), node.Budget[use] / node.Replicas);

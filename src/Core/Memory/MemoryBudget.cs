@@ -22,7 +22,7 @@ internal enum MemoryUse
     /// <summary>The history from which watches resume.</summary>
     Watches,
 
-    /// <summary>The values of running scripts. Clients may use what scripts leave.</summary>
+    /// <summary>Values held by running scripts. Clients may use the unused part.</summary>
     Scripts,
 
     /// <summary>Buffered requests, replies and messages.</summary>

@@ -14,8 +14,8 @@ internal sealed class NodeMemory(MemoryBudget budget)
     public int Replicas => Math.Max(1, Volatile.Read(ref _replicas));
 
     /// <summary>
-    /// The peers that would be full before this node, each with the amount of data on this node at which it would be. They have
-    /// less memory, or larger partitions that this node does not have.
+    /// The peers that would fill up before this node, each with the local data size at which that happens. They have less memory, or host
+    /// larger partitions that this node does not.
     /// </summary>
     public ImmutableDictionary<NodeId, long> PeerLimits
     {
@@ -41,8 +41,8 @@ internal sealed class NodeMemory(MemoryBudget budget)
     }
 
     /// <summary>
-    /// Each node bounds its own clients' requests, but all of them meet at the primary. Those from other nodes may fill
-    /// <see cref="MemoryUse.Clients"/>, whose last eighth is for small ones. The first always fits.
+    /// Each node limits its own clients' requests, but the primary receives those of all nodes. Forwarded requests may fill
+    /// <see cref="MemoryUse.Clients"/>, whose last eighth is reserved for small ones. The first request always fits.
     /// </summary>
     public bool HasCapacityForForwarded(long bytes) =>
         Volatile.Read(ref _forwarded) is var held

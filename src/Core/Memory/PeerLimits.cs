@@ -4,8 +4,8 @@ namespace Failover.Core.Memory;
 
 /// <summary>Computes <see cref="NodeMemory.PeerLimits"/> from heartbeats.</summary>
 /// <remarks>
-/// For a partition that both nodes have, the local size counts, because it is always current. A report matters only for the
-/// partitions that one of the two lacks. So with a copy on every node, deleting data makes room at once.
+/// Partitions on both nodes use the local size, which is always current. Reported sizes matter only for partitions that one of the two
+/// lacks. So when every node has a copy, deleting data frees capacity immediately.
 /// </remarks>
 internal static class PeerLimits
 {

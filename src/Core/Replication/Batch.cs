@@ -7,7 +7,7 @@ namespace Failover.Core.Replication;
 /// <summary>Executes requests on a <see cref="Keyspace"/>, and encodes their effects as log entries.</summary>
 internal sealed class Batch
 {
-    /// <summary>A pipeline is answered in part once its replies are this large, which bounds the bytes in flight per client.</summary>
+    /// <summary>A pipeline returns a partial reply at this size, which bounds the bytes in flight per client.</summary>
     private const int ReplyBytes = 64 * 1024;
 
     /// <summary>A larger reply is not replicated: a retry learns only that the request may have been executed.</summary>
@@ -27,7 +27,7 @@ internal sealed class Batch
     public List<LogEntry> Entries { get; } = [];
     public long Bytes { get; private set; }
 
-    /// <summary>All replicas on a thread take turns with one batch, so that its buffers do not multiply with the partitions.</summary>
+    /// <summary>All replicas on a thread share one batch, so that buffer memory does not grow with the number of partitions.</summary>
     public static Batch Rent()
     {
         var batch = _spare ?? new();
@@ -86,7 +86,7 @@ internal sealed class Batch
         return new RequestOutcome.Written(result, _next.Epoch);
     }
 
-    /// <summary>Ends the current entry. Without effects it is just a time stamp.</summary>
+    /// <summary>Ends the current entry. Without effects it is just a timestamp.</summary>
     public void Log(CommandResult result, SessionStamp? session = null, uint fingerprint = 0, long? continues = null)
     {
         if (Entries.Count == 0 && _wallOffset != Keys.Committed.WallOffset)
@@ -172,7 +172,7 @@ internal sealed class DetachedRequest(ReplicaInput.Write request, Batch batch)
     }
 
     /// <summary>Call it once, on any thread, then return the instance in <see cref="ReplicaInput.DetachedEnded"/>.</summary>
-    /// <param name="executor">Finds no unit too slow.</param>
+    /// <param name="executor">Must never report a unit as too slow.</param>
     public void Run(IExecutor executor)
     {
         executor.BeginTurn();

@@ -1,8 +1,8 @@
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// Sends large writes ahead of the log. Entries commit in order, so a large one would block all later writes while it travels.
-/// Instead it is sent in chunks, one write at a time, and enters the log when the followers have it.
+/// Transfers large writes before they are logged. Entries commit in order, so a large one would block all later writes during its
+/// transfer. Instead it is sent in chunks, one write at a time, and enters the log when the followers have it.
 /// </summary>
 internal sealed class ChunkSender(ReplicaContext context, PendingRequests requests, FollowerSet followers)
 {
@@ -75,7 +75,7 @@ internal sealed class ChunkSender(ReplicaContext context, PendingRequests reques
             _entry = null;
     }
 
-    /// <summary>A primary that drains admits nothing new, which includes writes that are not queued for execution yet.</summary>
+    /// <summary>A draining primary admits nothing new, including writes that are not queued for execution yet.</summary>
     public void ParkWrites()
     {
         if (requests.InTransfer.Count > 0)

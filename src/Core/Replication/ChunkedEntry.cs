@@ -32,10 +32,10 @@ internal sealed class ChunkProgress(long entry, Instant now)
 {
     public long Entry => entry;
 
-    /// <summary>The bytes that it has acknowledged.</summary>
+    /// <summary>The number of bytes acknowledged.</summary>
     public int Received { get; set; }
 
-    /// <summary>The bytes that were sent after those.</summary>
+    /// <summary>The number of bytes sent but not acknowledged yet.</summary>
     public int InFlight { get; set; }
 
     public Instant SentAt { get; set; } = now;

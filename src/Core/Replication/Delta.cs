@@ -3,8 +3,8 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// Encodes an entry as literals and ranges of its request, which followers received ahead. Values appear in both in the same
-/// order, so a search just after the previous match finds them.
+/// Encodes an entry as literals and ranges of its request, which followers already have. Values appear in both in the same order, so a
+/// search just after the previous match finds them.
 /// </summary>
 internal static class Delta
 {

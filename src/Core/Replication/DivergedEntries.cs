@@ -3,14 +3,14 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>Sets aside entries that a primary contradicts. This log may hold the only copy of an acknowledged write.</summary>
+/// <summary>Saves entries that conflict with the primary's log. This log may hold the only copy of an acknowledged write.</summary>
 internal static class DivergedEntries
 {
     /// <summary>
-    /// Whether a client may have been told of entries after <paramref name="shared"/>. The commit position alone cannot say,
-    /// because it lags. But a primary that was promoted cleanly had every acknowledged entry.
+    /// Whether entries after <paramref name="shared"/> may have been acknowledged to a client. The commit position lags, so it cannot
+    /// rule that out. A cleanly promoted primary, however, had every acknowledged entry.
     /// </summary>
-    /// <param name="replacedIn">The epoch of the primary's entry that takes their place, if it is known.</param>
+    /// <param name="replacedIn">The epoch of the primary's entry that replaces them, if known.</param>
     public static bool MayBeAcknowledged(ReplicaContext context, long shared, Epoch? replacedIn) =>
         shared < context.Data.Commit
         || context.View.MayBeUnclean(

@@ -2,10 +2,10 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>Entries that may have been acknowledged, and that the primary or the site that took over does not have.</summary>
-/// <param name="Shared">Both have the same up to this version.</param>
-/// <param name="Written">Keys that were written behind it by entries which are not in memory any more, as they stand.</param>
-/// <param name="Entries">The entries behind those, in their order.</param>
+/// <summary>Entries that may have been acknowledged, but are missing from the primary or site that took over.</summary>
+/// <param name="Shared">The last version that both logs share.</param>
+/// <param name="Written">The current values of keys written after that version by entries that are no longer in memory.</param>
+/// <param name="Entries">The later entries that are still in memory, in log order.</param>
 internal sealed record DivergedTail(
     PartitionId Partition,
     long Shared,

@@ -4,8 +4,8 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The bytes of an entry: the kind of command, its parameters, the position, and the session if there is one.
-/// A new kind of entry needs a new format: see <c>docs/internals/formats.md</c>.
+/// Encodes an entry: the command kind, its parameters, the position, and the optional session. A new kind of entry needs a new format
+/// version: see <c>docs/internals/formats.md</c>.
 /// </summary>
 internal static class EntryCodec
 {
@@ -24,13 +24,13 @@ internal static class EntryCodec
     private const byte ListKeys = 129;
     private const byte Import = 140;
 
-    /// <summary>Kinds that mark something in the log on a disk, and are no entries.</summary>
+    /// <summary>Marker records in the on-disk log. They are not entries.</summary>
     public const byte Truncation = 4;
 
     /// <inheritdoc cref="Truncation"/>
     public const byte Committed = 7;
 
-    /// <summary>The longest that position and session can be, without the client's name.</summary>
+    /// <summary>The maximum encoded size of a position and a session, excluding the client's name.</summary>
     internal const int MaxOverhead = 96;
 
     private const int MaxSpareEntries = 2048;
@@ -38,8 +38,8 @@ internal static class EntryCodec
     [ThreadStatic]
     private static ImmutableArray<LogEntry>.Builder? _spareEntries;
 
-    /// <summary>Takes the first entry off <paramref name="rest"/>.</summary>
-    /// <exception cref="InvalidDataException">There is none, or one of a kind that is not known.</exception>
+    /// <summary>Reads the first entry and advances <paramref name="rest"/> past it.</summary>
+    /// <exception cref="InvalidDataException">An entry is truncated or of an unknown kind.</exception>
     public static LogEntry Take(ref ReadOnlyMemory<byte> rest)
     {
         var reader = new PackedReader(rest);
@@ -51,7 +51,7 @@ internal static class EntryCodec
         return new LogEntry(position, record);
     }
 
-    /// <summary>All entries, which stand one behind the other.</summary>
+    /// <summary>Reads consecutive entries to the end of the buffer.</summary>
     /// <inheritdoc cref="Take"/>
     public static ImmutableArray<LogEntry> TakeAll(ReadOnlyMemory<byte> records)
     {
@@ -120,7 +120,7 @@ internal static class EntryCodec
         Write(ref writer, position, session);
     }
 
-    /// <summary>The part behind the command.</summary>
+    /// <summary>Writes the fields that follow the command.</summary>
     internal static void Write(ref PackedWriter writer, Position position, SessionStamp? session)
     {
         Write(ref writer, position);
@@ -291,7 +291,7 @@ internal static class EntryCodec
         }
     }
 
-    /// <summary>Only finds the end: a replica need not know what an entry does before it applies it.</summary>
+    /// <summary>A replica need not decode a command until it applies the entry.</summary>
     private static void SkipCommand(ref PackedReader reader)
     {
         var start = reader;

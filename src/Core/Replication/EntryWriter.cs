@@ -2,10 +2,10 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>Encodes consecutive entries into shared arrays, each of which lives as long as its last entry.</summary>
+/// <summary>Encodes consecutive entries into shared arrays. An array stays alive as long as any of its entries.</summary>
 internal sealed class EntryWriter
 {
-    /// <summary>Pieces often die in the old generation. Larger ones rarely fit into its gaps, so the heap would grow instead.</summary>
+    /// <summary>These arrays often die in the old generation. Larger ones rarely fit its gaps, so the heap would grow instead.</summary>
     public const int MaxPieceBytes = 8 * 1024;
 
     private byte[] _piece = [];
@@ -28,14 +28,14 @@ internal sealed class EntryWriter
         return Complete(position, space, writer.Length);
     }
 
-    /// <summary>In memory of its own.</summary>
+    /// <summary>Encodes an entry into its own array.</summary>
     public static ReadOnlyMemory<byte> Encode(Position position, Command command, SessionStamp? session)
     {
         var record = new byte[MaxSizeOf(command, session)];
         return record.AsMemory(0, Encode(record, position, command, session));
     }
 
-    /// <summary>A command alone, without a position and a session.</summary>
+    /// <summary>Encodes only the command, without a position or a session.</summary>
     public static (byte[] Record, int Length) Draft(Command command)
     {
         var record = new byte[MaxSizeOf(command, session: null)];

@@ -4,12 +4,12 @@ namespace Failover.Core.Replication;
 
 /// <summary>Records in a snapshot that a <see cref="SessionTable"/> has evicted sessions before it reached its capacity.</summary>
 /// <remarks>
-/// Format 6 implies evictions only by a full table. So a file fills the table up with empty
-/// sessions that were last used at the eviction. A reader that knows nothing of this refuses exactly the same retries.
+/// In format 6, only a full table implies evictions. A snapshot file therefore pads the table with empty sessions last used at the
+/// eviction. A reader that is unaware of the padding refuses exactly the same retries.
 /// </remarks>
 internal static class EvictedSessions
 {
-    /// <summary>A control character, which a client's name does not start with.</summary>
+    /// <summary>A control character that no client name starts with.</summary>
     private const char Prefix = '\u001f';
 
     public static SessionRecord Marker(Position lastUsed) => Marker(lastUsed, 0);

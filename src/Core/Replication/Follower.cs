@@ -15,7 +15,7 @@ internal enum Progress
     /// <summary>It has the whole snapshot, and is writing it to disk.</summary>
     Installing,
 
-    /// <summary>Its node came back with other data. Nothing is sent to it, and its messages are ignored.</summary>
+    /// <summary>Its node restarted with different data. Nothing is sent to it, and its messages are ignored.</summary>
     Superseded,
 }
 
@@ -50,7 +50,7 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
 
     public ReplicaId Id => id;
 
-    /// <summary>The process that <see cref="Match"/> holds for; default until it has replied.</summary>
+    /// <summary>The incarnation that <see cref="Match"/> applies to; default until the follower has replied.</summary>
     public Incarnation Run { get; private set; }
 
     /// <summary>The newest placement under which it has acknowledged.</summary>
@@ -64,13 +64,13 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>Its removal from the in-sync set has been proposed.</summary>
     public bool Removing { get; set; }
 
-    /// <summary>It is gone or has timed out. Nothing is expected of it until it responds again.</summary>
+    /// <summary>It has exited or timed out. Nothing is expected of it until it responds again.</summary>
     public bool GivenUp { get; set; }
 
-    /// <summary>Why it was last given up.</summary>
+    /// <summary>The reason for the last give-up.</summary>
     public string Failure { get; set; } = "";
 
-    /// <summary>It was last given up for a timeout, which a broken link at either end can cause.</summary>
+    /// <summary>The last give-up was due to a timeout, which a broken link at either end can cause.</summary>
     public bool HasTimedOut { get; set; }
 
     public bool IsUnresponsive => GivenUp || StuckAt is not null;
@@ -115,7 +115,7 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
     /// <summary>It was probed after the last entries were sent, so whatever its reply omits was lost.</summary>
     public bool IsProbed { get; set; }
 
-    /// <summary>Its position when it was given up although it responded. Commits do not wait for it again until it advances.</summary>
+    /// <summary>Where it stopped advancing while still responding. Commits do not wait for it again until it advances.</summary>
     public long? StuckAt { get; set; }
 
     public Instant SentAt { get; set; }
@@ -178,7 +178,7 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
         else if (Progress == Progress.Installing)
             Progress = Progress.Replicating;
 
-        // A follower that receives messages does not attach again, so its reply has to bring it back.
+        // A follower that is receiving messages does not attach again, so its reply must reactivate it.
         (GivenUp, IsProbed, SilentSince) = (false, false, now);
         SetRun(ack.Run, now);
         PlacedAt = Math.Max(PlacedAt, ack.PlacedAt);
@@ -190,7 +190,7 @@ internal sealed class Follower(ReplicaId id, long bytesPerSecond)
             StuckAt = null;
     }
 
-    /// <param name="shared">Where its log ends or diverges now, even if it had more before.</param>
+    /// <param name="shared">The sequence at which its log now ends or diverges. It may be lower than before.</param>
     public void OnAttach(Incarnation run, long shared, Instant now)
     {
         SetRun(run, now);

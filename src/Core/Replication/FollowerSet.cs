@@ -5,15 +5,15 @@ namespace Failover.Core.Replication;
 /// <summary>A primary's followers. It adds them to the in-sync set and removes them, through the register.</summary>
 internal sealed class FollowerSet(ReplicaContext context)
 {
-    /// <summary>The last spare copy is never traded for latency.</summary>
+    /// <summary>Slow replicas are never evicted below this number of copies.</summary>
     private const int FewestCopies = 2;
 
     private readonly Dictionary<ReplicaId, Follower> _followers = [];
 
-    /// <summary>The nodes that have timed out, and have not stored entries in time since. It outlasts their followers.</summary>
+    /// <summary>Nodes that have timed out and not stored entries in time since. It outlives their follower records.</summary>
     private readonly HashSet<NodeId> _timedOut = [];
 
-    /// <summary>A link check has not found this primary to be isolated since its last standby timed out.</summary>
+    /// <summary>Since the last standby timed out, a link check has completed without finding this primary isolated.</summary>
     private bool _areLinksCleared;
 
     public IEnumerable<Follower> All => _followers.Values;
@@ -48,7 +48,7 @@ internal sealed class FollowerSet(ReplicaContext context)
 
     public Follower? Find(ReplicaId replica) => _followers.GetValueOrDefault(replica);
 
-    /// <summary>A node has several if it came back with new data.</summary>
+    /// <summary>A node has several followers if it restarted with new data.</summary>
     public Follower[] On(NodeId node) => [.. _followers.Values.Where(f => f.Id.Node == node)];
 
     public void Forget(Follower follower) => _followers.Remove(follower.Id);
@@ -76,7 +76,7 @@ internal sealed class FollowerSet(ReplicaContext context)
         return Find(replica) ?? Add(replica);
     }
 
-    /// <summary>The last sequence that the primary and every follower that counts have stored.</summary>
+    /// <summary>The last sequence stored by the primary and by every follower that commits wait for.</summary>
     public long StoredByAll()
     {
         var stored = context.Data.Persisted.Sequence;
@@ -151,8 +151,8 @@ internal sealed class FollowerSet(ReplicaContext context)
     }
 
     /// <summary>
-    /// Proposes a replica that has everything committed for the in-sync set. Commits wait for it from this moment, before the
-    /// register knows, so the set that acknowledges always contains the register's.
+    /// Proposes adding a replica to the in-sync set once it has all committed entries. Commits wait for it from now on, before the
+    /// register is updated, so the replicas that acknowledge a write always include the register's in-sync set.
     /// </summary>
     public void TryAdmit(Follower follower)
     {
@@ -207,7 +207,7 @@ internal sealed class FollowerSet(ReplicaContext context)
         if (_timedOut.Count > 0)
             _timedOut.Remove(node);
 
-        // A new replica that is catching up gets larger messages than the others, and is not slow for that.
+        // A replica that is catching up gets larger messages than the others, which must not make it look slow.
         if (follower.Counts || context.IsSlow(node))
             context.Latencies?.AcksOf(node).Add(delay);
     }
@@ -272,7 +272,7 @@ internal sealed class FollowerSet(ReplicaContext context)
         }
     }
 
-    /// <summary>Whether a slow follower must be in sync all the same. One that times out would only stall writes and leave again.</summary>
+    /// <summary>Whether a slow follower must be in sync anyway. One that times out would only stall writes and be removed again.</summary>
     private bool IsNeeded(Follower follower) =>
         Responsive < context.MinInSync
         || (context.View.InSync.Length < FewestCopies && !_timedOut.Contains(follower.Id.Node));
@@ -320,8 +320,8 @@ internal sealed class FollowerSet(ReplicaContext context)
     }
 
     /// <summary>
-    /// 1. A follower acknowledges. 2. Its node is dropped from the placement and deletes it. 3. The node is placed again. 4. The
-    /// acknowledgement arrives. It was sent before the current placement, and must not bring a deleted replica in sync.
+    /// Rejects acknowledgements from before the current placement: 1. A follower acknowledges. 2. Its node leaves the placement and
+    /// deletes it. 3. The node is placed again. 4. The acknowledgement arrives, and must not bring the deleted replica in sync.
     /// </summary>
     private bool IsPlaced(Follower follower) =>
         Mutant.AddUnplaced || (context.View.Allows(follower.Id.Node) && follower.PlacedAt >= context.View.PlacedAt);

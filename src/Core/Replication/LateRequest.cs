@@ -6,7 +6,7 @@ namespace Failover.Core.Replication;
 /// </summary>
 internal sealed class LateRequest(ReplicaInput.Write request, TimeSpan took, Instant endedAt)
 {
-    /// <summary>The duration may have been an exception, so a later retry gets another chance.</summary>
+    /// <summary>The slow run may have been an outlier, so a later retry gets another chance.</summary>
     public Instant ForgetAt => endedAt + took;
 
     public bool WouldBeLateAgain(ReplicaInput.Write retry, Instant now) =>

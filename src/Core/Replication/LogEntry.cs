@@ -3,17 +3,14 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// One decided-to-be entry of a partition's log. It is encoded once, by the primary that makes it: the same bytes go to its disk, to
-/// the followers, to their disks, and to another site.
+/// An entry of a partition's log, committed or not. The primary encodes it once: the same bytes go to its disk, to the followers and
+/// their disks, and to the other site.
 /// </summary>
-/// <remarks>Two are equal if their bytes are.</remarks>
+/// <remarks>Entries are compared by their bytes.</remarks>
 internal readonly struct LogEntry : IEquatable<LogEntry>
 {
     internal const int Overhead = 32;
 
-    /// <param name="position">Where it stands.</param>
-    /// <param name="command">Its command.</param>
-    /// <param name="session">Whose request it carries out; null for what a primary does by itself.</param>
     public LogEntry(Position position, Command command, SessionStamp? session = null)
         : this(position, EntryWriter.Encode(position, command, session)) { }
 
@@ -21,15 +18,15 @@ internal readonly struct LogEntry : IEquatable<LogEntry>
 
     public Position Position { get; }
 
-    /// <summary>As <see cref="EntryCodec"/> describes it.</summary>
+    /// <summary>The encoded entry; see <see cref="EntryCodec"/>.</summary>
     public ReadOnlyMemory<byte> Record { get; }
 
     public long Sequence => Position.Sequence;
 
-    /// <summary>Bytes that it takes in memory, roughly.</summary>
+    /// <summary>Approximate memory use, in bytes.</summary>
     public int Size => Record.Length + Overhead;
 
-    /// <summary>Decoded anew each time.</summary>
+    /// <summary>Decoded on every access.</summary>
     public Command Command => Decode().Command;
 
     /// <inheritdoc cref="Command"/>
@@ -50,16 +47,15 @@ internal readonly struct LogEntry : IEquatable<LogEntry>
     public static bool operator !=(LogEntry left, LogEntry right) => !left.Equals(right);
 }
 
-/// <summary>A client's mark on a request, by which a retry is recognised (Raft dissertation, §6.3).</summary>
-/// <param name="Client">The client's own id.</param>
-/// <param name="Request">Grows with each of the client's requests; the same on every retry of one.</param>
-/// <param name="CompletedBelow">The client has its answers to all requests below this: they may be forgotten.</param>
+/// <summary>Identifies a client's request, so that retries are deduplicated (Raft dissertation, §6.3).</summary>
+/// <param name="Client">The client's ID.</param>
+/// <param name="Request">Increases with each request of the client. Retries reuse it.</param>
+/// <param name="CompletedBelow">The client has received the replies to all lower requests, so they may be discarded.</param>
 /// <param name="Since">
-/// A position that some log of the partition had reached before the request was sent for the first time; the same on
-/// every retry. All that the request did stands behind it, which is how one that was forgotten is told from a new one.
-/// Null in entries that were written before it was asked for.
+/// A position that one of the partition's logs had reached before the request was first sent. Retries reuse it. The request's entries
+/// come after it, which distinguishes an evicted request from a new one. Null in entries that predate this field.
 /// </param>
 internal sealed record SessionStamp(Bytes Client, long Request, long CompletedBelow, Position? Since = null);
 
-/// <summary>From which sequence on a log's entries carry an epoch.</summary>
+/// <summary>The first sequence of an epoch in a log.</summary>
 internal readonly record struct EpochStart(Epoch Epoch, long First);

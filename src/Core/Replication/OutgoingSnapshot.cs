@@ -5,7 +5,7 @@ namespace Failover.Core.Replication;
 /// <summary>A snapshot that is being sent to a follower. Each part is encoded when the previous one has been acknowledged.</summary>
 internal sealed class OutgoingSnapshot
 {
-    /// <summary>The maximum encoded size of a session or an answer, without its text.</summary>
+    /// <summary>The maximum encoded size of a session or a result, excluding its variable-length bytes.</summary>
     private const int RecordBytes = 48;
 
     private readonly Epoch _epoch;

@@ -29,7 +29,7 @@ internal sealed class PendingRequests
         void FailAll();
     }
 
-    /// <summary>Replies that wait for the commit of a sequence. A logged command has no outcome until it is applied.</summary>
+    /// <summary>Replies that wait for a sequence to commit.</summary>
     public RequestQueue<(long Sequence, RequestToken Token, RequestOutcome Outcome)> Uncommitted { get; }
 
     /// <summary>Committed replies that wait for the lease, or for enough in-sync replicas.</summary>
@@ -46,7 +46,7 @@ internal sealed class PendingRequests
 
     public RequestQueue<ReplicaInput> ReadsAwaitingLease { get; }
 
-    /// <summary>Reads that wait until a time stamp of at least their time is committed.</summary>
+    /// <summary>Reads that wait for the commit of a timestamp at or after their read time.</summary>
     public RequestQueue<(ReplicaInput Read, long Time)> ReadsAwaitingStamp { get; }
 
     /// <summary>Requests that arrived during a promotion or a switchover.</summary>
@@ -100,7 +100,7 @@ internal sealed class PendingRequests
             Parked.Dequeue();
     }
 
-    /// <summary>Tells every caller to ask the next primary.</summary>
+    /// <summary>Fails every request with a not-primary outcome, so that callers retry at the next primary.</summary>
     public void FailAll()
     {
         _queues.ForEach(queue => queue.FailAll());

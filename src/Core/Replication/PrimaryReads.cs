@@ -5,8 +5,8 @@ namespace Failover.Core.Replication;
 
 /// <summary>Linearizable reads. They see the committed map under the lease, and do not wait for the batch in flight.</summary>
 /// <remarks>
-/// A read that finds a key expired since the last committed stamp waits for the next stamp. Otherwise the key could come
-/// back: the batch in flight may have renewed it in time, and the next primary's clock may be slightly behind.
+/// A read that finds a key expired since the last committed timestamp waits for the next one. Otherwise the key could reappear: the batch
+/// in flight may have renewed it in time, and the next primary's clock may be slightly behind.
 /// </remarks>
 internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
 {
@@ -48,7 +48,7 @@ internal sealed class PrimaryReads(ReplicaContext context, PrimaryState primary)
             Serve(read, _data.Time);
     }
 
-    /// <summary>Submits again the reads whose stamp is committed, or will not be.</summary>
+    /// <summary>Resubmits the reads whose timestamp has committed, or never will.</summary>
     public void ResumeStamped()
     {
         var waiting = _requests.ReadsAwaitingStamp;

@@ -18,7 +18,7 @@ internal sealed class PrimaryState
     private long _barrier;
     private Instant? _leaseUntil;
 
-    /// <summary>The commit position while entries wait behind it, and since when they have.</summary>
+    /// <summary>The commit position while uncommitted entries are waiting, and when it last advanced.</summary>
     private (long Commit, Instant Since)? _stall;
 
     /// <summary>The next flush continues after a batch that <see cref="TryReplyEarly"/> has committed.</summary>
@@ -63,10 +63,10 @@ internal sealed class PrimaryState
     public bool WaitsForLease =>
         Requests.ReadsAwaitingLease.Count > 0 || (Requests.Withheld.Count > 0 && HasEnoughInSync);
 
-    /// <summary>It can neither measure an outage nor stamp a batch yet. The voter sends a flush when it can.</summary>
+    /// <summary>Without wall time it can neither measure an outage nor timestamp a batch. The voter sends a flush once it is known.</summary>
     public bool AwaitsWallTime => _data.Clock.Wall is null;
 
-    /// <summary>Whether entries that no client asked for may be appended. They acknowledge nothing, so stamps ignore <c>min-in-sync</c>.</summary>
+    /// <summary>Whether the primary may append timestamps. They acknowledge nothing, so <c>min-in-sync</c> does not apply.</summary>
     public bool MayStamp =>
         _context.Role == ReplicaRole.Primary
         && !AwaitsWallTime
@@ -90,8 +90,8 @@ internal sealed class PrimaryState
         Followers.AddInSyncReplicas(next);
         if (_context.View.Follows)
         {
-            // A standby site appends nothing of its own. Its in-sync replicas may differ, because the active site sends again
-            // what the primary lacks.
+            // A standby site appends no entries of its own. Its in-sync replicas may differ, because the active site resends whatever the
+            // primary lacks.
             _barrier = next - 1;
             Replicator.SendToAll(confirm: true);
         }
@@ -202,11 +202,11 @@ internal sealed class PrimaryState
         TryCommit();
     }
 
-    /// <summary>Commits what every replica that counts has stored. Older entries commit only with this epoch's barrier (Raft §5.4.2).</summary>
+    /// <summary>Commits what all required replicas have stored. Older entries commit only with this epoch's barrier (Raft §5.4.2).</summary>
     public void TryCommit()
     {
         var isPromoting = _context.Role == ReplicaRole.Promoting;
-        // A commit would show watches and stale reads entries that the predecessor's linearizable reads still lack.
+        // A commit would expose entries to watches and stale reads that the previous primary's linearizable reads cannot see.
         if (isPromoting && (AwaitsWallTime || _context.AwaitsPredecessor))
             return;
 
@@ -248,7 +248,7 @@ internal sealed class PrimaryState
 
     public void TrackStall()
     {
-        // The lack of replicas is reported as such.
+        // Too few in-sync replicas is reported as its own cause, not as a stall.
         if (_data.IsAllCommitted || Unavailability == UnavailabilityCause.TooFewInSync)
             _stall = null;
         else if (_stall?.Commit != _data.Commit)
@@ -268,7 +268,7 @@ internal sealed class PrimaryState
         _context.ReleaseLease();
     }
 
-    /// <summary>The epoch continues after all.</summary>
+    /// <summary>Admits requests again after a drain that did not end the epoch.</summary>
     public void Resume()
     {
         _context.Become(ReplicaRole.Primary);

@@ -12,10 +12,10 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     private readonly EntryWriter _writer = new();
     private readonly AbandonedRequests _abandoned = new();
 
-    /// <summary>The session table learns of these only when the batch is applied.</summary>
+    /// <summary>The requests in the current batch. The session table records them only when the batch is applied.</summary>
     private readonly HashSet<(Bytes Client, long Request)> _inBatch = [];
 
-    /// <summary>Retries of those wait for the next batch. If each ended its batch, retries would cause ever more retries.</summary>
+    /// <summary>Retries of requests in the current batch wait for the next one. Ending the batch at each would cause a retry storm.</summary>
     private readonly Queue<ReplicaInput.Write> _duplicates = new();
 
     private LateRequest? _late;
@@ -40,8 +40,8 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     public bool HasExecutableWrites => _requests.Writes.Count > 0 && MayExecute;
 
     /// <summary>
-    /// The clock has not started, or the wall clocks have been set since the last entry. A restart would count that step as
-    /// part of the outage, and expire keys early.
+    /// The clock has not started, or the wall clocks were adjusted since the last entry. A restart would count the adjustment as
+    /// downtime, and expire keys early.
     /// </summary>
     private bool NeedsClockStamp =>
         _data.Entries.Time == 0 || _data.Clock.HasWallClockMoved(_data.Entries, context.Now);
@@ -59,7 +59,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
             Admit(write);
     }
 
-    /// <summary>One batch is in flight at a time: one write to each disk, one message to each replica. The next one gathers meanwhile.</summary>
+    /// <summary>One batch is in flight at a time: one write per disk, one message per replica. The next one fills meanwhile.</summary>
     public void AppendNextBatch()
     {
         if (!_data.IsAllCommitted || context.Released || primary.AwaitsWallTime || Detached is { HasEnded: false })
@@ -107,8 +107,8 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
     }
 
     /// <summary>
-    /// The result of a slow request is discarded if its caller may have been told of a timeout, if it has consumed data for a
-    /// client that has left, or if other partitions have taken the memory that it needs. The request stays queued.
+    /// The result of a slow request is discarded if its caller may have timed out, if it has consumed data for a disconnected client, or
+    /// if other partitions have taken the memory that it needs. The request stays queued.
     /// </summary>
     private DetachedRequest? TakeDetached()
     {
@@ -146,7 +146,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         return trial.Run(detached.Request.Command, detached.Request.Session, context.Executor) is not null;
     }
 
-    /// <summary>It follows deduplication, so that the retry of a write from the old term gets its original result.</summary>
+    /// <summary>Checked after deduplication, so that the retry of a write from the old term gets its original result.</summary>
     private RequestOutcome.Refused? RefusalOfTerm(ReplicaInput.Write write) =>
         write.Term < context.Epoch
             ? new(
@@ -187,7 +187,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
         var (map, clock, expires) = (_data.Entries, _data.Clock, MustExpire);
         var needsStamp = ReadsNeedStamp || (expires && NeedsClockStamp);
 
-        // Only once, even if the first batch logs nothing: followers may have taken a reading since.
+        // Start the clock only once, even if the first batch logs nothing: followers may have received a reading since.
         if (map.Time == 0 && !clock.IsSynchronized)
             clock.Lead(context.Epoch, map, context.Now);
         var time = clock.Read(map, context.Now);
@@ -263,7 +263,7 @@ internal sealed class PrimaryWrites(ReplicaContext context, PrimaryState primary
 
     private void DeleteExpired(Batch batch)
     {
-        // It keeps up with a batch of writes that all set deadlines.
+        // The budget grows with the batch, so that expiry keeps up even if every write sets a TTL.
         foreach (var key in _data.Entries.FindExpired(batch.Keys.Now, ExpiriesPerBatch + (2 * batch.Entries.Count)))
             batch.Keys.Reclaim(key);
         if (batch.Keys.Effects.Length > 0)

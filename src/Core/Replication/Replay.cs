@@ -4,12 +4,12 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The outcome of reading the log at a start. Committed entries go into the snapshot at once: all entries together would take
-/// several times the memory that the data needs.
+/// Replays the log at start-up. Committed entries are applied immediately, because holding all of them would take several times the
+/// memory of the data.
 /// </summary>
 internal sealed class Replay(Snapshot from, int sessionCapacity)
 {
-    /// <summary>For replicas that lack a little, and for another site.</summary>
+    /// <summary>Recent entries are kept for slightly lagging replicas and for the other site.</summary>
     private const int KeptEntries = 50_000;
     private const long MaxKeptBytes = 16 << 20;
 
@@ -17,7 +17,7 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
     private readonly ReplicatedMap _map = new(from.Entries);
     private readonly SessionTable _sessions = new(sessionCapacity, from.Sessions);
 
-    /// <summary>The snapshot itself is not kept: it would hold on to every item that the log overwrites.</summary>
+    /// <summary>The snapshot itself is not kept, because it would retain every item that the log overwrites.</summary>
     private readonly long _first = from.At.Sequence;
     private long _commit = from.At.Sequence;
 
@@ -27,16 +27,16 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
     /// <summary>The last entry read.</summary>
     public Position Last => _log.Last;
 
-    /// <summary>All that is known to be committed.</summary>
+    /// <summary>A snapshot of everything known to be committed.</summary>
     public Snapshot Committed =>
         new(_log.PositionAt(_commit), _log.EpochsThrough(_commit), _map.Snapshot(), _sessions.Snapshot());
 
-    /// <summary>The newest entries without gaps: some that the snapshot contains, and all behind it.</summary>
+    /// <summary>The newest entries, without gaps: some that the snapshot covers, and all later ones.</summary>
     public ImmutableArray<LogEntry> Entries
     {
         get
         {
-            // In memory of their own: they are parts of whole files.
+            // Copy the entries: they are slices that would keep whole file buffers alive.
             var entries = _log.Slice(_log.Start.Sequence + 1, int.MaxValue, int.MaxValue);
             var records = new byte[entries.Sum(e => e.Record.Length)];
             var rest = records.AsMemory();
@@ -52,8 +52,8 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
 
     public void Append(LogEntry entry) => _log.Append(entry);
 
-    /// <summary>The snapshot's entries stay: the log may begin with entries that were taken back before it was taken.</summary>
-    /// <returns>False if something committed would have to go.</returns>
+    /// <summary>Never truncates into the initial snapshot: the log may start with truncations that predate it.</summary>
+    /// <returns>False if that would remove a committed entry.</returns>
     public bool TruncateAfter(long sequence)
     {
         var last = Math.Max(sequence, _first);
@@ -64,7 +64,7 @@ internal sealed class Replay(Snapshot from, int sessionCapacity)
         return true;
     }
 
-    /// <summary>All entries up to <paramref name="sequence"/> are committed.</summary>
+    /// <summary>Applies the entries up to <paramref name="sequence"/>, which must be committed.</summary>
     public void CommitThrough(long sequence)
     {
         while (_commit < sequence)

@@ -226,7 +226,7 @@ internal sealed class Replica
                 _roles.OnStorageFailed(failed.Reason);
                 break;
             case ReplicaInput.LeaseRenewed or ReplicaInput.ApplyAnswered:
-                break; // Every step begins with both.
+                break; // Both are handled at the start of every step.
             case ReplicaInput.ProposalEnded ended:
                 OnProposalEnded(ended);
                 break;
@@ -263,7 +263,7 @@ internal sealed class Replica
         while (primary.WaitsForLease && !_publishedLease.Await(_lease))
         {
             TakeLease();
-            // Large writes have had their turn in this step, and nothing else would resume them.
+            // Large writes were already processed in this step, and nothing else would resume them.
             if (!primary.Chunks.IsIdle)
                 _context.ScheduleFlush();
         }
@@ -290,7 +290,7 @@ internal sealed class Replica
             _context.Answer(PendingRequests.TokenOf(request), RequestOutcome.NotPrimary.Instance);
     }
 
-    /// <summary>The work that waited for the end of the turn: writes that form a batch, and entries to apply.</summary>
+    /// <summary>Runs deferred work: a primary batches the queued writes, and a standby applies committed entries.</summary>
     private void OnFlush()
     {
         _context.IsFlushScheduled = false;

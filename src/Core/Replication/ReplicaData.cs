@@ -46,7 +46,7 @@ internal sealed partial class ReplicaData
     /// <inheritdoc cref="ReplicatedMap.Entries"/>
     public StoredMap Entries => Map.Entries;
 
-    /// <summary>The replicated clock at <see cref="Now"/>; 0 until an executed entry has been applied.</summary>
+    /// <summary>The replicated clock at <see cref="Now"/>; 0 until an entry of effects has been applied.</summary>
     public long Time => Entries.Time == 0 ? 0 : Clock.Read(Entries, Now);
 
     public Position LastApplied => Log.PositionAt(Commit);
@@ -110,7 +110,7 @@ internal sealed partial class ReplicaData
         Persisted = _isDurable ? Position.Zero : snapshot.At;
     }
 
-    /// <param name="drivesClock">This replica is the source of the entries' time stamps, so it learns nothing from them.</param>
+    /// <param name="drivesClock">This replica is the source of the entries' timestamps, so they do not update its clock.</param>
     /// <param name="applied">Called after each entry.</param>
     public void Apply(long through, bool drivesClock, Action? applied)
     {

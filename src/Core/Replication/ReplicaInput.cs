@@ -4,26 +4,26 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 
-/// <summary>Names one request among those that wait at a replica.</summary>
+/// <summary>Identifies a pending request at a replica.</summary>
 internal readonly record struct RequestToken(long Value);
 
-/// <summary>What happened, as a replica is told.</summary>
+/// <summary>An event that a replica handles.</summary>
 internal abstract record ReplicaInput
 {
     private ReplicaInput() { }
 
-    /// <summary>A majority of the voters told the formation's state for the first time since this process started.</summary>
+    /// <summary>The formation's state was read from a majority of the voters for the first time since this process started.</summary>
     /// <param name="View">This partition's view; null when no formation exists yet.</param>
     public sealed record FormationRead(View? View, long Version, SiteState? Site = null) : ReplicaInput;
 
-    /// <summary>A committed state was heard of.</summary>
+    /// <summary>This node has learned a committed state.</summary>
     /// <param name="Site">Null unless the formation is one of two sites.</param>
     public sealed record ViewCommitted(View View, long Version, SiteState? Site = null) : ReplicaInput
     {
         /// <inheritdoc cref="FormationState.CopyCount"/>
         internal int Copies { get; init; }
 
-        /// <summary>All nodes take part in a <see cref="LinkCheck"/>.</summary>
+        /// <summary>All nodes support the <see cref="LinkCheck"/>.</summary>
         internal bool ChecksLinks { get; init; }
 
         internal static ViewCommitted Of(FormationState state, View view) =>
@@ -33,7 +33,7 @@ internal abstract record ReplicaInput
                 ChecksLinks = state.Level >= Membership.ProtocolLevel.SafeDefaults,
             };
 
-        /// <summary>Whether the states differ in something besides the views that a replica acts on.</summary>
+        /// <summary>Whether a setting that affects every replica has changed, as opposed to individual views.</summary>
         internal static bool ConcernsAll(FormationState before, FormationState after) =>
             (before.Site, before.Level, before.CopyCount) != (after.Site, after.Level, after.CopyCount);
     }
@@ -47,11 +47,11 @@ internal abstract record ReplicaInput
 
     internal sealed record DetachedEnded(DetachedRequest Request) : ReplicaInput;
 
-    /// <param name="Term">The epoch whose primary's service writes: no later primary takes it. Null: anybody writes.</param>
+    /// <param name="Term">The epoch of the service that writes; later primaries reject the write. Null if it is not fenced.</param>
     public sealed record Write(RequestToken Token, Command Command, SessionStamp? Session, Epoch? Term = null)
         : ReplicaInput
     {
-        /// <summary>Null from a release that sends none.</summary>
+        /// <summary>Null if the request has no deadline.</summary>
         internal RequestDeadline? Deadline { get; init; }
 
         /// <summary>The client has disconnected, so the commands in it that consume data are skipped, also in earlier copies.</summary>
@@ -64,7 +64,7 @@ internal abstract record ReplicaInput
     /// <summary>Reads the whole map linearizably.</summary>
     public sealed record ReadAll(RequestToken Token) : ReplicaInput;
 
-    /// <summary>The marker this replica asked for: everything that was queued before it is one batch.</summary>
+    /// <summary>A flush that this replica scheduled. The writes queued before it form one batch.</summary>
     public sealed record Flush : ReplicaInput
     {
         public static readonly Flush Instance = new();
@@ -78,31 +78,31 @@ internal abstract record ReplicaInput
 
     public sealed record Received(NodeId From, ReplicaMessage Message) : ReplicaInput;
 
-    /// <summary>The storage holds everything up to this position.</summary>
+    /// <summary>Everything up to this position is durable.</summary>
     public sealed record Persisted(Position Through) : ReplicaInput;
 
-    /// <summary>The storage gave up; nothing it was given since is safe.</summary>
+    /// <summary>Storage has failed. Writes that it has not confirmed may be lost.</summary>
     public sealed record StorageFailed(string Reason) : ReplicaInput;
 
-    /// <summary>There is a lease that this replica waits for.</summary>
+    /// <summary>The lease that this replica was waiting for has been published.</summary>
     public sealed record LeaseRenewed : ReplicaInput
     {
         public static readonly LeaseRenewed Instance = new();
     }
 
-    /// <summary>A change this replica proposed came to an end.</summary>
+    /// <summary>A proposal from this replica has completed.</summary>
     public sealed record ProposalEnded(Change Change, ProposalOutcome Outcome) : ReplicaInput;
 
-    /// <summary>The kernel of another node says that its process is gone.</summary>
+    /// <summary>Another node's process has exited, as reported by its operating system.</summary>
     public sealed record ProcessGone(NodeId Node, bool WasStopped = false) : ReplicaInput;
 
-    /// <summary>Hand the primary role over; <paramref name="To"/> null lets the primary choose.</summary>
+    /// <summary>Transfers the primary role. If <paramref name="To"/> is null, the primary chooses the target.</summary>
     public sealed record Switchover(RequestToken Token, NodeId? To, string Reason) : ReplicaInput
     {
-        /// <summary>What speaks for it, for the history.</summary>
+        /// <summary>The evidence to record in the history.</summary>
         public ImmutableArray<string> Evidence { get; init; } = [];
 
-        /// <summary>Nobody asked for it: it counts as a failover, which is carried out without haste.</summary>
+        /// <summary>No operator requested it. It runs as a switchover, but is recorded as a failover.</summary>
         public bool IsAutomatic { get; init; }
     }
 
@@ -111,19 +111,19 @@ internal abstract record ReplicaInput
         public static readonly DeadlineReached Instance = new();
     }
 
-    /// <summary>One log, and its copy at the other site.</summary>
+    /// <summary>A request that replicates the log between sites.</summary>
     public abstract record SiteRequest(RequestToken Token) : ReplicaInput;
 
-    /// <summary>The other site asks for what is committed behind this position.</summary>
+    /// <summary>The other site requests the committed entries after this position.</summary>
     public sealed record ReadLog(RequestToken Token, Position After) : SiteRequest(Token);
 
-    /// <summary>The other site asks for everything.</summary>
+    /// <summary>The other site requests a full snapshot.</summary>
     public sealed record ReadSnapshot(RequestToken Token) : SiteRequest(Token);
 
-    /// <summary>The active site's committed entries behind <paramref name="Previous"/>.</summary>
+    /// <summary>The active site's committed entries after <paramref name="Previous"/>.</summary>
     public sealed record Copy(RequestToken Token, Position Previous, ImmutableArray<LogEntry> Entries)
         : SiteRequest(Token);
 
-    /// <summary>All that the active site has: this log is no part of its own, or too old.</summary>
+    /// <summary>The active site's snapshot, which replaces this log because it has diverged or is too far behind.</summary>
     public sealed record Adopt(RequestToken Token, Snapshot Snapshot) : SiteRequest(Token);
 }

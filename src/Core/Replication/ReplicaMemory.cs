@@ -79,8 +79,8 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <summary>Other partitions must not count on the memory of a batch that has been appended.</summary>
     public void OnAppended(long growth) => _uncommitted = (context.Log.Last.Sequence, Math.Max(0, growth));
 
-    /// <summary>Tells the node what this replica holds.</summary>
-    /// <param name="snapshotBytes">Of the snapshots that it is sending or receiving, and of their encoded parts.</param>
+    /// <summary>Reports this replica's memory use to the node.</summary>
+    /// <param name="snapshotBytes">The size of the snapshots that it is sending or receiving, and of their encoded parts.</param>
     public void Report((long Map, long Parts) snapshotBytes)
     {
         if (_account is null)
@@ -96,7 +96,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         _account.Set(MemoryUse.Sessions, _data.Sessions.Size);
     }
 
-    /// <summary>Drops the log entries and sessions that exceed the replica's allowance.</summary>
+    /// <summary>Drops the log entries and sessions that exceed the replica's quota.</summary>
     /// <param name="unneededThrough">The last entry that no follower needs.</param>
     public void Trim(long unneededThrough)
     {
@@ -104,7 +104,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         if (_account is not { Node: var node })
             return;
 
-        // While the log holds commands, each replica deduplicates them, so all must forget the same sessions.
+        // While the log holds commands, each replica deduplicates them, so all must evict the same sessions.
         if (_data.Entries.Time > 0)
             _data.Sessions.Trim(_account.QuotaOf(MemoryUse.Sessions));
 
@@ -116,7 +116,7 @@ internal sealed class ReplicaMemory(ReplicaContext context)
         _data.Entries.Tolerate(new GarbageTolerance(ratio, slack));
     }
 
-    /// <summary>A replica without writes must still give way when other partitions need memory.</summary>
+    /// <summary>An idle replica must still release memory when other partitions need it.</summary>
     /// <inheritdoc cref="Trim"/>
     public void TrimIdle(long unneededThrough)
     {

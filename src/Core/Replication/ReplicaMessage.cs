@@ -2,13 +2,13 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>What replicas of one partition say to each other. Each message carries the epoch its sender acts in.</summary>
+/// <summary>A message between replicas of one partition. It carries the sender's epoch.</summary>
 internal abstract record ReplicaMessage(Epoch Epoch)
 {
-    /// <summary>The primary's entries behind <paramref name="Previous"/>; without entries, news of what is committed.</summary>
-    /// <param name="Previous">The position before the first entry: the receiver must hold exactly it.</param>
-    /// <param name="Commit">Sequence up to which everything is committed.</param>
-    /// <param name="Confirm">An acknowledgement is wanted although there may be no entries.</param>
+    /// <summary>The primary's entries after <paramref name="Previous"/>. Without entries, it only announces the commit position.</summary>
+    /// <param name="Previous">The position before the first entry. The receiver's log must contain it.</param>
+    /// <param name="Commit">The last committed sequence.</param>
+    /// <param name="Confirm">Requests an acknowledgement even if there are no entries.</param>
     public sealed record Replicate(
         Epoch Epoch,
         Position Previous,
@@ -17,7 +17,7 @@ internal abstract record ReplicaMessage(Epoch Epoch)
         bool Confirm = false
     ) : ReplicaMessage(Epoch)
     {
-        /// <summary>The follower's process as the primary knows it; null from a release that does not track it.</summary>
+        /// <summary>The follower's incarnation as the primary knows it; null if unspecified.</summary>
         internal Incarnation? For { get; init; }
 
         /// <summary>The replicated clock when it was sent; 0 if the sender has no reading.</summary>
@@ -34,23 +34,23 @@ internal abstract record ReplicaMessage(Epoch Epoch)
         public override int GetHashCode() => HashCode.Combine(Epoch, Previous, Entries.Length, Commit);
     }
 
-    /// <summary>The sender holds, durably, everything up to <paramref name="Through"/> as the primary of this epoch sent it.</summary>
+    /// <summary>The sender has durably stored this epoch's log up to <paramref name="Through"/>.</summary>
     public sealed record Ack(Epoch Epoch, ReplicaId From, long Through) : ReplicaMessage(Epoch)
     {
-        /// <summary>The sender's process.</summary>
+        /// <summary>The sender's incarnation.</summary>
         internal Incarnation Run { get; init; }
 
         /// <summary>The <see cref="Consensus.View.PlacedAt"/> that the sender knows.</summary>
         internal long PlacedAt { get; init; }
     }
 
-    /// <summary>A replica asks the primary to bring it up to date, and says what it has.</summary>
-    /// <param name="Epochs">The epochs its log has seen; empty if it wants everything anew.</param>
+    /// <summary>A replica describes its log and asks the primary to bring it up to date.</summary>
+    /// <param name="Epochs">The epochs in its log; empty if it needs a full copy.</param>
     /// <param name="Last">Its last position.</param>
     public sealed record Attach(Epoch Epoch, ReplicaId From, ImmutableArray<EpochStart> Epochs, Position Last)
         : ReplicaMessage(Epoch)
     {
-        /// <summary>The sender's process.</summary>
+        /// <summary>The sender's incarnation.</summary>
         internal Incarnation Run { get; init; }
 
         public bool Equals(Attach? other) =>
@@ -63,13 +63,13 @@ internal abstract record ReplicaMessage(Epoch Epoch)
         public override int GetHashCode() => HashCode.Combine(Epoch, From, Last, Epochs.Length);
     }
 
-    /// <summary>The sender knows a newer epoch than it was addressed in: the addressee must step down.</summary>
+    /// <summary>The sender is in a newer epoch than the message that it received. The recipient must step down.</summary>
     public sealed record Fenced(Epoch Epoch, ReplicaId From) : ReplicaMessage(Epoch);
 
     /// <summary>One part of the primary's map, for a replica whose log shares too little with the primary's.</summary>
-    /// <param name="At">The position that the whole snapshot stands for.</param>
-    /// <param name="Index">Parts count from 0.</param>
-    /// <param name="Final">The last part, which has the epochs. The sessions follow the map, and end here.</param>
+    /// <param name="At">The last position that the whole snapshot covers.</param>
+    /// <param name="Index">The zero-based part number.</param>
+    /// <param name="Final">Marks the last part, which carries the epochs. Sessions are sent after the map, and end in this part.</param>
     public sealed record SnapshotPart(
         Epoch Epoch,
         Position At,
@@ -84,20 +84,20 @@ internal abstract record ReplicaMessage(Epoch Epoch)
         internal Bytes Chunk { get; init; }
     }
 
-    /// <summary>A part arrived; send the next one.</summary>
+    /// <summary>Acknowledges a snapshot part and requests the next one.</summary>
     public sealed record SnapshotAck(Epoch Epoch, ReplicaId From, Position At, int Index) : ReplicaMessage(Epoch);
 
-    /// <summary>A part of a large command that is to get its place in the log later; without content, the question how much has arrived.</summary>
-    /// <param name="TransferId">Which one, of those that this epoch's primary has sent.</param>
-    /// <param name="Length">Of the whole command.</param>
-    /// <param name="Offset">Where in it the part begins.</param>
+    /// <summary>A chunk of a large command that is not in the log yet. An empty chunk asks how much has arrived.</summary>
+    /// <param name="TransferId">Identifies the transfer within the epoch.</param>
+    /// <param name="Length">The length of the whole command.</param>
+    /// <param name="Offset">The chunk's offset in the command.</param>
     public sealed record Part(Epoch Epoch, long TransferId, int Length, int Offset, Bytes Content) : ReplicaMessage(Epoch);
 
-    /// <summary>The sender has the parcel's first <paramref name="Held"/> bytes.</summary>
+    /// <summary>The sender has received the first <paramref name="Held"/> bytes of the transfer.</summary>
     public sealed record PartTaken(Epoch Epoch, ReplicaId From, long TransferId, int Held) : ReplicaMessage(Epoch);
 
-    /// <summary>As <see cref="Replicate"/> with one entry, of which the receiver has the parcel.</summary>
-    /// <param name="Rest">The entry's bytes behind the command.</param>
+    /// <summary>Like <see cref="Replicate"/> with a single entry, whose command the receiver already got in chunks.</summary>
+    /// <param name="Rest">The delta that turns the transferred command into the entry.</param>
     public sealed record Placed(Epoch Epoch, Position Previous, Position At, long TransferId, Bytes Rest, long Commit)
         : ReplicaMessage(Epoch);
 }

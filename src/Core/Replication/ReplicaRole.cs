@@ -2,7 +2,7 @@ namespace Failover.Core.Replication;
 
 internal enum ReplicaRole
 {
-    /// <summary>Has not yet heard the formation's state from a majority.</summary>
+    /// <summary>Has not read the formation's state from a majority yet.</summary>
     Starting,
 
     /// <summary>The view names it as primary, but it has restarted or stepped down since. It must be promoted again before it serves.</summary>
@@ -17,12 +17,12 @@ internal enum ReplicaRole
     /// <summary>Primary of a new epoch whose barrier is not committed yet: acknowledges nothing.</summary>
     Promoting,
 
-    /// <summary>Serves.</summary>
+    /// <summary>Serves reads and writes.</summary>
     Primary,
 
-    /// <summary>Primary that admits no more requests because it hands its role over.</summary>
+    /// <summary>Primary that admits no more requests, because its epoch is about to end.</summary>
     Draining,
 
-    /// <summary>Its storage failed; it takes no part until it is started again.</summary>
+    /// <summary>Its storage failed. It is inactive until it is restarted.</summary>
     Failed,
 }

@@ -12,7 +12,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
     /// <summary>The version of the formation's state that the view comes from.</summary>
     private long _version;
 
-    /// <summary>The newest epoch from before this process. Its primary may have been this node, but not this process.</summary>
+    /// <summary>The newest epoch that predates this process. This node may have been its primary, but in an earlier incarnation.</summary>
     private Epoch _bootEpoch;
 
     /// <summary>A message of an epoch whose view has not arrived yet. The two travel on different connections.</summary>
@@ -102,7 +102,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
             OnReceived(early);
     }
 
-    /// <summary>The promotion was decided on what an earlier process held, and committed after this one had started.</summary>
+    /// <summary>The promotion was based on an earlier incarnation's log, and committed after this process had started.</summary>
     private bool WasPromotedBeforeRestart(View view) =>
         context.Data.IsUnconfirmed
         && view.PrimaryRun != default
@@ -127,7 +127,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
         Primary.Start();
     }
 
-    /// <summary>Drops the primary's state. Waiting clients are told to ask the next primary.</summary>
+    /// <summary>Drops the primary's state. Waiting clients must retry at the next primary.</summary>
     private void StepDown()
     {
         if (Mutant.KeepDeposedScript && Primary is not null)

@@ -18,7 +18,7 @@ internal sealed class ReplicaTimeouts(ReplicaOptions options)
     /// <summary>After how long a replica that has not replied is asked again.</summary>
     public TimeSpan Reply => options.AskAfter + (NetworkMargin * 2);
 
-    /// <summary>A primary whose commit position stands still for longer, while entries wait, reports a stall.</summary>
+    /// <summary>A primary reports a stall if entries are waiting and its commit position does not advance for this long.</summary>
     public TimeSpan Stall => TimeSpan.FromSeconds(1) + (NetworkMargin * 2) + (LastSyncMargin * 2);
 
     /// <summary>How often an idle follower is probed, so that a stuck one is found before a write needs it.</summary>

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The entries a replica holds in memory, behind the snapshot that stands for all earlier ones. Entries can be cut
-/// at the end (they diverged) and dropped at the front (a snapshot stands for them).
+/// A replica's in-memory log; a snapshot covers all earlier entries. Diverged entries are truncated from the end, and compacted ones are
+/// dropped from the front.
 /// </summary>
 internal sealed class ReplicatedLog
 {
@@ -16,7 +16,7 @@ internal sealed class ReplicatedLog
 
     public ReplicatedLog(Position start, ImmutableArray<EpochStart> epochs) => Reset(start, epochs);
 
-    /// <param name="entries">The newest ones without gaps. The snapshot may contain some of them.</param>
+    /// <param name="entries">The newest entries, without gaps. The snapshot may cover some of them.</param>
     public static ReplicatedLog Behind(Snapshot snapshot, ImmutableArray<LogEntry> entries)
     {
         var log = new ReplicatedLog(snapshot.At, snapshot.Epochs);
@@ -38,10 +38,10 @@ internal sealed class ReplicatedLog
 
     public long Bytes => _bytes;
 
-    /// <summary>Which epochs the log has seen, oldest first; the very old ones are forgotten.</summary>
+    /// <summary>The epochs in the log, oldest first. Very old ones are dropped.</summary>
     public ImmutableArray<EpochStart> Epochs => [.. _epochs];
 
-    /// <summary>Those that had begun by then.</summary>
+    /// <summary>The epochs that start at or before the sequence.</summary>
     public ImmutableArray<EpochStart> EpochsThrough(long sequence) => [.. _epochs.Where(e => e.First <= sequence)];
 
     private int Count => _entries.Count;
@@ -57,14 +57,13 @@ internal sealed class ReplicatedLog
         _bytes += entry.Size;
     }
 
-    /// <summary>The entry at a sequence the log holds.</summary>
     public LogEntry this[long sequence] => _entries[IndexOf(sequence)];
 
     public bool Holds(long sequence) => sequence > Start.Sequence && sequence <= Last.Sequence;
 
     /// <summary>
-    /// Whether this very position is, or was, in the log: a dropped entry's epoch is still known, and an epoch has
-    /// one writer, so epoch and sequence name one entry.
+    /// Whether this exact position is or was in the log. Epochs outlive dropped entries, and each epoch has one writer, so epoch and
+    /// sequence identify an entry.
     /// </summary>
     public bool Agrees(Position position) =>
         position.Sequence == 0
@@ -82,7 +81,7 @@ internal sealed class ReplicatedLog
         return null;
     }
 
-    /// <summary>Also for a dropped entry. Too low if its epoch is forgotten.</summary>
+    /// <summary>Also works for a dropped entry, but is too low if its epoch was dropped too.</summary>
     public long VersionAt(long sequence) => new Position(EpochAt(sequence) ?? default, sequence).Version;
 
     public Position PositionAt(long sequence) => sequence == Start.Sequence ? Start : this[sequence].Position;
@@ -110,7 +109,6 @@ internal sealed class ReplicatedLog
         return bytes <= maxBytes || through - after <= 1;
     }
 
-    /// <summary>Cuts everything behind <paramref name="sequence"/>.</summary>
     public void TruncateAfter(long sequence)
     {
         Invariant.Holds(sequence >= Start.Sequence);
@@ -122,7 +120,7 @@ internal sealed class ReplicatedLog
             _epochs.RemoveAt(_epochs.Count - 1);
     }
 
-    /// <summary>Forgets the entries up to <paramref name="sequence"/>: a snapshot stands for them.</summary>
+    /// <summary>Drops the entries up to and including <paramref name="sequence"/>, which a snapshot covers.</summary>
     public void DropThrough(long sequence)
     {
         if (sequence <= Start.Sequence)
@@ -149,7 +147,7 @@ internal sealed class ReplicatedLog
             _entries.TrimFirstArray();
     }
 
-    /// <summary>Holds nothing but what a snapshot stands for.</summary>
+    /// <summary>Empties the log, and restarts it at a snapshot's position.</summary>
     public void Reset(Position start, ImmutableArray<EpochStart> epochs)
     {
         Start = start;
@@ -162,7 +160,7 @@ internal sealed class ReplicatedLog
     /// <summary>The last position that this log and another one share (KIP-101's use of epochs; Raft §5.3).</summary>
     /// <param name="epochs">The other log's epochs.</param>
     /// <param name="last">The other log's last position.</param>
-    /// <returns>Zero when they share nothing that both still know.</returns>
+    /// <returns>Zero if they have no known epoch in common.</returns>
     public Position SharedWith(ImmutableArray<EpochStart> epochs, Position last)
     {
         for (var i = epochs.Length - 1; i >= 0; i--)

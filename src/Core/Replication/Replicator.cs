@@ -162,7 +162,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
 
     private static bool IsTimed(Follower follower) => !follower.Removing && follower.Progress != Progress.Superseded;
 
-    /// <summary>A snapshot part is probed by sending it again, so it gets time to arrive first.</summary>
+    /// <summary>Probing resends a snapshot part, so the part is first given time to arrive.</summary>
     private Instant NextProbe(Follower follower) =>
         follower.SentAt
         + (
@@ -244,7 +244,7 @@ internal sealed class Replicator(ReplicaContext context, FollowerSet followers, 
 
     private void SendSnapshot(Follower follower)
     {
-        // It keeps attaching until its turn comes. Commits must not wait for that.
+        // The follower keeps attaching until there is memory for its transfer. Only one that commits do not wait for is deferred.
         if (
             follower is { Snapshot: null, Counts: false, IsAwaited: false }
             && !context.Memory.MayStartTransfer(SnapshotBytes.Map)

@@ -3,24 +3,24 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>
-/// The results that clients may still ask for again. Applying entries in log order gives every replica the same table, except
-/// that each may <see cref="Trim"/> its own.
+/// The results kept for client retries. Applying entries in log order gives every replica the same table, except that each may
+/// <see cref="Trim"/> its own.
 /// </summary>
 /// <remarks>
-/// A forgotten request is never executed again. An executed request's entry follows its <see cref="SessionStamp.Since"/>, and
-/// every evicted session was last used at or before <see cref="Forgotten"/>. So a request from before that position may be a
-/// forgotten one and is refused, and a later one is new.
+/// An evicted request is never executed again. An executed request's entry follows its <see cref="SessionStamp.Since"/>, and every
+/// evicted session was last used at or before <see cref="Forgotten"/>. So a request from before that position may have been evicted and
+/// is refused, and a later one is new.
 /// </remarks>
 internal sealed class SessionTable
 {
     /// <summary>Beyond this the oldest replies are dropped, and their retries learn only that they may have been executed.</summary>
     private const int MaxReplyBytes = 8 << 20;
 
-    /// <summary>The objects of a session and of an answer, with the spare capacity of their collections.</summary>
+    /// <summary>The memory overhead of a session and of a result, including the spare capacity of their collections.</summary>
     private const int SessionBytes = 400;
     private const int AnswerBytes = 96;
 
-    /// <summary>The most recently used sessions and their newest answers stay whatever the limit: their requests are in flight.</summary>
+    /// <summary>The most recent sessions and their newest results are exempt from the limit: their requests are in flight.</summary>
     private const int MinSessions = 8;
     private const int MinAnswers = 256;
 
@@ -69,17 +69,17 @@ internal sealed class SessionTable
         public long CompletedBelow;
         public Position LastUsed;
 
-        /// <summary>Requests from before this may have been answered by a session that was dropped.</summary>
+        /// <summary>Requests from before this position may have been executed in an evicted session.</summary>
         public Position Floor;
 
-        /// <summary>Few, and nearly always added at the end and dropped at the front: a tree would allocate for each.</summary>
+        /// <summary>Results are few, and nearly always added at the end and removed from the front. A tree would allocate for each.</summary>
         public readonly SortedList<long, SessionAnswer> Answers = [];
     }
 
     /// <summary>Approximate memory use.</summary>
     public long Size => _overhead + _replyBytes + _openReply.Length;
 
-    /// <summary>Carries an entry out, unless its request was carried out before: then it only gets the first answer again.</summary>
+    /// <summary>Applies an entry. If its request was already executed, only returns the original result.</summary>
     /// <returns>The entry's result. It may be null for an entry that continues a request.</returns>
     public CommandResult? Apply(in LogEntry entry, ReplicatedMap map)
     {
@@ -122,17 +122,15 @@ internal sealed class SessionTable
         return result;
     }
 
-    /// <summary>
-    /// The first answer to a request that was carried out before, or its refusal if it may have been; null if it was not.
-    /// </summary>
-    /// <param name="fingerprint">Of the command that comes with the stamp.</param>
+    /// <summary>The original result of an executed request, or a refusal if it may have been executed; null for a new request.</summary>
+    /// <param name="fingerprint">The fingerprint of the request's command.</param>
     public CommandResult? Find(SessionStamp stamp, uint fingerprint)
     {
         CloseReply();
         if (!_sessions.TryGetValue(stamp.Client, out var session))
             return MayBeForgotten(stamp, Forgotten) ? CommandResult.SessionExpired.Instance : null;
         if (session.Answers.TryGetValue(stamp.Request, out var answer))
-            // Data of the first release does not say which command an answer belongs to.
+            // Data written by the first release has no fingerprints.
             return answer.Fingerprint == 0 || answer.Fingerprint == fingerprint
                 ? answer.Result
                 : CommandResult.RequestReused.Instance;
@@ -144,7 +142,7 @@ internal sealed class SessionTable
     /// <summary>Whether <see cref="Find"/> has a result. This needs no fingerprint, which takes a pass over the whole request.</summary>
     public bool MayHaveExecuted(SessionStamp stamp) => Find(stamp, fingerprint: 0) is not null;
 
-    /// <summary>Remembers the answer to a request that the entry at <paramref name="position"/> carried out.</summary>
+    /// <summary>Stores the result of the request that the entry at <paramref name="position"/> executed.</summary>
     public void Record(SessionStamp stamp, uint fingerprint, CommandResult result, Position position)
     {
         CloseReply();
@@ -153,8 +151,8 @@ internal sealed class SessionTable
         Complete(session, stamp.CompletedBelow);
     }
 
-    /// <summary>Forgets what a retry is least likely to need, until a quarter of the limit is free.</summary>
-    /// <remarks>Only for a log of effects, where the primary alone deduplicates. Forgetting then refuses a retry, and never repeats it.</remarks>
+    /// <summary>Evicts what retries are least likely to need, until a quarter of the limit is free.</summary>
+    /// <remarks>Only for a log of effects, where the primary alone deduplicates. Eviction refuses a retry, and never repeats it.</remarks>
     public void Trim(long maxBytes)
     {
         if (Size <= maxBytes)
@@ -216,7 +214,7 @@ internal sealed class SessionTable
             var floor = Forgotten;
             if (_sessions.Count >= _capacity)
                 DropLeastRecent();
-            // An entry's is a part of something larger, which need not stay.
+            // Copy the ID: it is a slice that would keep the entry's buffer alive.
             client = new Bytes(client.Span.ToArray());
             session = new Session(_byLastUse.AddLast(client)) { Floor = floor };
             Add(session);

@@ -2,11 +2,11 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>All that a log's entries up to <paramref name="At"/> add up to: it replaces them.</summary>
-/// <param name="At">The last entry contained.</param>
-/// <param name="Epochs">Which epochs the replaced entries carried: needed to find where two logs part.</param>
+/// <summary>The state after applying the log up to <paramref name="At"/>. It replaces those entries.</summary>
+/// <param name="At">The last entry that it covers.</param>
+/// <param name="Epochs">The epochs of the replaced entries, needed to find where two logs diverge.</param>
 /// <param name="Entries">The map.</param>
-/// <param name="Sessions">The clients' remembered answers.</param>
+/// <param name="Sessions">The results kept for client retries.</param>
 internal sealed record Snapshot(
     Position At,
     ImmutableArray<EpochStart> Epochs,
@@ -17,12 +17,12 @@ internal sealed record Snapshot(
     public static Snapshot Empty { get; } = new(Position.Zero, [], StoredMap.Empty, []);
 }
 
-/// <summary>One client's session as it stands in a snapshot.</summary>
-/// <param name="Client">The client's id.</param>
-/// <param name="CompletedBelow">Requests below this are forgotten and refused.</param>
+/// <summary>One client's session in a snapshot.</summary>
+/// <param name="Client">The client's ID.</param>
+/// <param name="CompletedBelow">The results of lower requests are discarded, and their retries are refused.</param>
 /// <param name="LastUsed">The client's newest entry: the least recently used session is dropped first.</param>
-/// <param name="Answers">By request, ascending.</param>
-/// <param name="Floor">Before it, the client may have had a session that was dropped; zero if none ever was.</param>
+/// <param name="Answers">The results, in ascending request order.</param>
+/// <param name="Floor">Before this position, the client may have had a session that was evicted; zero if none ever was.</param>
 internal sealed record SessionRecord(
     Bytes Client,
     long CompletedBelow,
@@ -31,6 +31,6 @@ internal sealed record SessionRecord(
     Position Floor
 );
 
-/// <summary>What became of one request.</summary>
-/// <param name="Fingerprint">Of the command that it carried.</param>
+/// <summary>The result of one request.</summary>
+/// <param name="Fingerprint">The fingerprint of the request's command.</param>
 internal readonly record struct SessionAnswer(long Request, uint Fingerprint, CommandResult Result);

@@ -72,7 +72,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
                 OnPlaced(placed);
                 break;
             default:
-                break; // Addressed to the primary that this replica was a moment ago.
+                break; // Sent to this replica while it was still the primary.
         }
     }
 
@@ -190,7 +190,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
     }
 
     /// <summary>
-    /// The primary lacks entries that this replica has applied: it was forced, or its disk lost them. They go to a tail file,
+    /// The primary lacks entries that this replica has applied: its promotion was forced, or its disk lost them. They go to a tail file,
     /// and this replica copies the primary's map.
     /// </summary>
     /// <param name="shared">The last sequence that both logs agree on.</param>
@@ -255,7 +255,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
 
     private void OnPlaced(ReplicaMessage.Placed placed)
     {
-        // The message names no process, so it confirms none.
+        // The message names no incarnation, so it cannot confirm a log that was read from disk.
         if (_log.Agrees(placed.At))
         {
             OnReplicate(new(placed.Epoch, placed.At, [], placed.Commit, Confirm: true) { For = default(Incarnation) });

@@ -138,7 +138,7 @@ internal sealed class SwitchoverState(ReplicaContext context)
         context.Propose(new Change.RecordPhases(context.Options.Partition, context.Epoch, phases));
     }
 
-    /// <summary>Answers the request with a failure, if there is one in progress.</summary>
+    /// <summary>Fails the switchover request, if one is in progress.</summary>
     public void Abort(string reason)
     {
         if (_attempt is not { } attempt)

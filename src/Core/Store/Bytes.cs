@@ -6,12 +6,12 @@ using System.Text.Unicode;
 
 namespace Failover.Core.Store;
 
-/// <summary>Bytes that are equal if their contents are: a key, or a value as JSON text. Nearly all of them are text in UTF-8.</summary>
+/// <summary>An immutable byte string that is compared by content, such as a key or a JSON value. Most are UTF-8 text.</summary>
 /// <remarks>
-/// Others have a name, so that a text can stand for any of them: a control character, <c>base64</c>, a space, and the bytes in base64. Text
-/// that begins like such a name gets one as well: no two keys share a name.
+/// Non-UTF-8 bytes are escaped as text: a control character, <c>base64</c>, a space, and the bytes in base64. Text that starts with this
+/// prefix is escaped too, so no two keys have the same text form.
 /// </remarks>
-/// <param name="Memory">Nobody changes it any more.</param>
+/// <param name="Memory">Must not be modified afterwards.</param>
 [SuppressMessage("Usage", "CA2225", Justification = "The constructor does it as well.")]
 internal readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable<Bytes>
 {
@@ -22,7 +22,7 @@ internal readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable
         throwOnInvalidBytes: true
     );
 
-    /// <param name="text">Itself, or the name of what is no text.</param>
+    /// <param name="text">Plain text, or the escaped form of arbitrary bytes.</param>
     /// <exception cref="ArgumentException">It has an unpaired surrogate. Replacing that would make different keys equal.</exception>
     public Bytes(string text)
         : this(FromName(text) ?? Strict.GetBytes(text)) { }
@@ -41,10 +41,10 @@ internal readonly record struct Bytes(ReadOnlyMemory<byte> Memory) : IComparable
 
     public int CompareTo(Bytes other) => Span.SequenceCompareTo(other.Span);
 
-    /// <summary>The text, or the name of what is none.</summary>
+    /// <summary>The text, or the escaped form if the bytes are not plain text.</summary>
     public override string ToString() => IsText ? Encoding.UTF8.GetString(Span) : Named + Convert.ToBase64String(Span);
 
-    /// <summary>Part of format 6, because sets are stored in its order. Its last step spreads what differs in one character only.</summary>
+    /// <summary>Part of format 6, because sets are stored in hash order. The last step spreads single-character differences.</summary>
     internal static uint HashOf(ReadOnlySpan<byte> bytes)
     {
         var hash = (uint)bytes.Length;

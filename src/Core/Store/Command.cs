@@ -11,13 +11,13 @@ internal abstract record Command
 {
     private Command() { }
 
-    /// <summary>It takes no more bytes in the log, without its position and session.</summary>
+    /// <summary>An upper bound on its encoded size, excluding the position and session.</summary>
     public abstract int Size { get; }
 
     /// <summary>It needs neither a session nor a log entry.</summary>
     internal bool IsRead => this is Execute { IsReadOnly: true } or ListKeys;
 
-    /// <summary>Tells this command from another one that a client gives the same number by mistake. The same on every node.</summary>
+    /// <summary>A hash that detects a client reusing a request number for a different command. It is the same on every node.</summary>
     public uint Fingerprint =>
         this switch
         {
@@ -34,7 +34,7 @@ internal abstract record Command
             _ => 0,
         };
 
-    /// <summary>Counts UTF-16, as the first release did: answers that it has remembered are found again.</summary>
+    /// <summary>Hashes the text as UTF-16, so that fingerprints stored by the first release still match.</summary>
     private static uint Mark(uint mark, Bytes text)
     {
         var available = ArrayPool<char>.Shared.Rent(text.Length);
@@ -61,7 +61,7 @@ internal abstract record Command
         public override int Size => 1;
     }
 
-    /// <summary>A pipeline for the primary's executor. The reply may cover only a prefix; the sender submits the rest again.</summary>
+    /// <summary>A pipeline for the primary's executor. The reply may cover only a prefix; the sender resubmits the rest.</summary>
     internal sealed record Execute(Bytes Payload, bool IsReadOnly) : Command
     {
         public override int Size => Payload.Length + 8;
@@ -85,7 +85,7 @@ internal abstract record Command
     /// <param name="Changes">A sequence of <see cref="Effect"/>.</param>
     /// <param name="Result">For retries.</param>
     /// <param name="RequestFingerprint">Set in a request's first entry, which carries the session.</param>
-    /// <param name="Continues">Set in its further entries: the number of the request whose reply this one extends.</param>
+    /// <param name="Continues">Set in the request's later entries: the number of the request whose reply this entry extends.</param>
     internal sealed record Effects(
         long Time,
         Bytes Changes,
@@ -100,7 +100,7 @@ internal abstract record Command
     /// <summary>Sets one key.</summary>
     /// <param name="Key">The key, compared byte by byte.</param>
     /// <param name="Value">The value as JSON text.</param>
-    /// <param name="IfVersion">Only if the key's version is this; 0: only if the key is absent; null: always.</param>
+    /// <param name="IfVersion">The version that the key must have; 0 requires an absent key, and null writes unconditionally.</param>
     /// <param name="Ttl">See <see cref="StoredValue.Ttl"/>.</param>
     public sealed record Put(Bytes Key, Bytes Value, long? IfVersion = null, TimeSpan Ttl = default) : Command
     {
@@ -109,13 +109,13 @@ internal abstract record Command
 
     /// <summary>Removes one key.</summary>
     /// <param name="Key">The key, compared byte by byte.</param>
-    /// <param name="IfVersion">Only if the key's version is this; null: always.</param>
+    /// <param name="IfVersion">The version that the key must have; null deletes unconditionally.</param>
     public sealed record Delete(Bytes Key, long? IfVersion = null) : Command
     {
         public override int Size => Key.Length + 32;
     }
 
-    /// <summary>Adds to a whole number, and begins at 0. Its time to live goes on.</summary>
+    /// <summary>Increments an integer value. An absent key counts as 0. The TTL is kept.</summary>
     /// <param name="Key">The key, compared byte by byte.</param>
     /// <param name="Amount">May be negative.</param>
     public sealed record Add(Bytes Key, long Amount) : Command
@@ -123,7 +123,7 @@ internal abstract record Command
         public override int Size => Key.Length + 32;
     }
 
-    /// <summary>Sets all entries at once: every replica sees all of them or none.</summary>
+    /// <summary>Sets all entries atomically.</summary>
     public sealed record Update(ImmutableArray<KeyValuePair<Bytes, Bytes>> Entries) : Command
     {
         public override int Size { get; } = 16 + Entries.Sum(e => e.Key.Length + e.Value.Length + 16);
@@ -134,7 +134,7 @@ internal abstract record Command
         public override int GetHashCode() => Entries.Length;
     }
 
-    /// <summary>Changes several keys at once, if those that it depends on are still what they were: all or nothing.</summary>
+    /// <summary>Changes several keys atomically, if all expected versions match.</summary>
     /// <param name="Expected">The versions that keys must have; 0: absent.</param>
     public sealed record Transaction(
         ImmutableArray<KeyValuePair<Bytes, long>> Expected,
@@ -158,7 +158,7 @@ internal abstract record Command
 /// <param name="Ttl">See <see cref="StoredValue.Ttl"/>.</param>
 internal readonly record struct KeyChange(Bytes Key, Bytes? Value, TimeSpan Ttl = default);
 
-/// <summary>The result of a command. Kept with the client's session, so that a retry gets the first answer again.</summary>
+/// <summary>The result of a command. It is kept in the client's session, so that a retry gets the original result.</summary>
 internal abstract record CommandResult
 {
     private CommandResult() { }
@@ -173,7 +173,7 @@ internal abstract record CommandResult
     /// <param name="Created">Whether the key was absent before.</param>
     public sealed record Stored(long Version, bool Created) : CommandResult;
 
-    /// <param name="Version">The version of the update or transaction: every key that it has set has this one now.</param>
+    /// <param name="Version">The new version of every key that the update or transaction set.</param>
     /// <param name="Count">How many keys it changed.</param>
     public sealed record Updated(long Version, int Count) : CommandResult;
 
@@ -182,7 +182,7 @@ internal abstract record CommandResult
     /// <summary>An encoded reply, which Core does not interpret.</summary>
     internal sealed record Reply(Bytes Bytes) : CommandResult;
 
-    /// <summary>There was something else than a whole number, or the sum has more than 64 bits: nothing was changed.</summary>
+    /// <summary>The value is not an integer, or the sum overflows 64 bits. Nothing was changed.</summary>
     public sealed record NotAdded : CommandResult
     {
         public static readonly NotAdded Instance = new();
@@ -202,15 +202,15 @@ internal abstract record CommandResult
     public sealed record VersionMismatch(long Actual) : CommandResult;
 
     /// <summary>
-    /// The client's session has moved past this request, or is forgotten: it was not carried out now, and whether it was
-    /// before is no longer known.
+    /// The client's session has moved past this request, or was evicted. This attempt was not executed, and it is unknown whether an
+    /// earlier one was.
     /// </summary>
     public sealed record SessionExpired : CommandResult
     {
         public static readonly SessionExpired Instance = new();
     }
 
-    /// <summary>The client has used this request's number for another command: nothing was carried out.</summary>
+    /// <summary>The client already used this request number for a different command. Nothing was executed.</summary>
     public sealed record RequestReused : CommandResult
     {
         public static readonly RequestReused Instance = new();

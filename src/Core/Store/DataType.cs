@@ -37,8 +37,8 @@ internal abstract class DataType(byte tag, string name, KeyEvents events)
     public static DataType? Named(string name) => Array.Find(ByTag, type => type != Json && type.Name == name);
 
     /// <summary>Must be deterministic, and must copy the arguments that it keeps.</summary>
-    /// <param name="before">May be no value.</param>
-    /// <returns>No value if the key is to be deleted.</returns>
+    /// <param name="before">The current value; the default if the key is absent.</param>
+    /// <returns>The default if the key must be deleted.</returns>
     public virtual Value Edit(in Value before, byte operation, ReadOnlySpan<Bytes> arguments) =>
         throw new InvalidDataException($"unknown {name} edit ({operation})");
 

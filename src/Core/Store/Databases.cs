@@ -3,13 +3,13 @@ using System.Text;
 
 namespace Failover.Core.Store;
 
-/// <summary>The names under which the keys of Redis' databases are stored.</summary>
+/// <summary>Maps the keys of Redis databases to stored key names.</summary>
 internal static class Databases
 {
-    /// <summary>As many databases as Redis has.</summary>
+    /// <summary>The same as Redis' default.</summary>
     public const int Count = 16;
 
-    /// <summary>A page has no more keys, but for those that share a place in the order.</summary>
+    /// <summary>The maximum number of keys per page. Keys with equal hashes share a page, and may exceed it.</summary>
     public const int MaxPage = 4096;
 
     private const char EndOfDatabase = '\u001f';
@@ -21,14 +21,14 @@ internal static class Databases
 
     private static ReadOnlySpan<byte> Escape => "db0\u001f"u8;
 
-    /// <summary>Keys of Redis' first database are called what they are; those of the others have its number in front.</summary>
+    /// <summary>Keys of database 0 have no prefix. Other keys are prefixed with their database number.</summary>
     public static string PrefixOf(int database) =>
         database == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"db{database}{EndOfDatabase}");
 
-    /// <summary>A key of one of Redis' databases, as the map has it.</summary>
+    /// <summary>The stored name of a key in a Redis database.</summary>
     public static Bytes KeyIn(int database, byte[] key) => Qualify(database, new Bytes(key));
 
-    /// <summary>A key of database 0 that begins like one of another database gets the prefix <c>db0</c>, so no two keys share a name.</summary>
+    /// <summary>A database 0 key that looks like another database's key gets the prefix <c>db0</c>, so stored names are unique.</summary>
     internal static Bytes Qualify(int database, Bytes key) =>
         database > 0 ? new Bytes((byte[])[.. Prefixes[database], .. key.Span])
         : NeedsEscape(key.Span) ? new Bytes((byte[])[.. Escape, .. key.Span])
@@ -40,7 +40,6 @@ internal static class Databases
         : NeedsEscape(name.Span) ? new Bytes(name.Memory[Escape.Length..])
         : name;
 
-    /// <summary>Whose key it is.</summary>
     public static int DatabaseOf(ReadOnlySpan<byte> key)
     {
         if (!key.StartsWith("db"u8))

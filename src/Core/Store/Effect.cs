@@ -39,7 +39,7 @@ internal enum EffectKind : byte
     /// <summary>Key, event name. A keyspace notification, which changes nothing.</summary>
     Event = 13,
 
-    /// <summary>A <see cref="DatabaseSet"/> to empty. It needs protocol level 5, and is its entry's only change of keys.</summary>
+    /// <summary>A <see cref="DatabaseSet"/> to empty. It needs protocol level 5, and must be the only key change in its entry.</summary>
     Flush = 14,
 }
 

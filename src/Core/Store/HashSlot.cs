@@ -8,11 +8,11 @@ internal static class HashSlot
     /// <summary>The key's slot. Keys that share a non-empty <c>{tag}</c> share a slot.</summary>
     public static int Of(Bytes key) => SlotHash.Of(key.Span);
 
-    /// <summary>The partition that holds a slot's keys, when slots are dealt out in equal runs.</summary>
+    /// <summary>The partition that owns the key. Slots are divided into equal contiguous ranges.</summary>
     public static PartitionId PartitionOf(Bytes key, int partitions) =>
         new(partitions == 1 ? 0 : SlotHash.PartitionOf(Of(key), partitions));
 
-    /// <summary>The partition whose primary has the lease of this name. Names that differ by a digit are spread, which slots are not made for.</summary>
+    /// <summary>The partition whose primary holds the named lease. Unlike slots, this hash spreads names that differ in one digit.</summary>
     public static PartitionId OfLease(string name, int partitions) =>
         new((int)((ulong)(uint)new Bytes(name).GetHashCode() * (uint)partitions >> 32));
 }

@@ -12,8 +12,8 @@ internal interface IChangeSink
 {
     /// <summary>One entry may change a key several times; only the last state was ever visible.</summary>
     /// <param name="item">
-    /// Immutable. Copy a small item to keep it for long, because it is a slice of the log's or the map's memory. After a deletion it has
-    /// the key and the entry's version, but no value.
+    /// Immutable. Copy a small item to retain it, because it is a slice of the log's or the map's memory. After a deletion it has the key
+    /// and the entry's version, but no value.
     /// </param>
     void Changed(ChangeKind kind, in Item item);
 

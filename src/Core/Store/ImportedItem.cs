@@ -6,7 +6,7 @@ namespace Failover.Core.Store;
 /// <param name="Continues">It extends the key's value instead of replacing it.</param>
 internal readonly record struct ImportedItem(Effect Content, long ExpiresAt, TimeSpan Ttl, bool Continues)
 {
-    /// <summary>An upload that gets no further part for this long is discarded.</summary>
+    /// <summary>An upload is discarded if it receives no part for this long.</summary>
     public static readonly TimeSpan UploadTtl = TimeSpan.FromMinutes(1);
 
     /// <summary>Identifies the value that this part is staged for; empty if it is written in place. Requires protocol level 5.</summary>

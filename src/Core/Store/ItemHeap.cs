@@ -24,7 +24,7 @@ internal sealed class ItemHeap
 
     private (Segment[] Segments, object? Owner)[] _pages = [];
 
-    /// <summary>Marks the pages that no copy shares; null while even their list is shared.</summary>
+    /// <summary>Marks the pages that no copy shares; null while the page array itself is shared.</summary>
     private object? _owner;
     private object _identity = new();
     private int _highest;

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 
 namespace Failover.Core.Store;
 
-/// <summary>The map holds JSON, and Redis' clients bytes: text is a JSON string, anything else an object that says its encoding.</summary>
+/// <summary>Converts between Redis byte strings and JSON. Text becomes a JSON string, and binary data a base64 object.</summary>
 internal static class JsonBytes
 {
     private static ReadOnlySpan<byte> Binary => "{\"encoding\":\"base64\",\"value\":\""u8;
@@ -18,7 +18,7 @@ internal static class JsonBytes
             ? Quote(JsonEncodedText.Encode(value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes)
         : $"{Encoding.ASCII.GetString(Binary)}{Convert.ToBase64String(value)}\"}}";
 
-    /// <returns>Of a string what it says; of anything else its JSON text.</returns>
+    /// <returns>The content of a JSON string, the decoded bytes of a base64 object, or otherwise the JSON text.</returns>
     public static byte[] FromJson(Bytes json)
     {
         var text = json.Span;
@@ -42,7 +42,7 @@ internal static class JsonBytes
     public static bool IsBinary(Bytes json) =>
         json.Span.StartsWith(Binary) && json.Span.EndsWith("\"}"u8) && Base64.IsValid(json.Span[Binary.Length..^2]);
 
-    /// <summary>Whether it stands between quotes as it is.</summary>
+    /// <summary>Whether the value can be quoted without escaping.</summary>
     private static bool IsPlain(ReadOnlySpan<byte> value) =>
         value.IndexOfAnyExceptInRange((byte)' ', (byte)'~') < 0
         && value.IndexOfAny((byte)'"', (byte)'\\') < 0
@@ -57,8 +57,8 @@ internal static class JsonBytes
     }
 
     /// <summary>
-    /// Where all replicas add to a counter, <c>+1</c> and <c>007</c> are numbers. For Redis they are none: with their first
-    /// character escaped, the same text is none there either.
+    /// The map's increment command parses <c>+1</c> and <c>007</c> as numbers, but Redis does not. Escaping the first character makes the
+    /// map reject them too.
     /// </summary>
     private static bool OnlyLooksLikeNumber(ReadOnlySpan<byte> value) =>
         value is [(byte)'+' or (byte)'-' or (byte)'0', _, ..] and not [(byte)'-', >= (byte)'1', ..]

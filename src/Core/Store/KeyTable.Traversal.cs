@@ -26,7 +26,7 @@ internal sealed partial class KeyTable
         }
     }
 
-    /// <summary>Where the items are. The addresses stay valid in a copy that nobody writes.</summary>
+    /// <summary>The addresses of all items. They stay valid in a copy that is not modified.</summary>
     public IEnumerable<ItemAddress> Addresses =>
         LeavesFrom(0).SelectMany(leaf => leaf.Slots).Where(slot => !slot.IsEmpty).Select(slot => slot.At);
 
@@ -64,7 +64,7 @@ internal sealed partial class KeyTable
     /// <returns>The cursor of the next page; 0 after the last one.</returns>
     public uint Scan(uint cursor, int count, List<Item> page)
     {
-        // Clients of earlier releases get a small database in one page, whatever count they ask for.
+        // A small database is returned in one page, regardless of the requested count.
         count = Count <= 32 ? int.MaxValue : count;
         var order = new List<ulong>();
         foreach (var leaf in LeavesFrom(cursor))

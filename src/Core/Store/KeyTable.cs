@@ -93,7 +93,7 @@ internal sealed partial class KeyTable
     /// <summary>The sum of <see cref="Item.Size"/>.</summary>
     public long ItemBytes { get; private set; }
 
-    /// <summary>The size of its items, and what the index takes beyond their estimate. It excludes <see cref="Garbage"/>.</summary>
+    /// <summary>The size of its items, plus any index memory beyond their estimate. It excludes <see cref="Garbage"/>.</summary>
     public long Size =>
         Count == 0 ? 0 : ItemBytes + _heap.TableBytes + Math.Max(0, _indexBytes - ((long)Item.IndexBytes * Count));
 

@@ -25,7 +25,7 @@ internal sealed class Keyspace
 
     public StoredMap Committed { get; private set; } = StoredMap.Empty;
 
-    /// <summary>The replicated clock, in ticks. It stands still during a batch.</summary>
+    /// <summary>The replicated clock, in ticks. It is constant during a batch.</summary>
     public long Now { get; private set; }
 
     /// <summary>Unix time in ticks, minus <see cref="Now"/>.</summary>
@@ -55,13 +55,13 @@ internal sealed class Keyspace
     public string OverflowReason =>
         Remaining.IsFull ? Remaining.Reason : $"the write would add {Growth.Total >> 10} KiB, and {Remaining.Reason}";
 
-    /// <summary>The current entry's.</summary>
+    /// <summary>The growth of the current entry.</summary>
     public MemoryDelta Growth { get; set; }
 
     /// <summary>Bytes of the values that the current entry's edits have created.</summary>
     public long Allocated { get; private set; }
 
-    /// <summary>A key was hidden that has expired since the last committed time stamp.</summary>
+    /// <summary>A lookup hid a key that expired after the last committed timestamp.</summary>
     public bool DependsOnTime { get; private set; }
 
     public ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
@@ -120,10 +120,10 @@ internal sealed class Keyspace
     }
 
     /// <summary>
-    /// Gives up a savepoint inside another one, which needs only the first earlier value of each key. Otherwise a script that
-    /// changes a collection many times would keep every version of it.
+    /// Releases a nested savepoint, keeping only the oldest undo record of each key. Otherwise a script that changes a collection many
+    /// times would keep every version of it.
     /// </summary>
-    /// <param name="kept">The keys for which the enclosing savepoint has such a value. It is updated.</param>
+    /// <param name="kept">The keys that already have an undo record in the enclosing savepoint. This method adds to it.</param>
     public void Release(in Savepoint savepoint, HashSet<Bytes> kept)
     {
         var count = savepoint.Changes;
@@ -195,10 +195,10 @@ internal sealed class Keyspace
         return value;
     }
 
-    /// <param name="item">As <see cref="Find"/> has just returned it.</param>
+    /// <param name="item">The current result of <see cref="Find"/>.</param>
     public void SetDeadline(in Item item, long deadline) => Change(new(EffectKind.Deadline, item.Key, deadline), item);
 
-    /// <param name="source">As <see cref="Find"/> has just returned it.</param>
+    /// <param name="source">The current result of <see cref="Find"/>.</param>
     public void Copy(in Item source, Bytes to) => Change(new(EffectKind.Copy, to, Operand: source.Key), source);
 
     /// <param name="notification">Null if the caller reports it otherwise.</param>

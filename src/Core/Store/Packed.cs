@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Failover.Core.Store;
 
-/// <summary>Writes numbers with seven bits in a byte, the lowest first, and texts behind their lengths.</summary>
+/// <summary>Writes unsigned LEB128 varints and length-prefixed byte strings.</summary>
 internal ref struct PackedWriter(Span<byte> to)
 {
     private readonly Span<byte> _to = to;
@@ -34,7 +34,7 @@ internal ref struct PackedWriter(Span<byte> to)
         Add(text.Span);
     }
 
-    /// <summary>Without its length.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     public void Add(scoped ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(_to[Length..]);
@@ -42,13 +42,13 @@ internal ref struct PackedWriter(Span<byte> to)
     }
 }
 
-/// <summary>Reads what <see cref="PackedWriter"/> has written. The bytes that it returns are a part of the same memory.</summary>
-/// <remarks>Unreadable bytes are an <see cref="InvalidDataException"/>.</remarks>
+/// <summary>Reads the output of <see cref="PackedWriter"/>. Returned bytes are slices of the input.</summary>
+/// <remarks>Malformed input throws <see cref="InvalidDataException"/>.</remarks>
 internal ref struct PackedReader(ReadOnlyMemory<byte> from)
 {
     private readonly ReadOnlySpan<byte> _span = from.Span;
 
-    /// <summary>How much was read.</summary>
+    /// <summary>The current offset.</summary>
     public int At { get; private set; }
 
     public readonly bool IsAtEnd => At == _span.Length;
@@ -84,7 +84,7 @@ internal ref struct PackedReader(ReadOnlyMemory<byte> from)
         throw new InvalidDataException("number exceeds 64 bits");
     }
 
-    /// <summary>Of things that take a byte each at least.</summary>
+    /// <summary>Reads an element count. Each element takes at least one byte, so the count must not exceed the remaining input.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int ReadCount()
     {

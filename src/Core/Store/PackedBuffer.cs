@@ -25,7 +25,7 @@ internal sealed class PackedBuffer(int maxRetainedBytes = 256 * 1024) : IBufferW
             _bytes = [];
     }
 
-    /// <summary>Returns the content in memory of its own, and clears the buffer.</summary>
+    /// <summary>Returns the content in an array that the caller owns, and clears the buffer.</summary>
     public Bytes Take()
     {
         var taken = new Bytes(_bytes.Length > maxRetainedBytes ? Written : _bytes.AsSpan(0, Length).ToArray());

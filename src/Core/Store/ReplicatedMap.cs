@@ -2,17 +2,17 @@ using System.Runtime.CompilerServices;
 
 namespace Failover.Core.Store;
 
-/// <summary>A value with the sequence of the entry that wrote it: a deleted and re-created key never repeats a version.</summary>
+/// <summary>A value and its version. A key that is deleted and re-created never repeats a version.</summary>
 /// <param name="Json">The value as JSON text.</param>
 /// <param name="Version">The writing entry's log sequence, plus its epoch after a restore; larger is later.</param>
-/// <param name="Ttl">Its time to live: for how long it stays after it was written. Zero: until it is deleted. See also <see cref="TimeToLive"/>.</param>
+/// <param name="Ttl">The time to live; zero if the key never expires. See also <see cref="TimeToLive"/>.</param>
 internal readonly record struct StoredValue(Bytes Json, long Version, TimeSpan Ttl = default);
 
-/// <summary>The replicated dictionary: what the committed entries of one partition add up to.</summary>
-/// <remarks>One owner applies.</remarks>
+/// <summary>The state machine of one partition: the result of applying its committed entries.</summary>
+/// <remarks>Only its single owner may apply entries.</remarks>
 internal sealed class ReplicatedMap
 {
-    /// <summary>Reporting the keys of a larger flush would hold up every request on the replica's thread.</summary>
+    /// <summary>Reporting the keys of a larger flush would block every request on the replica's thread.</summary>
     internal const int MaxReportedFlush = 100_000;
 
     private readonly StoredMap _entries;
@@ -30,13 +30,13 @@ internal sealed class ReplicatedMap
 
     internal IChangeSink? Changes { get; set; }
 
-    /// <summary>How much memory the map takes, roughly.</summary>
+    /// <summary>Approximate memory use, in bytes.</summary>
     public long Size => _entries.Size;
 
-    /// <summary>The map as it is now; later commands do not show in it.</summary>
+    /// <summary>A point-in-time copy, which later commands do not affect.</summary>
     public StoredMap Snapshot() => _entries.Copy();
 
-    /// <summary>Adds what another replica's map has, part by part.</summary>
+    /// <summary>Adds one part of another replica's map.</summary>
     public void Load(ImmutableArray<KeyValuePair<Bytes, StoredValue>> entries)
     {
         foreach (var (key, value) in entries)
@@ -45,8 +45,8 @@ internal sealed class ReplicatedMap
 
     public StoredValue? Find(Bytes key) => _entries.Find(key);
 
-    /// <param name="command">What to do.</param>
-    /// <param name="sequence">The version of all that the entry writes.</param>
+    /// <param name="command">The command to apply.</param>
+    /// <param name="sequence">The version of every key that the entry writes.</param>
     public CommandResult Apply(Command command, long sequence)
     {
         if (command is Command.Effects executed)

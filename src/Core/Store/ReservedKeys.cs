@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Failover.Core.Store;
 
-/// <summary>Keys that belong to the product. They are in no database, so listings and flushes do not cover them.</summary>
+/// <summary>Keys for internal use. They are in no database, so listings and flushes do not cover them.</summary>
 /// <remarks>
 /// The formation's state is recognized by name, and not moved behind a prefix, because operators keep copies of the handler scripts that an
 /// upgrade does not replace.
@@ -43,7 +43,7 @@ internal static class ReservedKeys
     /// <summary>A key in <see cref="StagingTable"/>.</summary>
     public static Bytes Staging(ReadOnlySpan<byte> name) => new((byte[])[.. StagingPrefix, .. name]);
 
-    /// <summary>The key's database, or one of the tables behind them.</summary>
+    /// <summary>The key's database, or one of the reserved tables that follow the databases.</summary>
     public static int TableOf(ReadOnlySpan<byte> key) =>
         IsState(key) ? StateTable
         : IsStaging(key) ? StagingTable

@@ -27,8 +27,8 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     public IEnumerable<StoredValue> Values => LiveItems.Select(item => item.ViewAt(Time));
 
     /// <summary>
-    /// The replicated clock, in ticks. It is 0 until the first executed entry, so the relative TTLs of older formats are
-    /// valid deadlines without conversion.
+    /// The replicated clock, in ticks. It is 0 until the first entry of effects, so the relative TTLs of older formats are valid
+    /// deadlines without conversion.
     /// </summary>
     internal long Time { get; set; }
 
@@ -96,7 +96,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
     internal static long DeadlineAfter(long now, TimeSpan ttl) =>
         ttl <= TimeSpan.Zero ? 0 : now + Math.Min(now == 0 ? ttl.Ticks : RoundUp(ttl.Ticks), long.MaxValue - now);
 
-    /// <summary>To the clock's resolution: a fraction of a millisecond would otherwise be cut off.</summary>
+    /// <summary>Rounds up to the clock's resolution. A fraction of a millisecond would otherwise be truncated.</summary>
     private static long RoundUp(long ticks) =>
         Math.Max(ticks, (((ticks - 1) / TimeSpan.TicksPerMillisecond) + 1) * TimeSpan.TicksPerMillisecond);
 
@@ -184,7 +184,7 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
             table?.Tolerate(tolerance with { Slack = tolerance.Slack / tables });
     }
 
-    /// <summary>Frees garbage beyond the tolerance as this many writes to each database would.</summary>
+    /// <summary>Runs as many compaction steps as this number of writes to each database would.</summary>
     internal void Compact(int steps)
     {
         foreach (var table in _databases)

@@ -1,22 +1,21 @@
 namespace Failover.Core.Store;
 
-/// <summary>Whether a change to a key begins its time to live anew, or lets it go on. The time itself says so, by its last digits.</summary>
+/// <summary>Encodes whether a write resets a key's TTL or keeps it. A marker in the TTL's sub-millisecond ticks means keep.</summary>
 /// <remarks>
-/// Otherwise each change would add the milliseconds that it takes, and a key that is changed without a pause would never go. Releases that
-/// do not know the mark take it for what is left of the time, which is true to the millisecond. A kind of record for it could not be
-/// written before every node reads it, and a site cannot ask what the nodes of the other one read.
+/// Otherwise each write would extend the TTL by its own latency, and a key that is written continuously would never expire. The marker is
+/// in the value, not a record kind, so a reader that ignores it gets the remaining TTL, accurate to the millisecond.
 /// </remarks>
 internal static class TimeToLive
 {
     private const long Unit = TimeSpan.TicksPerMillisecond;
 
-    /// <summary>The time goes on.</summary>
-    /// <param name="left">The rest of it; zero: the key stays until it is deleted.</param>
+    /// <summary>Marks a TTL so that the write keeps the key's deadline.</summary>
+    /// <param name="left">The remaining TTL; zero if the key never expires.</param>
     public static TimeSpan KeepTtl(TimeSpan left) =>
         left <= TimeSpan.Zero ? left : new TimeSpan((left.Ticks / Unit * Unit) + Unit - 1);
 
     public static bool KeepsTtl(TimeSpan ttl) => ttl.Ticks % Unit == Unit - 1;
 
-    /// <summary>The time begins with the change. A time that was calculated may end like the mark by chance, and goes through here.</summary>
+    /// <summary>A TTL that starts with the write. A computed TTL must pass through here, because it may match the marker by chance.</summary>
     public static TimeSpan Reset(TimeSpan ttl) => KeepsTtl(ttl) ? new TimeSpan(ttl.Ticks + 1) : ttl;
 }

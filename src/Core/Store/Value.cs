@@ -1,6 +1,6 @@
 namespace Failover.Core.Store;
 
-/// <summary>An immutable typed value; the default is no value. Any thread may keep and read it.</summary>
+/// <summary>An immutable typed value; the default means absent. Any thread may keep and read it.</summary>
 /// <param name="Bytes">The content, in the type's own encoding.</param>
 /// <param name="Collection">Replaces <paramref name="Bytes"/> when the value is too large to copy on each change.</param>
 internal readonly record struct Value(DataType Type, Bytes Bytes, Collection? Collection = null)

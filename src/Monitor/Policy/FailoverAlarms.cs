@@ -3,7 +3,7 @@ using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>The partitions that fail over by themselves too often: something is wrong that no failover mends.</summary>
+/// <summary>Detects flapping: partitions with so many automatic failovers that the cause must lie elsewhere.</summary>
 internal static class FailoverAlarms
 {
     /// <summary>More automatic failovers than this within <see cref="Window"/> are too many.</summary>
@@ -11,8 +11,8 @@ internal static class FailoverAlarms
 
     public static readonly TimeSpan Window = TimeSpan.FromHours(1);
 
-    /// <summary>Names the partitions that have failed over too often, for people; empty when all is calm.</summary>
-    /// <param name="now">The reader's wall clock. Nothing is decided by it: the Monitor raises its alarm by its own instants.</param>
+    /// <summary>Messages that name the flapping partitions; empty if there are none.</summary>
+    /// <param name="now">The reader's wall clock, used only for display. The Monitor raises its alarm by its monotonic clock.</param>
     public static ImmutableArray<string> Of(FormationState state, WallTime now) =>
         [
             .. Sentences(

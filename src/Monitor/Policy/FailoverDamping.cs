@@ -21,7 +21,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     /// <summary>The partitions whose alarm is active.</summary>
     private readonly HashSet<PartitionId> _flapping = [];
 
-    /// <summary>The same failovers, under the back-off for failed primaries and that for unhealthy ones.</summary>
+    /// <summary>The same failovers, tracked with two back-offs: one for failed primaries and one for unhealthy ones.</summary>
     private sealed record Trails(RecentFailovers Failovers, RecentFailovers Moves);
 
     /// <param name="before">Null if this is the first state, whose failovers happened before this instance started.</param>
@@ -112,7 +112,7 @@ internal sealed class FailoverDamping(PolicyContext context)
             ? now - TimeSpan.FromMilliseconds(wall.UnixMilliseconds - at.UnixMilliseconds)
             : null;
 
-    /// <summary>Failovers that the history only counts are found by comparing the views.</summary>
+    /// <summary>Finds failovers that were folded into a count in the history, by comparing the views.</summary>
     private void AddFolded(FormationState before, FormationState state, Instant now)
     {
         var counted = state

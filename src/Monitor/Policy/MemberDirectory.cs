@@ -10,7 +10,7 @@ namespace Failover.Monitor.Policy;
 /// <param name="reportOf">A live node's report; null if the node is down.</param>
 internal sealed class MemberDirectory(FormationState state, Func<NodeId, NodeReport?> reportOf)
 {
-    /// <summary>More voters slow every decision down, and five survive the loss of two, or of one zone in three.</summary>
+    /// <summary>More voters slow down every decision, and five tolerate the loss of two nodes, or of one zone in three.</summary>
     private const int MaxVoters = 5;
 
     public FormationState State => state;
@@ -38,12 +38,12 @@ internal sealed class MemberDirectory(FormationState state, Func<NodeId, NodeRep
     public long SizeOf(PartitionId partition) =>
         state.Views[partition].InSync.Select(r => reportOf(r.Node)?.Of(partition)?.Size ?? 0).DefaultIfEmpty().Max();
 
-    /// <summary>Describes the memory that the live members lack for all copies; null if they have room.</summary>
+    /// <summary>Describes the memory that the live members lack for all copies; null if all copies fit.</summary>
     public string? Shortage() => new PlacementPlan(this, isLost: node => !IsUp(node), concurrentMoves: 0).Shortage;
 
     public bool Stays(NodeId node) => state.Members.GetValueOrDefault(node) is not { Stays: false };
 
-    /// <summary>A node that starts with an empty data directory cannot vote until it has heard from a majority of the voters.</summary>
+    /// <summary>A node that starts with an empty data directory cannot vote until a majority of the voters has responded to it.</summary>
     public bool IsJoiningWithoutVotes(NodeId node) =>
         state.StageOf(node) == MemberStage.Joining && IsUp(node) && reportOf(node)!.HasNoVotes;
 
@@ -90,7 +90,7 @@ internal sealed class MemberDirectory(FormationState state, Func<NodeId, NodeRep
         return null;
     }
 
-    /// <summary>Why a node must not be removed, judged on a state in which it is already leaving.</summary>
+    /// <summary>Why a node must not be removed. The state must already show it as leaving.</summary>
     /// <param name="allowFewVoters">The operator accepts a formation that cannot lose a voter.</param>
     public string? WhyNotRemove(NodeId node, bool allowFewVoters)
     {
@@ -119,7 +119,7 @@ internal sealed class MemberDirectory(FormationState state, Func<NodeId, NodeRep
             : null;
     }
 
-    /// <summary>Why the members cannot hold the data, judged on a state that has the change.</summary>
+    /// <summary>Why the members cannot hold the data. The state must already include the change.</summary>
     /// <remarks>A dead node may always be removed, and a node may be added to a formation that is short of memory: neither makes it worse.</remarks>
     public string? WhyNoCapacity(NodeId? added, NodeId? removed) =>
         (removed is { } node && IsUp(node)) || (added is not null && state.Copies == 0)

@@ -83,7 +83,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
         };
     }
 
-    /// <summary>The Monitor may be on the node that was lost, and the singleton does not move while that node is only silent.</summary>
+    /// <summary>A stand-in may plan too: the singleton does not move off a lost node that is merely unreachable.</summary>
     private bool MayPlan(FormationState state, Instant now) =>
         !context.DefersToMonitor
         && (
@@ -107,7 +107,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
                 return new Change.RecordMember(node, profile);
         }
 
-        // A node that is down may be one that has the former value.
+        // A node that is down may still be configured with the previous value.
         var members = state.Members.Where(m => m.Value is { Stays: true, HasData: true }).Select(m => m.Key).ToArray();
         return members.All(context.IsUp) && AgreedCopies(members) is { } copies && copies != state.Copies
             ? new Change.SetCopies(copies)
@@ -120,7 +120,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
         where profile is not null
         select (node, profile);
 
-    /// <returns>Null unless some of the nodes state a number of copies, and all of those the same.</returns>
+    /// <returns>The configured number of copies; null if no node sets one, or if the nodes disagree.</returns>
     private int? AgreedCopies(IEnumerable<NodeId> nodes) =>
         nodes
             .Select(n => context.ReportOf(n)?.Profile)
@@ -178,7 +178,7 @@ internal sealed class MembershipPlanner(PolicyContext context)
             || Mutant.RemoveWhileStopping;
     }
 
-    /// <summary>A new Monitor starts to count again, which can only delay a rebuild.</summary>
+    /// <summary>A new Monitor restarts the timer, which can only delay a rebuild.</summary>
     private bool IsLost(NodeId node, Instant now) =>
         !context.IsUp(node) && now - _lastUp.GetValueOrDefault(node, context.StartedAt) >= context.Options.RebuildAfter;
 

@@ -4,7 +4,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>The features of a newer release are used once all members have them.</summary>
+/// <summary>Enables the features of a newer release once all members support them.</summary>
 internal sealed partial class MonitorPolicy
 {
     private bool _agreeing;
@@ -16,7 +16,7 @@ internal sealed partial class MonitorPolicy
         if (state.Level >= ProtocolLevel.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
             return;
         var all = CommonCapabilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
-        // Below the minimum, only nodes of this release are admitted. A lost one must not hold the others back.
+        // Below the minimum level, only nodes of this release are admitted, so a lost node must not block the upgrade.
         Change? change =
             state.Level < ProtocolLevel.Minimum ? new Change.RaiseLevel(ProtocolLevel.Minimum)
             : all.Level > state.Level && _options.UpgradesItself

@@ -5,13 +5,13 @@ using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>The first state of a formation.</summary>
+/// <summary>Bootstraps a new formation.</summary>
 internal sealed partial class MonitorPolicy
 {
     /// <summary>Since when all configured voters have been up; null while one is missing.</summary>
     private Instant? _allVotersSince;
 
-    /// <summary>A node that remembers a formation proves that there is one: the register is out of reach, not empty.</summary>
+    /// <summary>If any node reports a formation, the register is unreachable rather than empty.</summary>
     private NodeId? NodeWithFormation =>
         _context.Nodes.Values.FirstOrDefault(n => n.Report?.Formation is not null)?.Node;
 
@@ -95,7 +95,7 @@ internal sealed partial class MonitorPolicy
             if (empty.Length == 0)
                 return null;
 
-            // Empty replicas are equal: all are in sync from the start. Primaries go round.
+            // Empty replicas are identical, so all start in sync. Primaries are assigned round-robin.
             views.Add(partition, new View(new Epoch(1), empty[i % empty.Length], empty));
         }
 

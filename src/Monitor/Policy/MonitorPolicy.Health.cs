@@ -6,7 +6,7 @@ namespace Failover.Monitor.Policy;
 /// <summary>Moves the primary role away from a node that is slow, or whose application is unhealthy. As in a switchover, no request fails.</summary>
 internal sealed partial class MonitorPolicy
 {
-    /// <summary>After how long a primary that could not hand over, or did not answer, is asked again.</summary>
+    /// <summary>The retry delay after a primary refuses a handover.</summary>
     private static readonly TimeSpan MoveAgainAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MoveTimeout = TimeSpan.FromSeconds(15);
 
@@ -78,8 +78,8 @@ internal sealed partial class MonitorPolicy
             : null;
 
     /// <summary>
-    /// An unhealthy primary still serves, so waiting costs little, and checks that fail on one node after the other must not
-    /// send the role round and round: it stays for a back-off where an automatic failover has put it.
+    /// An unhealthy primary still serves, so waiting is cheap. After an automatic failover the role stays for a back-off period, so that
+    /// a health check that fails on every node does not keep moving it.
     /// </summary>
     private bool MayMove(PartitionId partition, View view, bool isSlow, Instant now)
     {
@@ -96,7 +96,7 @@ internal sealed partial class MonitorPolicy
         return false;
     }
 
-    /// <summary>The view that was asked for is committed. How long that took, the former primary says.</summary>
+    /// <summary>Forgets the moves whose epoch has ended. The former primary records their duration.</summary>
     private void NoteMoves(FormationState state)
     {
         foreach (var (partition, move) in _moves.ToArray())
@@ -110,7 +110,7 @@ internal sealed partial class MonitorPolicy
     private void OnMoveEnded(PolicyInput.MoveEnded ended, Instant now)
     {
         if (ended.Refusal is not { } reason)
-            return; // The view that says so is on its way.
+            return; // It succeeded, and the new view will follow.
         if (!_moves.TryGetValue(ended.Partition, out var move) || move.Epoch != ended.Epoch)
             return;
         _moves[ended.Partition] = move with { Until = now + MoveAgainAfter };

@@ -12,7 +12,10 @@ internal sealed partial class MonitorPolicy
 {
     private readonly Dictionary<PartitionId, (Epoch Epoch, Instant Since)> _recoveryWaits = [];
 
-    /// <summary>Confirmed replicas first, because each has every acknowledged write, and of those the ones that are not isolated or slow. Then the longest log.</summary>
+    /// <summary>
+    /// Confirmed replicas come first, because each has every acknowledged write. Ties prefer replicas that are not isolated, then not
+    /// slow, then the longest log.
+    /// </summary>
     private IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
         replicas
             .OrderBy(r => ReportOf(partition, r)!.IsUnconfirmed)

@@ -5,13 +5,13 @@ using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>Whether each partition's primary lives, and who takes over when it does not.</summary>
+/// <summary>Detects failed primaries and chooses their successors.</summary>
 internal sealed partial class MonitorPolicy
 {
-    /// <summary>The partitions whose primary is down, unhealthy, unheard of or being replaced: any input may matter to them.</summary>
+    /// <summary>Partitions whose primary is down, unhealthy, unknown or being replaced. Any input may affect them.</summary>
     private readonly HashSet<PartitionId> _unsettled = [];
 
-    /// <summary>The other partitions depend only on their views and on what is known of their primaries.</summary>
+    /// <summary>Reviews the partitions that an input can affect. A settled one depends only on its view and its primary's status.</summary>
     /// <param name="observed">The node that the input was about.</param>
     private void Watch(
         FormationState state,
@@ -78,16 +78,15 @@ internal sealed partial class MonitorPolicy
     }
 
     /// <summary>
-    /// A suspicion that proved wrong must not depose anybody later, when the primary pauses the next time; nor may a
-    /// replica be promoted that was lost while the register was asked: the view that names it would leave out the
-    /// survivors that hold everything.
+    /// Withdraws a pending promotion if the primary has recovered, so that it cannot depose the primary during a later pause. Also
+    /// withdraws it if the target has failed, because the new view would exclude the survivors that have all the data.
     /// </summary>
     private void WithdrawIfPointless(Pending pending, View view, Down? reasons, ICollection<PolicyEffect> effects)
     {
         var change = pending.Change;
         if (change.Epoch != view.Epoch || pending.Withdrawn)
             return;
-        // A new run of the primary's process is alive too, but it must be promoted anew: it revives nothing.
+        // A restarted primary is alive, but must be promoted again, so it does not count as recovered.
         var revived = reasons is null && ReportOf(change.Partition, view.Primary) is { Role: not ReplicaRole.Starting };
         if (!revived && _context.IsUp(change.Target.Node) && ReportOf(change.Partition, change.Target) is not null)
             return;
@@ -97,8 +96,8 @@ internal sealed partial class MonitorPolicy
 
     /// <summary>Why a primary counts as down.</summary>
     /// <param name="Reason">In one sentence.</param>
-    /// <param name="ProcessIsGone">It holds nothing in memory any more, and cannot be in sync.</param>
-    /// <param name="IsPlanned">Its process was asked to end. The successor comes by a switchover, which no alarm counts.</param>
+    /// <param name="ProcessIsGone">The replica has lost its in-memory state, and cannot be in sync.</param>
+    /// <param name="IsPlanned">It shut down gracefully. The promotion is recorded as a switchover, which does not count as flapping.</param>
     private sealed record Down(
         string Reason,
         ImmutableArray<string> Evidence,
@@ -175,8 +174,8 @@ internal sealed partial class MonitorPolicy
     }
 
     /// <summary>
-    /// A watch that began after the primary's host was lost has no heartbeat to miss, and keeps every stand-in from
-    /// acting. So silence from the start counts as well, once everybody had time to speak.
+    /// A Monitor that started after the primary's host failed has no heartbeat to miss, yet keeps every stand-in from acting. So a node
+    /// that has never sent a heartbeat counts as down after the absence timeout.
     /// </summary>
     private Down? WhyNeverHeardOf(NodeId node, Instant now)
     {
@@ -244,7 +243,7 @@ internal sealed partial class MonitorPolicy
     {
         if (state.Maintenance.Contains(replica.Node) || !_context.IsUp(replica.Node))
             return false;
-        // The primary itself may lead again only if it lives and is whole: it was merely restarted.
+        // The primary itself may be promoted again only if it is alive and has its data, as after a restart.
         if (
             replica == view.Primary
             && (down.ProcessIsGone || ReportOf(partition, replica)?.Role != ReplicaRole.Candidate)

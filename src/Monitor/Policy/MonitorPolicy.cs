@@ -8,10 +8,10 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>
-/// The Monitor's decisions, and their reasons. Its memory is only a cache: the register decides whether a decision holds, so
-/// any number of instances may run, late or wrong, without harm.
+/// Decides on failovers and records the reasons. Its state is only a cache: the register validates every decision, so it is safe to run
+/// any number of instances, even stale or mistaken ones.
 /// </summary>
-/// <remarks>Pure; exactly one owner drives it and carries the effects out in their order.</remarks>
+/// <remarks>A pure state machine. Exactly one owner drives it and executes its effects in order.</remarks>
 internal sealed partial class MonitorPolicy : IFailoverPolicy
 {
     private readonly PolicyOptions _options;
@@ -27,11 +27,11 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
     private readonly Dictionary<PartitionId, Pending> _forced = [];
     private readonly Dictionary<PartitionId, Recovery> _recoveries = [];
 
-    /// <summary>When a partition may be decided about again after a proposal was refused.</summary>
+    /// <summary>The earliest time of the next decision for each partition whose proposal was refused.</summary>
     private readonly Dictionary<PartitionId, Instant> _notBefore = [];
     private FormationState? _state;
 
-    /// <summary>The state's views, which are slow to enumerate.</summary>
+    /// <summary>A cached array of the state's views, which are slow to enumerate.</summary>
     private KeyValuePair<PartitionId, View>[] _views = [];
     private bool _read;
     private bool _bootstrap;
@@ -53,7 +53,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         bool Withdrawn = false
     );
 
-    /// <summary>A promotion that was committed and does not serve yet.</summary>
+    /// <summary>A committed promotion whose new primary is not serving yet.</summary>
     private sealed record Recovery(NodeId Primary, Epoch Epoch, double Detected, double Decided, Instant CommittedAt);
 
     /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
@@ -96,7 +96,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
                 throw new UnreachableException($"Unhandled input: {input}");
         }
 
-        // Hundreds of these arrive together, and each concerns one partition. All other deadlines stand.
+        // Hundreds of these arrive together, and each concerns one partition. All other deadlines stay valid.
         if (OnlyPartitionOf(input) is { } only && ReferenceEquals(before, _state) && _state?.ViewOf(only) is { } view)
         {
             Watch(_state, only, view, now, effects);
@@ -160,12 +160,12 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
             return;
         if (!TryEnd(_pending, promote, out var pending) && !TryEnd(_forced, promote, out pending))
             return;
-        // The reason of the refusal still stands this instant: asking again at once would only crowd the register.
+        // An immediate retry would be refused for the same reason, and only load the register.
         if (ended.Outcome is ProposalOutcome.Refused && !pending.Withdrawn)
             _notBefore[promote.Partition] = now + _options.Detection.Interval;
         if (ended.Outcome is not ProposalOutcome.Done)
             return;
-        // Of many promotions only some get a history entry, and the times are recorded there.
+        // Phase times are stored in the history entry, and in a mass failover only some promotions get one.
         if (
             _state is { Views.Count: > HistoryFolding.MaxSimilar }
             && !_state.History.Any(e => e.Partition == promote.Partition && e.Epoch > promote.Epoch)
@@ -191,7 +191,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         return under.Remove(promote.Partition);
     }
 
-    /// <summary>A promoted replica may serve before its promotion is known to be committed here, and says so only once.</summary>
+    /// <summary>A promoted replica may serve before this instance learns of the commit, and reports that only once.</summary>
     private void RecordRecoveries(Instant now, ICollection<PolicyEffect> effects)
     {
         foreach (var partition in _recoveries.Keys.ToArray())

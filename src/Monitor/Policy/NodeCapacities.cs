@@ -27,7 +27,7 @@ internal sealed class NodeCapacities(MemberDirectory memberDirectory)
 
     public bool Fits(PartitionId partition, NodeId node) => SizeOf(partition) == 0 || SizeOf(partition) <= CapacityOn(node);
 
-    /// <returns>Negative if too much is placed on it. A release that reports no limit has room for anything.</returns>
+    /// <returns>Negative if the node is overcommitted. A node that reports no limit has unlimited capacity.</returns>
     public long CapacityOn(NodeId node)
     {
         var fill = memberDirectory.State.StageOf(node) == MemberStage.Joining ? MaxFillOfNewNode : MaxFill;

@@ -1,6 +1,6 @@
 namespace Failover.Monitor.Policy;
 
-/// <summary>Raises each alarm once, and in one message for all partitions that a step raises it for.</summary>
+/// <summary>Raises each alarm once. Partitions that get the same alarm in one step share a message.</summary>
 internal sealed class PartitionAlarms
 {
     private readonly Dictionary<PartitionId, string> _current = [];

@@ -6,8 +6,8 @@ namespace Failover.Monitor.Policy;
 
 /// <summary>The next steps towards a placement with enough copies, spread over the zones first and over the nodes second.</summary>
 /// <remarks>
-/// A plan has no memory. A move is two independent steps: one adds a replica, and a later plan drops the one that has become
-/// surplus. Any Monitor can therefore continue any move.
+/// A plan is stateless. A move is two independent steps: one adds a replica, and a later plan drops the one that has become surplus. Any
+/// Monitor can therefore continue any move.
 /// </remarks>
 internal sealed class PlacementPlan
 {
@@ -21,7 +21,7 @@ internal sealed class PlacementPlan
     private readonly NodeId[] _targets;
     private readonly NodeCapacities _capacities;
 
-    /// <summary>The size of each copy that is needed, and that no node has room for.</summary>
+    /// <summary>The size of each required copy that fits on no node.</summary>
     private readonly List<long> _unplaced = [];
 
     /// <summary>Replicas per node once all surplus ones are dropped.</summary>
@@ -58,7 +58,7 @@ internal sealed class PlacementPlan
         }
     }
 
-    /// <summary>One partition: the nodes that it is placed on, and those of them that are to keep it.</summary>
+    /// <summary>One partition: the nodes that it is placed on, and those that will keep it.</summary>
     private sealed record Row(PartitionId Partition, View View, ImmutableArray<NodeId> Nodes)
     {
         public List<NodeId> Kept { get; } = [];
@@ -223,7 +223,7 @@ internal sealed class PlacementPlan
         if (to is not { } target)
             return false;
 
-        // A move that must wait is counted all the same, so that the next partitions are not sent to the same node.
+        // Count a deferred move too, so that the next partitions are not assigned to the same node.
         Moving.Add(row.Partition);
         Add(_load, target, 1);
         _capacities.Place(row.Partition, target);
@@ -246,8 +246,8 @@ internal sealed class PlacementPlan
 
     /// <summary>A move must spread the copies over more zones, or keep that spread and make the load more even.</summary>
     /// <remarks>
-    /// The target's surplus replicas count until they are dropped. The next plan may count them when it chooses this partition's
-    /// surplus, and would then drop the new replica again, and so on for as long as they stay.
+    /// The target's surplus replicas count until they are dropped. Otherwise the next plan, which may count them when it chooses this
+    /// partition's surplus, could drop the new replica, and the move would repeat.
     /// </remarks>
     private (NodeId? To, NodeId? From) BestMove(Row row)
     {

@@ -6,13 +6,13 @@ internal sealed record PolicyOptions
 {
     public required NodeId Self { get; init; }
 
-    /// <summary>The voters of a formation yet to be founded.</summary>
+    /// <summary>The voters with which a new formation is bootstrapped.</summary>
     public required ImmutableArray<NodeId> Voters { get; init; }
 
     /// <summary>How many partitions a new formation gets.</summary>
     public int Partitions { get; init; } = 1;
 
-    /// <summary>The identity a new formation would get.</summary>
+    /// <summary>The ID for a new formation.</summary>
     public required FormationId NewFormation { get; init; }
 
     /// <summary>The decisions that this instance may take.</summary>
@@ -20,7 +20,7 @@ internal sealed record PolicyOptions
 
     public required DetectionOptions Detection { get; init; }
 
-    /// <summary>Whether what a newer release adds is used as soon as all members run it (<c>failover.upgrade</c>).</summary>
+    /// <summary>Whether the protocol level is raised as soon as all members support it (<c>failover.upgrade</c>).</summary>
     public bool UpgradesItself { get; init; } = true;
 
     /// <summary>How long a bootstrap waits for replicas that are still starting, once all voters are up.</summary>
@@ -41,37 +41,37 @@ internal sealed record PolicyOptions
     /// <summary>How many replicas one node may be receiving at a time (<c>failover.replication.concurrent-moves</c>).</summary>
     internal int ConcurrentMoves { get; init; } = 4;
 
-    /// <summary>How long a change of the voters may stand half done before it is brought to its end here.</summary>
-    /// <value>Default 1 s. The node that began it needs some milliseconds.</value>
+    /// <summary>How long a voter change may stay incomplete before this instance completes it.</summary>
+    /// <value>Default 1 s. The node that started the change normally needs a few milliseconds.</value>
     public TimeSpan SettleVotersAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A primary that fails sooner than this after the automatic failover that made it has failed at once: the next
-    /// failover keeps this long away from the last, and twice as long each time it happens again (<c>failover.monitor.back-off.min</c>).
+    /// The initial failover back-off (<c>failover.monitor.back-off.min</c>). If a primary fails within this time of its automatic
+    /// promotion, the next failover waits until this long after the last one. The delay doubles with each repetition.
     /// </summary>
-    /// <value>Default 300 ms. A node that fails later was not failed by its promotion.</value>
+    /// <value>Default 300 ms. A later failure is assumed to be unrelated to the promotion.</value>
     public TimeSpan BackOffMin { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// How long the role stays at least where an automatic failover has put it, although the application's health check fails
-    /// there as well; twice as long each time it happens again (<c>failover.monitor.back-off.health</c>).
+    /// How long a primary keeps its role after an automatic failover, even if its application's health check fails too. It doubles with
+    /// each repetition (<c>failover.monitor.back-off.health</c>).
     /// </summary>
     /// <value>Default 10 s. Not above <see cref="BackOffMax"/>.</value>
     public TimeSpan HealthBackOff { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The longest time that a failover may be kept waiting so (<c>failover.monitor.back-off.max</c>).</summary>
+    /// <summary>The upper limit of both back-offs (<c>failover.monitor.back-off.max</c>).</summary>
     /// <value>Default 60 s. Not below <see cref="BackOffMin"/>.</value>
     public TimeSpan BackOffMax { get; init; } = TimeSpan.FromSeconds(60);
 }
 
 internal enum PolicyRole
 {
-    /// <summary>The Monitor: founds the formation and decides every failover.</summary>
+    /// <summary>The Monitor: bootstraps the formation and decides every failover.</summary>
     Monitor,
 
     /// <summary>A data node: while no Monitor is seen, it may promote itself, or hand over its own slow or unhealthy primaries.</summary>
     StandIn,
 
-    /// <summary>Carries out what an operator asks for, and nothing by itself.</summary>
+    /// <summary>Executes operator requests, and makes no automatic decisions.</summary>
     Operator,
 }

@@ -3,11 +3,11 @@ using Failover.Core.Consensus;
 namespace Failover.Monitor.Policy;
 
 /// <summary>One switchover of a plan.</summary>
-/// <param name="Epoch">The epoch that the partition must still be in: a view that has moved on makes the plan void.</param>
+/// <param name="Epoch">The epoch that the partition must still be in. A newer epoch invalidates the plan.</param>
 internal sealed record PrimaryMove(PartitionId Partition, Epoch Epoch, NodeId From, NodeId To);
 
-/// <param name="Moves">Empty when nothing can become more even.</param>
-/// <param name="Spread">How many primaries each node leads before the moves, in words.</param>
+/// <param name="Moves">Empty if the balance cannot be improved.</param>
+/// <param name="Spread">A description of how many partitions each node leads before the moves.</param>
 internal sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string Spread);
 
 /// <summary>Plans the fewest switchovers after which the primaries are spread as evenly as the in-sync sets allow.</summary>
@@ -19,8 +19,8 @@ internal sealed record RebalancePlan(ImmutableArray<PrimaryMove> Moves, string S
 /// </remarks>
 internal static class Rebalancing
 {
-    /// <param name="isUp">Whether a node was heard just now. A partition whose primary is not needs a failover, and is left alone.</param>
-    /// <param name="hasLease">Whether services follow a partition. Those are spread by themselves, or a node might get only partitions without work.</param>
+    /// <param name="isUp">Whether a node is reachable. A partition whose primary is not needs a failover, and is skipped.</param>
+    /// <param name="hasLease">Whether services follow a partition. Those are balanced separately, or a node might get only idle ones.</param>
     public static RebalancePlan Plan(
         FormationState state,
         Func<NodeId, bool> isUp,
@@ -117,7 +117,7 @@ internal static class Rebalancing
             }
         }
 
-        /// <returns>False if no chain makes the spread more even, or as even with fewer moves.</returns>
+        /// <returns>False if no chain improves the balance, or keeps it with fewer moves.</returns>
         private bool FollowBestChain()
         {
             var (costs, previous) = CheapestChains();
@@ -152,7 +152,7 @@ internal static class Rebalancing
             var isQueued = Array.ConvertAll(_nodes, _ => true);
             for (var visits = 0; queue.TryDequeue(out var from); visits++)
             {
-                // Only a cycle of negative cost would go on for ever, and cheapest chains leave none behind.
+                // Only a negative cycle could loop forever, and following cheapest chains never creates one.
                 Invariant.Holds(visits <= _nodes.Length * _nodes.Length);
                 isQueued[from] = false;
                 for (var to = 0; to < _nodes.Length; to++)

@@ -1,6 +1,6 @@
 namespace Failover.Monitor.Policy;
 
-/// <summary>When one partition failed over by itself, on the clock of the process that watches it.</summary>
+/// <summary>The times of one partition's automatic failovers, on this process's monotonic clock.</summary>
 /// <remarks>The back-off is a function of these instants alone; see "Back-off" in docs/internals/protocol.md.</remarks>
 internal sealed class RecentFailovers
 {
@@ -20,16 +20,16 @@ internal sealed class RecentFailovers
     /// <summary>When the newest one was seen; null if that is not known.</summary>
     public Instant? At { get; private set; }
 
-    /// <summary>How long the next failover must keep away from the newest, if the primary that it made failed at once.</summary>
+    /// <summary>The minimum time between the newest failover and the next, if the promoted primary failed immediately.</summary>
     public TimeSpan BackOff { get; private set; }
 
-    /// <param name="at">Null: long ago, or nobody knows.</param>
-    /// <param name="failedAtOnce">Whether the primary that this failover replaces had failed at once; null: nobody watched.</param>
+    /// <param name="at">Null if the time is unknown.</param>
+    /// <param name="failedAtOnce">Whether the replaced primary failed right after its promotion; null if that was not observed.</param>
     public void Add(Epoch epoch, Instant? at, bool? failedAtOnce = null)
     {
         Invariant.Holds(epoch > Newest);
-        // Unwatched, only the distance tells. One that had to wait comes a whole back-off after the last, and then its
-        // detection and its round: hence the half more.
+        // If the failure was not observed, infer it from the interval. A delayed failover comes a full back-off after the last one, plus
+        // detection and consensus time, hence the factor 1.5.
         var succeeds = failedAtOnce ?? at - At < 1.5 * BackOff;
         BackOff =
             !succeeds ? _min
@@ -42,7 +42,7 @@ internal sealed class RecentFailovers
         _within.Add(known);
     }
 
-    /// <summary>How many of them lie within <see cref="FailoverAlarms.Window"/> before <paramref name="now"/>.</summary>
+    /// <summary>The number of failovers within <see cref="FailoverAlarms.Window"/> before <paramref name="now"/>.</summary>
     public int CountAt(Instant now)
     {
         while (_within is [var oldest, ..] && now - oldest > FailoverAlarms.Window)

@@ -58,7 +58,7 @@ internal sealed class FieldTrie : Collection
 
     public void Remove(Bytes name) => _root = Replace(_root, TopShift, Bytes.HashOf(name.Span), name, default);
 
-    /// <summary>In insertion order. A large hash takes up to 16 passes, because sorting it at once would double its memory.</summary>
+    /// <summary>In insertion order. A large hash takes up to 16 passes, because sorting it in one would double its memory.</summary>
     public IEnumerable<Field> InOrder()
     {
         var window = Math.Max(1 << 15, (Count / 16) + 1);

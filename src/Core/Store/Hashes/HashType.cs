@@ -22,7 +22,7 @@ internal sealed class HashType(byte tag) : DataType(tag, "hash", KeyEvents.Hash)
 
     private const int MaxPackedBytes = 1024;
 
-    /// <summary>Reads a value as a hash. No value is an empty hash, and a JSON object is converted.</summary>
+    /// <summary>Reads a value as a hash. An absent value is an empty hash, and a JSON object is converted.</summary>
     /// <returns>Null for any other value.</returns>
     public static Value? Read(in Value value) =>
         value.Type == Hash ? value

@@ -9,7 +9,7 @@ internal readonly struct RecordSequence
     private readonly ReadOnlyMemory<byte> _leaf;
     private readonly RecordTree? _tree;
 
-    /// <param name="value">No value is an empty sequence.</param>
+    /// <param name="value">An absent value is an empty sequence.</param>
     public RecordSequence(in Value value)
     {
         (_leaf, _tree) = (value.Bytes.Memory, value.Collection as RecordTree);
@@ -33,7 +33,7 @@ internal readonly struct RecordSequence
         }
     }
 
-    /// <summary>The records from <paramref name="start"/> up to, but without, <paramref name="end"/>.</summary>
+    /// <summary>The records from <paramref name="start"/> (inclusive) to <paramref name="end"/> (exclusive).</summary>
     public IEnumerable<Bytes> Range(int start, int end, bool reverse = false) =>
         reverse ? Backward(this, start, end) : Forward(this, start, end);
 

@@ -39,7 +39,7 @@ internal ref struct Splicer
         splices.Write(inserted);
     }
 
-    /// <returns>No value if no record is left.</returns>
+    /// <returns>The default if no record is left.</returns>
     /// <exception cref="InvalidDataException">The splices are malformed, or do not fit the value.</exception>
     public static Value Apply(DataType type, in Value before, Bytes splices)
     {

@@ -4,10 +4,10 @@ using Failover.Core.Store.Records;
 
 namespace Failover.Core.Store.Sets;
 
-/// <summary>Each record is a member behind its hash. Records are sorted, so a hash is a stable cursor for <c>SSCAN</c>.</summary>
+/// <summary>Each record is a member prefixed with its hash. Records are sorted, so a hash is a stable cursor for <c>SSCAN</c>.</summary>
 internal sealed class SetType(byte tag) : RecordType(tag, "set", KeyEvents.Set)
 {
-    /// <summary>Redis lists a small set of integers in numeric order, and programs come to rely on that.</summary>
+    /// <summary>Redis lists a small set of integers in numeric order, and applications rely on that.</summary>
     private const int MaxOrderedMembers = 512;
 
     public static Bytes MemberOf(Bytes record) => new(record.Memory[sizeof(uint)..]);

@@ -41,7 +41,7 @@ internal readonly struct ScoredSet(RecordSequence records)
     /// <summary>The number of members that come before this one, whether or not the set has it.</summary>
     public int RankOf(Scored scored) => records.LowerBound(ScoreRecord(scored).Span);
 
-    /// <summary>The number of members with a lower score, or also with the same.</summary>
+    /// <summary>The number of members with a lower score, optionally including those with an equal score.</summary>
     public int RankOf(double score, bool isAfterEqual) =>
         isAfterEqual ? records.UpperBound(ScoreRecord(new(default, score)).Span) : RankOf(new Scored(default, score));
 

@@ -29,7 +29,7 @@ internal readonly record struct StreamId(UInt128 Value)
 
     public static StreamId Decode(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
 
-    /// <param name="defaultSequence">For a text without one.</param>
+    /// <param name="defaultSequence">Used if the text has no sequence number.</param>
     /// <returns>Null if it is malformed.</returns>
     public static StreamId? Parse(ReadOnlySpan<byte> text, ulong defaultSequence = 0)
     {
