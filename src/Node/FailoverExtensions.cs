@@ -9,17 +9,17 @@ namespace Failover.Node;
 /// <summary>Makes a web application a node of a formation.</summary>
 public static class FailoverExtensions
 {
-    /// <summary>Adds the node: it starts before the services that are added later, and ends after them.</summary>
+    /// <summary>Adds the node. It starts before the services that are added later, and stops after them.</summary>
     /// <remarks>
-    /// The application's own settings below <c>failover</c> and <c>akka</c> counts over the file: in
-    /// <c>appsettings.json</c>, as <c>failover__node=app1</c> in the environment, as <c>--failover:node=app1</c> on the command line.
+    /// The <c>failover</c> and <c>akka</c> sections of the application's configuration override the file: in <c>appsettings.json</c>, as
+    /// <c>failover__node=app1</c> in the environment, or as <c>--failover:node=app1</c> on the command line.
     /// </remarks>
-    /// <param name="builder">The application's.</param>
+    /// <param name="builder">The application's builder.</param>
     /// <param name="file">
-    /// HOCON settings; <c>hocon/reference.conf</c> describes them. Without a file, and with no <c>failover.node</c> elsewhere, a program that
-    /// runs in the environment <c>Development</c> is a formation of one node.
+    /// A HOCON file; <c>hocon/reference.conf</c> describes the settings. With neither a file nor <c>failover.node</c>, an application in
+    /// the <c>Development</c> environment runs as a single-node formation.
     /// </param>
-    /// <param name="settings">Further ones as <c>key=value</c>, which count over all others.</param>
+    /// <param name="settings">Additional <c>key=value</c> settings, which override all others.</param>
     /// <exception cref="SettingsException">A setting cannot be used.</exception>
     public static WebApplicationBuilder AddFailover(
         this WebApplicationBuilder builder,
@@ -40,11 +40,11 @@ public static class FailoverExtensions
         return builder;
     }
 
-    /// <summary>Adds a service with a lease of its own: it runs on one node, whichever others run elsewhere, and moves alone.</summary>
-    /// <param name="builder">The program.</param>
+    /// <summary>Adds a service with its own lease. It runs on one node, and can move without the other services.</summary>
+    /// <param name="builder">The application's builder.</param>
     /// <param name="lease">
-    /// A name, the same on all nodes. It falls into one of <c>failover.partitions</c>, and the service runs on that one's primary. Names in
-    /// the same partition move together.
+    /// A name, the same on all nodes. It hashes to one of <c>failover.partitions</c>, and the service runs on that partition's primary.
+    /// Names in the same partition move together.
     /// </param>
     /// <typeparam name="T">Registered as scoped, unless it is registered already. May be added for several leases.</typeparam>
     public static WebApplicationBuilder AddPrimaryService<T>(this WebApplicationBuilder builder, string lease)
@@ -55,13 +55,13 @@ public static class FailoverExtensions
     }
 
     /// <summary>
-    /// Adds an actor that runs on one node, as a cluster singleton does, and on every node a proxy, which <see cref="IRequiredActor{TActor}"/>
-    /// and <see cref="IActorRegistry"/> find. The actor has a lease of its own, as a service with a name has.
+    /// Adds an actor that runs on one node, like a cluster singleton. Every node gets a proxy, which <see cref="IRequiredActor{TActor}"/>
+    /// and <see cref="IActorRegistry"/> resolve. The actor has its own lease, like a named service.
     /// </summary>
-    /// <param name="builder">The program.</param>
-    /// <param name="name">The actor's and its lease's, the same on all nodes.</param>
-    /// <param name="props">Called at the start of each term. The actor may have the <see cref="PrimaryTerm"/>.</param>
-    /// <typeparam name="TKey">By which the proxy is found: the actor's type, or any other.</typeparam>
+    /// <param name="builder">The application's builder.</param>
+    /// <param name="name">The name of the actor and its lease, the same on all nodes.</param>
+    /// <param name="props">Called at the start of each term. The actor may keep the <see cref="PrimaryTerm"/>.</param>
+    /// <typeparam name="TKey">The registry key of the proxy: the actor's type, or any other.</typeparam>
     public static WebApplicationBuilder AddPrimaryActor<TKey>(
         this WebApplicationBuilder builder,
         string name,
@@ -72,16 +72,16 @@ public static class FailoverExtensions
         return builder;
     }
 
-    /// <summary>Adds a check that fails while something is wrong with this node, as <c>GET /health</c> does. A standby is as healthy as the primary.</summary>
+    /// <summary>Adds a health check that fails when this node's <c>GET /health</c> does. A standby is as healthy as the primary.</summary>
     public static IHealthChecksBuilder AddFailover(this IHealthChecksBuilder checks) =>
         checks.AddCheck<NodeHealthCheck>("failover");
 
-    /// <summary>Serves the node's HTTP interface and its dashboard. Where the program has a route of its own, that one answers.</summary>
+    /// <summary>Maps the node's HTTP API and dashboard. The application's own routes take precedence.</summary>
     public static WebApplication MapFailover(this WebApplication app) => app.MapFailover("");
 
-    /// <summary>Serves all of it below a path: with <c>/failover</c> the dashboard is there, and a key at <c>/failover/kv-store/v1/kv/KEY</c>.</summary>
+    /// <summary>Maps the API and dashboard below a path. With <c>/failover</c>, keys are at <c>/failover/kv-store/v1/kv/KEY</c>.</summary>
     /// <param name="app">The application.</param>
-    /// <param name="path">The same on all nodes. Clients write it behind the address of a node.</param>
+    /// <param name="path">The same on all nodes. Clients append it to a node's address.</param>
     public static WebApplication MapFailover(this WebApplication app, string path)
     {
         MapInterface(app, path);

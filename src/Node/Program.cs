@@ -4,15 +4,15 @@ using Failover.Node;
 using Failover.Node.Application;
 using Failover.Node.Hosting;
 
-// What comes in on a socket is handed on by the thread that waited for it: one switch of threads less for each message.
+// Complete socket operations on the polling thread, which saves one thread switch per message.
 Environment.SetEnvironmentVariable(ExternalCommand.InlineCompletions, "1");
 
-// A request to end counts whenever it comes: also while one run of the node ends and the next one begins.
+// A signal must stop the process at any time, even between two runs of the node.
 using var asked = new CancellationTokenSource();
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
 
-// Exit codes: 0 stopped as asked, or left the cluster as it was told · 1 could not run · 2 bad usage or settings · 3 too little memory.
+// Exit codes: 0 stopped or left the cluster on request · 1 could not run · 2 bad usage or settings · 3 too little memory.
 try
 {
     var commandLine = CommandLine.Parse(args);
@@ -22,7 +22,7 @@ try
         return 0;
     }
 
-    // A node that the others took out of the cluster can join again, but only as a new run.
+    // A node that its peers removed from the cluster can rejoin, but only as a new run.
     var ending = ExitReason.Removed;
     for (var run = 0; ending == ExitReason.Removed && !asked.IsCancellationRequested; run++)
         ending = await Run(commandLine, isFirst: run == 0, asked.Token);
@@ -57,7 +57,7 @@ catch (Exception failed) when (failed is StorageException or DataDirectoryExcept
 }
 catch (Exception unexpected)
 {
-    // An operator needs the line, not the stack; the type tells a developer where to look.
+    // An operator needs the message, not the stack trace. The type tells a developer where to look.
     Console.Error.WriteLine($"error: the node cannot run: {unexpected.GetType().Name}: {unexpected.Message}");
     return 1;
 }

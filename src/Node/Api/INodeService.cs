@@ -4,15 +4,15 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
 
-/// <summary>The node, as the HTTP front in it uses it. Any method may be called from any thread.</summary>
+/// <summary>The node's API for its client-facing servers. Thread-safe.</summary>
 internal interface INodeService
 {
     NodeId Self { get; }
 
-    /// <summary>This node's newest picture of the formation; replaced as a whole, never changed in place.</summary>
+    /// <summary>This node's latest view of the formation. Immutable.</summary>
     NodeSnapshot Current { get; }
 
-    /// <summary>How far each partition's log is known to have come, spelled for <c>Failover-Position</c>.</summary>
+    /// <summary>The latest known log position of each partition, formatted for <c>Failover-Position</c>.</summary>
     string Reached { get; }
 
     /// <summary>The position of one partition, for clients that ask for it; null if <see cref="Reached"/> is short enough.</summary>
@@ -24,15 +24,15 @@ internal interface INodeService
     /// <summary>Whether a majority of the voters was reachable a moment ago.</summary>
     bool HasMajority { get; }
 
-    /// <summary>It has been without a majority for so long that clients should leave it. Cheap enough for every request.</summary>
+    /// <summary>The node has lacked a majority for so long that clients should use another one. Cheap enough for every request.</summary>
     bool IsIsolated { get; }
 
     /// <summary>
-    /// Carries out a write on the primary, wherever it is. During a failover the request is held and sent again
-    /// under the same session until <paramref name="timeout"/> runs out.
+    /// Executes a write on the primary, wherever it is. During a failover the request is held and retried in the same session until
+    /// <paramref name="timeout"/> expires.
     /// </summary>
     /// <param name="command">The write to execute.</param>
-    /// <param name="session">The client's own mark; null lets the node make one.</param>
+    /// <param name="session">The client's session stamp; null uses the node's own session.</param>
     Task<ServiceResult<WriteDone>> Write(
         Command command,
         ClientStamp? session,
@@ -97,7 +97,7 @@ internal interface INodeService
     /// <summary>The partitions, in groups that each fit into this node's memory for snapshots. Empty until it has joined.</summary>
     IReadOnlyList<SnapshotGroup> SnapshotGroups { get; }
 
-    /// <summary>An operator's command; the answer is the state it led to, or why it was refused.</summary>
+    /// <summary>Executes an operator's command. Returns the resulting state, or why it was refused.</summary>
     Task<ServiceResult<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Prepares a watch.</summary>
@@ -110,7 +110,7 @@ internal interface INodeService
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;
 
-    /// <summary>The other nodes hear of these figures with the next heartbeat.</summary>
+    /// <summary>Publishes these counters to the other nodes with the next heartbeat.</summary>
     void Tell(Core.Voting.NodeCounters figures);
 
     /// <summary>Calls <paramref name="observer"/> with every event from now on, until the result is disposed.</summary>

@@ -6,10 +6,10 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
 
-/// <summary>Reads and writes keys, here or wherever they lie.</summary>
+/// <summary>Reads and writes keys, locally or on other nodes.</summary>
 internal sealed partial class NodeService
 {
-    /// <summary>A client that numbers its requests itself may have this many of them under way.</summary>
+    /// <summary>A client that numbers its own requests may have this many in flight.</summary>
     private const int ClientWindow = 128;
 
     public async Task<ServiceResult<WriteDone>> Write(
@@ -35,7 +35,7 @@ internal sealed partial class NodeService
                 Math.Max(0, session.Request - ClientWindow),
                 session.SinceIn(partition)
             );
-        // A service's term is one of its partition: the epochs of others say nothing about it.
+        // A service's term applies only to its own partition: epochs of different partitions are unrelated.
         var term =
             Client.WriteFence.Current.Value is { } own && own.Partition == partition.Value
                 ? new Epoch(own.Epoch)
@@ -60,7 +60,7 @@ internal sealed partial class NodeService
             .ConfigureAwait(false);
         return answer switch
         {
-            // A request of the node's own session: nobody can have asked for it before, but that cannot be proved.
+            // The node's own session was evicted, so it cannot be proved that no earlier attempt was executed.
             { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } when session is null =>
                 new RequestError(
                     RefusalReason.NoPrimary,
@@ -105,7 +105,7 @@ internal sealed partial class NodeService
         if (!stale)
             return await ReadFrom(node: null, partition, key, timeout, cancellation).ConfigureAwait(false);
 
-        // The replica may stop while it is asked. The primary is the last resort.
+        // The replica may stop during the read, so fall back to the primary.
         var end = parts.Clock.Now + timeout;
         if (Sources.Of(partition.Value).Take(1).ToArray() is [var nearest])
         {
@@ -174,7 +174,7 @@ internal sealed partial class NodeService
             return unroutable;
         var local = replica == "primary" ? await FindLocalCopies(timeout).ConfigureAwait(false) : null;
 
-        // Many partitions are small, and one round trip after the other would take seconds.
+        // With many small partitions, sequential round trips would take seconds.
         List<StoredMap> maps = [];
         var wanted = partitions ?? Enumerable.Range(0, Partitions).Select(i => new PartitionId(i));
         foreach (var step in wanted.Chunk(Math.Max(1, Partitions / 16)))
@@ -206,7 +206,7 @@ internal sealed partial class NodeService
             ? new LocalCopies(parts, state)
             : null;
 
-    /// <summary>The one partition that all of a command's keys lie in; null if there are several.</summary>
+    /// <summary>The partition that holds all of a command's keys; null if they span several.</summary>
     private PartitionId? PartitionOf(Command command)
     {
         switch (command)
@@ -290,7 +290,7 @@ internal sealed partial class NodeService
             return new RequestError(RefusalReason.UnknownNode, $"{node} holds no data");
         if (parts.StateCache.State?.ViewOf(partition) is { } view && !view.Allows(node) && view.On(node) is null)
             return StoredMap.Empty;
-        // One replica is asked, and no other can answer in its place: a dead one is not waited for like a failover.
+        // No other replica can reply for this one, so there is no failover to wait for.
         var maxWait = timeout < parts.ReplicaTimeout ? timeout : parts.ReplicaTimeout;
         var answer = await Submit(
                 new Submission(RequestKind.Map, partition, maxWait, e => new Request.CopyMap(e.Id, partition))

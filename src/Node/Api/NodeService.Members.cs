@@ -6,7 +6,7 @@ using Failover.Node.Status;
 
 namespace Failover.Node.Api;
 
-/// <summary>Checks and records changes of the members. The Monitor executes them.</summary>
+/// <summary>Validates and records membership changes. The Monitor executes them.</summary>
 internal sealed partial class NodeService
 {
     public ServiceResult<MembersDocument> Members => MembersDocumentBuilder.Of(parts);
@@ -15,8 +15,8 @@ internal sealed partial class NodeService
 
     private async Task<ServiceResult<OperationDone>> ChangeMembers(Operation.ChangeMembers asked, TimeSpan timeout)
     {
-        // The checks must see every removal that another operator has been told of.
-        // Without a majority the proposal outlasts its timeout, and the advice below would come too late.
+        // The checks must see every removal that was acknowledged to another operator. Without a majority the proposal outlasts its
+        // timeout, and the advice below would come too late.
         var reading = ProposeChange(new Change.Confirm(), timeout);
         await ((Task)reading).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var read = reading.IsCompleted ? await reading.ConfigureAwait(false) : null;
@@ -38,7 +38,7 @@ internal sealed partial class NodeService
         )
             return new RequestError(RefusalReason.UnknownNode, $"there is no node {unknown} in the formation");
 
-        // A repeated command finds the old node leaving already.
+        // A repeated command passes, because the old node is already leaving.
         if (!asked.AllowFewVoters && IsMember(asked.Add) && IsMember(asked.Remove))
             return new RequestError(
                 RefusalReason.Conflict,

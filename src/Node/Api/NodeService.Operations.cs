@@ -7,7 +7,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
 
-/// <summary>What operators ask for, and what a node does for itself when it stops.</summary>
+/// <summary>Operator commands, and the switchovers of a graceful shutdown.</summary>
 internal sealed partial class NodeService
 {
     public Task<ServiceResult<OperationDone>> Operate(
@@ -52,7 +52,7 @@ internal sealed partial class NodeService
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled operation: {operation}"),
         };
 
-    /// <summary>Hands every partition that this node leads over to a standby, before it stops. It does not wait for nodes that are gone.</summary>
+    /// <summary>Switches this node's primaries over to standbys before it stops. Does not wait for dead nodes.</summary>
     public async Task HandOverAll(TimeSpan timeout)
     {
         if (parts.StateCache.State is not { } state)
@@ -64,7 +64,7 @@ internal sealed partial class NodeService
         await Task.WhenAll(switchovers).ConfigureAwait(false);
     }
 
-    /// <summary>The successor when none is named. With null the primary chooses, and it does not know the others' troubles.</summary>
+    /// <summary>Picks a healthy successor. Null leaves the choice to the primary, which does not know the standbys' faults.</summary>
     private NodeId? Choose(PartitionId partition)
     {
         if (parts.StateCache.State is not { } state || state.ViewOf(partition) is not { } view)
@@ -237,8 +237,8 @@ internal sealed partial class NodeService
     }
 
     /// <summary>
-    /// The three steps of one change of the voters. If this node dies in between, both lists go on to count until the
-    /// Monitor does the rest.
+    /// Changes the voters in three steps. If this node dies in between, both the old and the new set must form majorities until the Monitor
+    /// completes the change.
     /// </summary>
     private async Task<ServiceResult<OperationDone>> ChangeVoters(Operation.SetVoter operation, TimeSpan timeout)
     {

@@ -6,7 +6,7 @@ namespace Failover.Node.Api;
 /// <summary>Spreads the primaries evenly.</summary>
 internal sealed partial class NodeService
 {
-    /// <summary>A rebalance takes at most so many steps, so only a part of the partitions waits at any time.</summary>
+    /// <summary>A rebalance takes at most this many steps, so only some of the partitions are paused at a time.</summary>
     private const int RebalanceSteps = 8;
 
     private async Task<ServiceResult<OperationDone>> Rebalance(
@@ -41,8 +41,8 @@ internal sealed partial class NodeService
         return Summarize(done);
     }
 
-    /// <summary>Adds the successful answers to <paramref name="done"/>.</summary>
-    /// <returns>The first refusal, with how far the whole operation has come.</returns>
+    /// <summary>Adds the successful results to <paramref name="done"/>.</summary>
+    /// <returns>The first error, prefixed with the progress of the whole operation.</returns>
     private static RequestError? Collect(
         ServiceResult<OperationDone>[] answers,
         List<OperationDone> done,
@@ -59,7 +59,7 @@ internal sealed partial class NodeService
             : null;
     }
 
-    /// <summary>Lists a few changes of primary, and counts many.</summary>
+    /// <summary>Lists the primary changes if there are few; otherwise counts them per node.</summary>
     private static OperationDone Summarize(List<OperationDone> done) =>
         done[^1] with
         {
@@ -75,7 +75,7 @@ internal sealed partial class NodeService
             ),
         };
 
-    /// <summary>Refuses if the view has moved on since the plan was made.</summary>
+    /// <summary>Executes one move. Refuses if the epoch has changed since the plan was made.</summary>
     private async Task<ServiceResult<OperationDone>> Carry(
         PrimaryMove move,
         string? by,

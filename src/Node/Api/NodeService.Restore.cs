@@ -43,7 +43,7 @@ internal sealed partial class NodeService
             return raised;
         if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
             return new RequestError(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
-        // A site's term begins up to two seconds ahead of the clock. The next restore must find the clock beyond it.
+        // A site's term begins up to two seconds ahead of the clock. Wait, so that the next restore's floor is higher.
         var ahead = TimeSpan.FromMicroseconds(
             parts.StateCache.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
         );

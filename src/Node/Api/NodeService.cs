@@ -7,7 +7,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
 
-/// <summary>The requests of the HTTP front, carried out by the node's actors.</summary>
+/// <summary>Executes client requests through the node's actors.</summary>
 internal sealed partial class NodeService(NodeContext parts, NodeObserver observer) : INodeService
 {
     private readonly TopologyCache _topology = new(parts);
@@ -79,11 +79,11 @@ internal sealed partial class NodeService(NodeContext parts, NodeObserver observ
     private bool IsKnown(NodeId node) =>
         parts.Directory.Find(node) is not null || parts.StateCache.State?.Voters.Contains(node) == true;
 
-    /// <summary>Whether this node was heard just now.</summary>
+    /// <summary>Whether the failure detector considers the node alive.</summary>
     private bool IsAlive(NodeId node) =>
         parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
 
-    /// <summary>Whether this node should be made primary of something: alive, and nothing ails it.</summary>
+    /// <summary>Whether the node is a good choice for a primary: alive, not slow, and without faults.</summary>
     private bool IsFit(NodeId node) =>
         IsAlive(node)
         && parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Report: { } report, Slowness: not { IsOutlier: true } }

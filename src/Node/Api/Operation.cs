@@ -22,11 +22,11 @@ internal abstract record Operation
     /// <summary>Spreads the partitions' primaries evenly, by as few switchovers as that takes.</summary>
     public sealed record Rebalance : Operation;
 
-    /// <summary>Uses what the newer release adds, which an older one cannot read.</summary>
+    /// <summary>Raises the protocol level, which enables features that older releases cannot read.</summary>
     public sealed record Upgrade : Operation;
 
     /// <summary>Raises epochs and versions above those of every earlier formation.</summary>
-    /// <param name="HighestVersion">In the backup. It exposes a clock that is behind.</param>
+    /// <param name="HighestVersion">The highest version in the backup. Used to detect a clock that is behind.</param>
     public sealed record Restore(long HighestVersion) : Operation;
 
     /// <summary>Adds a node, removes one, or both.</summary>

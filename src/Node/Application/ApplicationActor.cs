@@ -14,13 +14,13 @@ using LogLevel = Akka.Event.LogLevel;
 namespace Failover.Node.Application;
 
 /// <summary>
-/// Keeps an application in this node's role: primary where the primary of its partition serves, standby on every other data node, and
-/// everywhere at a site that follows another one. Talks to the same actor on the other nodes, so that one application steps down before
-/// the next leads. Partition 0 has the operator's application; in each other one there may be services with a lease of their own.
+/// Keeps an application in this node's role: primary where its partition's primary serves; standby on every other data node, and on all
+/// nodes of a standby site. Coordinates with the same actor on the other nodes, so that one application is demoted before the next is
+/// promoted. Partition 0 has the operator's application; the others may have services with their own leases.
 /// </summary>
 internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A lease that runs out sends no message, and messages to other nodes may be lost.</summary>
+    /// <summary>Polls, because lease expiry sends no message, and messages to other nodes may be lost.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ApplicationSetup _setup;
@@ -61,7 +61,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         public static readonly Look Instance = new();
     }
 
-    /// <summary>The node stops, so make its application a standby. Answered with <see cref="IsDown"/>, also when that failed on a standby.</summary>
+    /// <summary>Demotes the application at shutdown. The reply is <see cref="IsDown"/>, even if that fails on a standby.</summary>
     internal sealed record TakeDown
     {
         public static readonly TakeDown Instance = new();
@@ -89,7 +89,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         _abort?.Invoke();
     }
 
-    /// <summary>The node tells everybody how this one is.</summary>
+    /// <summary>Whether this is the operator's application, whose state the node publishes.</summary>
     private bool IsOperators => _setup.Partition.Value == 0;
 
     private void OnTakeDown()
@@ -116,7 +116,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
                 Partition = _setup.Partition,
             }
         );
-        // Who waits for a while to pass does not wait for the next regular look as well.
+        // Wake up at the deadline instead of at the next poll after it.
         if (_reconciler.NextDeadline is { } at && at != _lookAt && at > _setup.Clock.Now)
             Timers.StartSingleTimer(nameof(_lookAt), Look.Instance, at - _setup.Clock.Now);
         _lookAt = _reconciler.NextDeadline;
@@ -128,7 +128,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         var view = state?.ViewOf(_setup.Partition);
         if (state?.Site is { IsActive: false })
         {
-            // Nobody there says when its application has ended: once this site is active, it waits as long as that may take.
+            // The other site does not report when its application stops, so after a takeover wait for the longest that it may take.
             _otherSiteHasEnded =
                 _setup.Clock.Now + _setup.Lease + _setup.Reconciler.Timeout.AtLeast(state.Site.OtherStopsWithin);
             return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, null);
@@ -136,7 +136,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
         if (_stopsFor is null && _setup.Board.Of(_setup.Partition) is { } line && Leads(line))
             return new DesiredRole(ApplicationRole.Primary, line.Epoch, _setup.Self);
-        // It is being promoted: another run as a standby would only delay that.
+        // This node is being promoted. Running the standby handler again would only delay that.
         if (view?.Primary.Node == _setup.Self && _stopsFor is null && _desired is { Role: ApplicationRole.Standby })
             return _desired;
         // The view may be older than what this node's own replica knows. Then the primary is unknown.
@@ -144,7 +144,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, primary);
     }
 
-    /// <summary>A pause of the process lets the lease lapse for a moment. Only a lapse as long as the lease takes the application down.</summary>
+    /// <summary>A process pause lets the lease lapse briefly. Only a lapse as long as the lease demotes the application.</summary>
     private bool Leads(ReplicaStatus line)
     {
         if (
@@ -225,7 +225,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         {
             _setup.Metrics.ApplicationRun(Name(desired.Role), failure is null, took);
             _setup.Metrics.ApplicationRole(_reconciler.Is?.Role);
-            // A passive site names no primary to its handlers.
+            // A standby site passes no primary to its handlers.
             if (desired.Primary is not null || _setup.StateCache.State?.Site is { IsActive: false })
                 _setup.Board.ApplicationHasStarted = true;
         }
@@ -243,7 +243,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (!IsOperators || _health.Fault == _setup.Board.HandlerFault)
             return;
         _setup.Board.HandlerFault = _health.Fault;
-        // The others learn it now, not with the next heartbeat.
+        // Notify the peers now instead of with the next heartbeat.
         _setup.Voter.Tell(VoterInput.ReplicaChanged.Instance);
     }
 
@@ -263,8 +263,8 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>The parts of the node that the application's actor uses.</summary>
-/// <param name="Lease">For how long a primary without a lease still counts as one here.</param>
+/// <summary>The dependencies of an application actor.</summary>
+/// <param name="Lease">How long the application stays primary after the lease has expired.</param>
 /// <param name="Run">Calls the handler: see <see cref="ApplicationHandler.Run"/>.</param>
 internal sealed record ApplicationSetup(
     NodeId Self,
@@ -281,6 +281,6 @@ internal sealed record ApplicationSetup(
     FailoverMetrics Metrics
 )
 {
-    /// <summary>Whose primary it follows.</summary>
+    /// <summary>The partition whose primary the application follows.</summary>
     public PartitionId Partition { get; init; } = new(0);
 }

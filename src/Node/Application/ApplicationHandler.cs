@@ -3,7 +3,7 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Application;
 
-/// <summary>The operator's two programs that put an application into its role.</summary>
+/// <summary>Runs the operator's two programs that promote and demote an application.</summary>
 internal sealed class ApplicationHandler
 {
     private readonly ExternalCommand _becomePrimary;
@@ -12,7 +12,7 @@ internal sealed class ApplicationHandler
     private readonly string _token;
     private readonly PeerDirectory _directory;
 
-    /// <param name="token">Opens the node's HTTP interface to the programs.</param>
+    /// <param name="token">Gives the programs access to the node's HTTP API.</param>
     /// <exception cref="SettingsException">There is no such program.</exception>
     public ApplicationHandler(NodeId node, HandlerSettings settings, string token, PeerDirectory directory)
     {
@@ -25,7 +25,7 @@ internal sealed class ApplicationHandler
     /// <summary>Null if HTTP does not use TLS.</summary>
     public HandlerCaFile? CaFile { get; init; }
 
-    /// <returns>Null if the application is now what it was told to be, else what went wrong.</returns>
+    /// <returns>Null if the application now has the desired role; otherwise the error.</returns>
     public Task<string?> Run(DesiredRole desired, CancellationToken abort)
     {
         var isPrimary = desired.Role == ApplicationRole.Primary;
@@ -50,6 +50,6 @@ internal sealed class ApplicationHandler
             .Select(n => $"{n.Node}={HostOf(n.Node)}")
             .Order(StringComparer.Ordinal);
 
-    /// <summary>An IPv6 address without the brackets that it has in URLs: programs take it as a host.</summary>
+    /// <summary>Strips the URL brackets from an IPv6 address, because the programs expect a bare host.</summary>
     private string HostOf(NodeId? node) => _directory.HostOf(node)?.Trim('[', ']') ?? "";
 }

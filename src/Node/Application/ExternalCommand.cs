@@ -5,16 +5,16 @@ using System.Text.Unicode;
 
 namespace Failover.Node.Application;
 
-/// <summary>A program of the operator's that this node runs now and then. Exit code 0 says that all is well.</summary>
+/// <summary>An operator-supplied program that this node runs. Exit code 0 means success.</summary>
 internal sealed class ExternalCommand
 {
-    /// <summary>The reason for a failure travels in every heartbeat.</summary>
+    /// <summary>Limits the failure reason, because every heartbeat carries it.</summary>
     private const int ReasonBytes = 200;
 
-    /// <summary>The shell becomes the program, which then prints to one pipe and has nothing to read.</summary>
+    /// <summary>Replaces the shell with the program, with stderr merged into stdout and an empty stdin.</summary>
     private const string Become = """exec "$0" "$@" 2>&1 </dev/null""";
 
-    /// <summary>How .NET is told to complete socket operations inline. A .NET program that is not made for it could stand still.</summary>
+    /// <summary>Makes .NET complete socket operations inline. A .NET program that is not designed for it could hang.</summary>
     public const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
     /// <summary>Settings for the node's own runtime, which other .NET programs must not inherit.</summary>
@@ -25,15 +25,15 @@ internal sealed class ExternalCommand
         "DOTNET_TC_BackgroundWorkerTimeoutMs",
     ];
 
-    /// <summary>For a killed process to end, and for the rest of the output of one that has ended.</summary>
+    /// <summary>How long to wait for a killed process to exit, and for the remaining output after an exit.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1);
 
     private readonly NodeId _node;
     private readonly ImmutableArray<string> _argv;
     private readonly TimeSpan _timeout;
 
-    /// <param name="setting">Where the program was named.</param>
-    /// <param name="node">The program finds the name as <c>FAILOVER_NODE</c> in its environment.</param>
+    /// <param name="setting">The setting that names the program.</param>
+    /// <param name="node">Passed to the program as <c>FAILOVER_NODE</c>.</param>
     /// <param name="argv">The program, by its path or found in <c>PATH</c>, and its arguments.</param>
     /// <param name="timeout">A run that takes longer has failed, and is killed with its child processes.</param>
     /// <exception cref="SettingsException">There is no such program.</exception>
@@ -45,10 +45,10 @@ internal sealed class ExternalCommand
             throw new SettingsException($"{setting}: program \"{argv[0]}\" not found");
     }
 
-    /// <summary>Runs it once. Processes that it leaves behind go on, if it ends in time.</summary>
-    /// <param name="abort">Kills it with all that it has started, as the end of this process does.</param>
-    /// <param name="environment">Variables beside those of this process.</param>
-    /// <returns>Null if all is well, else what is wrong, on one line.</returns>
+    /// <summary>Runs the program once. If it exits in time, its background processes keep running.</summary>
+    /// <param name="abort">Kills the program and its descendants, as the exit of this process also does.</param>
+    /// <param name="environment">Added to the environment of this process.</param>
+    /// <returns>Null on success; otherwise a one-line error.</returns>
     public async Task<string?> Run(CancellationToken abort, params (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", Become, .. _argv]) { RedirectStandardOutput = true };
@@ -74,7 +74,7 @@ internal sealed class ExternalCommand
         catch (OperationCanceledException)
         {
             program.Kill();
-            // One that hangs in the kernel does not end.
+            // A process that is stuck in the kernel does not exit.
             await Task.WhenAny(
                 process.WaitForExitAsync(CancellationToken.None),
                 Task.Delay(Soon, CancellationToken.None)
@@ -90,7 +90,7 @@ internal sealed class ExternalCommand
         }
     }
 
-    /// <returns>With a colon before it; empty if nothing was printed.</returns>
+    /// <returns>The last line, prefixed with a colon; empty if nothing was printed.</returns>
     private static string LastLine(string output)
     {
         // Escape sequences would act on the terminal that shows the status.

@@ -7,7 +7,7 @@ using LogLevel = Akka.Event.LogLevel;
 
 namespace Failover.Node.Application;
 
-/// <summary>Runs one health check after the other and puts what is wrong on the board that the heartbeat reads.</summary>
+/// <summary>Runs health checks one at a time, and publishes their result for the heartbeats.</summary>
 internal sealed class HealthActor : ReceiveActor, IWithTimers
 {
     private readonly HealthSettings _settings;
@@ -18,7 +18,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private readonly ApplicationHealth _health;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <param name="check">Null if all is well, else what is wrong; see <see cref="ExternalCommand.Run"/>.</param>
+    /// <param name="check">Returns null on success, otherwise the error; see <see cref="ExternalCommand.Run"/>.</param>
     /// <param name="hasHandler">A handler starts the application, so checks that fail before it has run do not count.</param>
     public HealthActor(
         HealthSettings settings,
@@ -76,7 +76,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     {
         _board.HealthFault = fault;
         _metrics.Application(fault is null);
-        // The others learn it now, not with the next heartbeat.
+        // Notify the peers now instead of with the next heartbeat.
         _voter.Tell(VoterInput.ReplicaChanged.Instance);
         var message = fault ?? "the application's health check passes again";
         _log.Log(fault is null ? LogLevel.InfoLevel : LogLevel.WarningLevel, null, "{0}", message);

@@ -3,7 +3,7 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Application;
 
-/// <summary>Answers in the place of <see cref="ApplicationActor"/> where nothing follows the partition's primary: it is in nobody's way.</summary>
+/// <summary>Replaces <see cref="ApplicationActor"/> for a partition without an application. Confirms every demotion at once.</summary>
 internal sealed class NoApplicationActor : ReceiveActor
 {
     public NoApplicationActor(NodeId self, PartitionId partition, PeerDirectory directory)

@@ -8,25 +8,25 @@ using System.Runtime.InteropServices;
 namespace Failover.Node.Application;
 
 /// <summary>
-/// A program with all that it starts, in a session of its own. They can be ended together, and are killed when this process is gone,
-/// however it ended. Only what makes itself a session, as daemons do, is free.
+/// A program and its descendants, in their own Unix session. They can be stopped together, and are killed when this process exits for any
+/// reason. Only a process that starts its own session, as daemons do, escapes.
 /// </summary>
-/// <remarks>Elsewhere than on Linux it is an ordinary child process.</remarks>
+/// <remarks>On systems other than Linux it is an ordinary child process.</remarks>
 internal sealed partial class SupervisedProcess : IDisposable
 {
     private const int SigTerm = 15;
     private const int SigKill = 9;
 
-    // The shell becomes the program, so the process id is the program's own. Before that it leaves a watcher behind, which is nobody's
-    // child: a program may wait for all of its own.
+    // The shell execs the program, so the process id is the program's own. It first starts a watcher, which is double-forked because a
+    // program may wait for all of its children.
     private const string Begin = """
         leash=/dev/fd/$1 watch=$2; shift 2
         (setsid sh -c "$watch" $$ <"$leash" >/dev/null 2>&1 &)
         exec "$@"
         """;
 
-    // The other end of the pipe is in this process alone. A line lets the session go, the end of the pipe does not.
-    // In /proc/PID/stat the state, the parent, the group and the session follow the name, which is in brackets and may hold anything.
+    // Only this process holds the other end of the pipe. A line detaches the session; EOF kills it. In /proc/PID/stat the state, parent,
+    // group and session follow the name, which is in parentheses and may contain anything.
     private const string Watch = """
         read -r _ && exit
         while :; do
@@ -70,7 +70,7 @@ internal sealed partial class SupervisedProcess : IDisposable
         }
     }
 
-    /// <summary>Asks everything to end, kills what is left after that time, and returns when nothing is.</summary>
+    /// <summary>Sends SIGTERM to the session, and SIGKILL after the grace period. Returns when all processes have exited.</summary>
     public async Task EndAsync(TimeSpan grace)
     {
         var began = Stopwatch.GetTimestamp();
@@ -82,14 +82,14 @@ internal sealed partial class SupervisedProcess : IDisposable
         }
     }
 
-    /// <summary>Kills everything.</summary>
+    /// <summary>Kills the process tree and the session.</summary>
     public void Kill()
     {
         Process.Kill(entireProcessTree: true);
         Send(SigKill);
     }
 
-    /// <summary>Processes that the program has left behind go on, also when this process ends.</summary>
+    /// <summary>Lets the program's background processes keep running, even after this process exits.</summary>
     public void Detach() => _parentPipe?.WriteByte((byte)'\n');
 
     public void Dispose()
@@ -98,7 +98,7 @@ internal sealed partial class SupervisedProcess : IDisposable
         Process.Dispose();
     }
 
-    /// <returns>To how many processes.</returns>
+    /// <returns>The number of processes signaled.</returns>
     private int Send(int signal) => Living().Count(pid => Send(pid, signal) == 0);
 
     private IEnumerable<int> Living() =>
@@ -106,7 +106,7 @@ internal sealed partial class SupervisedProcess : IDisposable
             ? Directory
                 .EnumerateDirectories("/proc")
                 .Select(folder => int.TryParse(Path.GetFileName(folder), out var pid) ? pid : 0)
-                // At first the program itself has no session of its own yet.
+                // Just after its start, the program has not called setsid yet.
                 .Where(pid => pid == Process.Id ? !Process.HasExited : pid > 0 && IsOfSession(pid))
         : Process.HasExited ? []
         : [Process.Id];
@@ -117,7 +117,7 @@ internal sealed partial class SupervisedProcess : IDisposable
             return false;
         try
         {
-            // One that has ended (Z, X) is there until its parent asks for it. That may take long if it is nobody's child any more.
+            // A zombie (Z, X) is listed until it is reaped, which may take long for an orphan.
             return File.ReadAllText($"/proc/{pid}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
         }
         catch (IOException)

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>The tokens of HTTP, which are also the passwords of Redis: <c>failover.http.auth-token</c> and those of the token file.</summary>
+/// <summary>The HTTP tokens, which are also the Redis passwords: <c>failover.http.auth-token</c> and those in the token file.</summary>
 internal sealed partial class AccessTokens : IDisposable
 {
     private readonly Dictionary<string, Credential> _fixed = [];
@@ -41,7 +41,7 @@ internal sealed partial class AccessTokens : IDisposable
     /// <inheritdoc cref="WatchedFile.Problem"/>
     public string? Problem => _file?.Problem;
 
-    /// <summary>Without what a file puts around it: a byte-order mark, and the end of the line.</summary>
+    /// <summary>Strips the byte-order mark and line ending that a token read from a file may have.</summary>
     public static string Bare(string token) => token.Trim('\uFEFF', '\r', '\n') is { Length: > 0 } bare ? bare : token;
 
     /// <returns>Null if the token is unknown.</returns>

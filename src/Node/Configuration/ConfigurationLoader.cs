@@ -2,12 +2,12 @@ using Akka.Configuration;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>Puts a node's configuration together: the reference, then the file, then each <c>--set</c>.</summary>
+/// <summary>Merges a node's configuration: the reference, then the file, then each <c>--set</c>.</summary>
 internal static class ConfigurationLoader
 {
     private static readonly Lazy<Config> LazyReference = new(() => ConfigurationFactory.ParseString(ReadReference()));
 
-    /// <summary>Every setting with its default, from <c>hocon/reference.conf</c>, which is part of the program.</summary>
+    /// <summary>Every setting with its default, from the embedded <c>hocon/reference.conf</c>.</summary>
     public static Config Reference => LazyReference.Value;
 
     /// <exception cref="SettingsException">The file or a setting cannot be read.</exception>
@@ -29,7 +29,7 @@ internal static class ConfigurationLoader
         // Without settings, the first two are both Config.Empty, and WithFallback rejects a config as its own fallback.
         config = config.SafeWithFallback(JoinSettings.Defaults(config)).SafeWithFallback(Reference);
 
-        // Akka.NET wants an IPv6 address as it stands in a URL.
+        // Akka.NET needs an IPv6 address in brackets, as in a URL.
         foreach (var key in (string[])["hostname", "public-hostname"])
         {
             if (

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>Settings for a node that was given none: on a developer's machine it is a formation of its own.</summary>
+/// <summary>Defaults for an unconfigured node on a developer's machine: a single-node formation.</summary>
 internal static class DeveloperSettings
 {
     /// <returns>Each as <c>key=value</c>.</returns>
@@ -37,7 +37,7 @@ internal static class DeveloperSettings
     }
 }
 
-/// <summary>Says that the node was told nothing, and where its data is.</summary>
+/// <summary>Logs that the node is unconfigured, and where its data is.</summary>
 internal sealed partial class DeveloperNotice(NodeSettings settings, ILogger<DeveloperNotice> log) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)

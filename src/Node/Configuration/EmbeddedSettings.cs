@@ -2,15 +2,15 @@ namespace Failover.Node.Configuration;
 
 /// <summary>The settings of an embedded node.</summary>
 /// <remarks>
-/// The <c>akka</c> section of the host's configuration belongs to the application's own actor system if it has one, and otherwise to
-/// the node. <c>AddAkka</c> may still follow, so both readings are kept until the container is built.
+/// The <c>akka</c> section of the host's configuration belongs to the application's own actor system if it has one, and otherwise to the
+/// node. <c>AddAkka</c> may be called later, so both variants are kept until the container is built.
 /// </remarks>
 internal sealed class EmbeddedSettings
 {
     private readonly Lazy<NodeSettings> _alone;
     private readonly Lazy<NodeSettings> _besideAkka;
 
-    /// <exception cref="SettingsException">Neither reading is valid.</exception>
+    /// <exception cref="SettingsException">Neither variant is valid.</exception>
     public EmbeddedSettings(IHostApplicationBuilder builder, string? file, string[] settings)
     {
         _alone = Reading([.. HostSettings.In(builder.Configuration), .. settings]);
@@ -37,7 +37,7 @@ internal sealed class EmbeddedSettings
 
     public bool HasDns { get; }
 
-    /// <summary>No settings were given, so the node is a formation of its own.</summary>
+    /// <summary>No settings were given, so the node runs as a single-node formation.</summary>
     public bool IsForDevelopment { get; private set; }
 
     /// <exception cref="SettingsException">The settings are invalid, or would leave the node open to the network.</exception>

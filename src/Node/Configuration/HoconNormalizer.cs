@@ -11,7 +11,7 @@ namespace Failover.Node.Configuration;
 /// </remarks>
 internal sealed partial class HoconNormalizer
 {
-    /// <summary>Such a variable overrides a setting of the same name, and is also replaced within quotes.</summary>
+    /// <summary>A variable with this prefix overrides a setting of the same name, and is also substituted within quotes.</summary>
     private const string OwnPrefix = "FAILOVER_";
 
     private readonly HoconTokens _tokens;

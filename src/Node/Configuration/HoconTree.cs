@@ -8,7 +8,7 @@ internal static class HoconTree
 {
     private static readonly string[] Protective = ["token", "secret", "certificate", "tls"];
 
-    /// <summary>Every setting with its whole path. One that is set in several layers comes several times, the one that counts first.</summary>
+    /// <summary>Every setting with its full path. One that is set in several layers is repeated, the effective value first.</summary>
     public static IEnumerable<(string Path, HoconValue Value)> Leaves(this Config config)
     {
         for (var layer = config; layer is not null && !layer.IsEmpty; layer = layer.Fallback)
@@ -36,7 +36,7 @@ internal static class HoconTree
         throw new SettingsException($"unknown setting {unknown}; did you mean {nearest}?");
     }
 
-    /// <summary>Akka.NET reads a list as no text, and text as an empty list. Earlier releases started with such settings.</summary>
+    /// <summary>Akka.NET reads a list as empty text, and text as an empty list. Earlier releases accepted such settings.</summary>
     /// <returns>An alarm for each setting that is ignored for this reason.</returns>
     /// <exception cref="SettingsException">Ignoring the setting would disable authentication or TLS.</exception>
     public static ImmutableArray<string> CheckLists(this Config config)

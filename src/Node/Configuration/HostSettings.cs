@@ -21,7 +21,7 @@ internal static class HostSettings
 
     private static IEnumerable<string> Leaves(IConfigurationSection section)
     {
-        // There, letters in capitals mean the same; in HOCON they do not, and no setting has any.
+        // IConfiguration keys are case-insensitive. HOCON keys are not, and all settings are lowercase.
         var key = section.Path.Replace(':', '.').ToLowerInvariant();
         var children = section.GetChildren().ToArray();
         if (children.Length == 0)

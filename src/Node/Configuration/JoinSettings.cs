@@ -11,7 +11,7 @@ internal static class JoinSettings
     private const int RemotingPort = 4053;
     private const int ProbePort = 4054;
 
-    /// <summary>The member's address as Akka.NET spells it; null if the node does not join.</summary>
+    /// <summary>The member's Akka.NET address; null if <c>failover.join</c> is not set.</summary>
     /// <exception cref="SettingsException">The setting is malformed.</exception>
     public static string? Address(Config config) =>
         Member(config) is var (host, port)

@@ -7,7 +7,7 @@ using Failover.Node.Hosting;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>The checked <c>failover { }</c> settings of one node, and the whole configuration they came from.</summary>
+/// <summary>The validated <c>failover { }</c> settings of one node, and the configuration they came from.</summary>
 /// <remarks><c>hocon/reference.conf</c> says what each setting means.</remarks>
 internal sealed record NodeSettings
 {
@@ -32,7 +32,7 @@ internal sealed record NodeSettings
 
     public required TimeSpan RecoveryWait { get; init; }
 
-    /// <summary>Releases accept any value, and take all but <c>manual</c> for <c>automatic</c>.</summary>
+    /// <summary>Any value is accepted, and all but <c>manual</c> mean <c>automatic</c>.</summary>
     public string Upgrade => (Config.GetString("failover.upgrade") ?? "").ToLowerInvariant();
 
     public bool IsUpgradeAutomatic => Upgrade != "manual";
@@ -40,24 +40,24 @@ internal sealed record NodeSettings
     public required TimeSpan BackOffMax { get; init; }
     public required TimeSpan HealthBackOff { get; init; }
 
-    /// <summary>How the application is asked for its health; null if it is not.</summary>
+    /// <summary>The application's health check; null if there is none.</summary>
     public required HealthSettings? Health { get; init; }
 
-    /// <summary>How the application is made primary or standby; null if it is not.</summary>
+    /// <summary>The programs that promote and demote the application; null if there are none.</summary>
     public required HandlerSettings? Handler { get; init; }
 
     /// <summary>How long this program's services may take to end once their term is lost.</summary>
     public required TimeSpan ServiceStopTimeout { get; init; }
     public required HttpSettings Http { get; init; }
 
-    /// <summary>Where HTTP is served, too; see <see cref="PbmPort"/>.</summary>
+    /// <summary>The host of a second HTTP listener; see <see cref="PbmPort"/>.</summary>
     public required string PbmHost { get; init; }
 
-    /// <summary>0: nowhere else.</summary>
+    /// <summary>0 disables the second HTTP listener.</summary>
     public required int PbmPort { get; init; }
     public required RedisSettings Redis { get; init; }
 
-    /// <summary>Where questions over DNS are taken, on the host of HTTP; 0: nowhere.</summary>
+    /// <summary>The DNS port, on the HTTP host; 0 disables DNS.</summary>
     public required int DnsPort { get; init; }
     public bool HugePages { get; init; }
 
@@ -74,10 +74,10 @@ internal sealed record NodeSettings
     public required string ProbeHost { get; init; }
     public required int ProbePort { get; init; }
 
-    /// <summary>The IP address at which the others are told to find <see cref="ProbePort"/>.</summary>
+    /// <summary>The IP address that is advertised to peers for <see cref="ProbePort"/>.</summary>
     public required string AnnouncedProbeHost { get; init; }
 
-    /// <summary>Everything, Akka.NET's own settings among it.</summary>
+    /// <summary>The whole configuration, including Akka.NET's settings.</summary>
     public required Config Config { get; init; }
 
     /// <summary>Alarms for the settings that have no effect.</summary>
@@ -184,7 +184,7 @@ internal sealed record NodeSettings
             ProbeHost = failover.Required("probe.host"),
             ProbePort = failover.Int("probe.port", 0, 65_535),
             AnnouncedProbeHost = Announced(failover, "probe.host", host => IPAddress.TryParse(host, out _)),
-            // Membership tells the others which version runs here, unless the configuration says something else.
+            // Cluster membership advertises this version, unless the configuration overrides it.
             Config = config.WithFallback(
                 ConfigurationFactory.ParseString($"akka.cluster.app-version = \"{NodeVersion.Numbers}\"")
             ),
@@ -193,7 +193,7 @@ internal sealed record NodeSettings
         return settings;
     }
 
-    /// <summary>Whether a host stands for all addresses of the machine: one can listen there, and nobody can connect to it.</summary>
+    /// <summary>Whether a host is a wildcard address, which can be bound but not connected to.</summary>
     public static bool IsAny(string host) =>
         host == "*"
         || (IPAddress.TryParse(host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));
@@ -322,7 +322,7 @@ internal sealed record NodeSettings
 internal sealed record ReplicationSettings(
     bool Durable, int MinInSync, TimeSpan ReplicaTimeout, CheckpointPolicy SnapshotAfter, TimeSpan SwitchoverTimeout);
 
-/// <summary>The service whose primary this formation decides, by its clients' name for it.</summary>
+/// <summary>The service whose primary this formation elects, under the name that its clients use.</summary>
 internal sealed record ServiceSettings(string Name, int Port);
 
 /// <param name="Command">A program and its arguments.</param>
@@ -330,20 +330,20 @@ internal sealed record HealthSettings(
     ImmutableArray<string> Command, TimeSpan Interval, TimeSpan Timeout, int Failures, int Recoveries);
 
 /// <param name="BecomePrimary">A program and its arguments, as <paramref name="BecomeStandby"/>.</param>
-/// <param name="Wait">For the others to make theirs a standby.</param>
+/// <param name="Wait">How long to wait for the other nodes to demote their applications.</param>
 internal sealed record HandlerSettings(
     ImmutableArray<string> BecomePrimary, ImmutableArray<string> BecomeStandby, TimeSpan Timeout, TimeSpan Wait, TimeSpan Repeat,
     int Failures, int Recoveries);
 
-/// <param name="AnnouncedHost">The host that the others are told.</param>
-/// <param name="Port">0: nowhere.</param>
+/// <param name="AnnouncedHost">The host that is advertised to peers.</param>
+/// <param name="Port">0 disables the Redis server.</param>
 internal sealed record RedisSettings(string Host, string AnnouncedHost, int Port, bool Tls = false, bool IsCluster = false)
 {
-    /// <summary>The port that the others are told.</summary>
+    /// <summary>The URL that is advertised to peers; empty if Redis is disabled.</summary>
     public string Url => Port == 0 ? "" : new UriBuilder(Tls ? "rediss" : "redis", AnnouncedHost, Port).Uri.ToString().TrimEnd('/');
 }
 
-/// <param name="AnnouncedHost">The host that the others are told.</param>
+/// <param name="AnnouncedHost">The host that is advertised to peers.</param>
 internal sealed record HttpSettings(
     string Host, string AnnouncedHost, int Port, string AuthToken, TimeSpan RequestTimeout,
     long KeyBytes, long ValueBytes, int UpdateEntries, long BodyBytes)

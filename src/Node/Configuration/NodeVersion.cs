@@ -8,6 +8,6 @@ internal static class NodeVersion
     public static string Text { get; } =
         typeof(NodeVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
 
-    /// <summary>Its three numbers alone, as Akka.NET takes a version.</summary>
+    /// <summary>Major, minor and patch only, as Akka.NET requires.</summary>
     public static string Numbers { get; } = typeof(NodeVersion).Assembly.GetName().Version!.ToString(3);
 }

@@ -3,7 +3,7 @@ using Akka.Configuration;
 
 namespace Failover.Node.Configuration;
 
-/// <summary>Reads settings below one path; whatever is wrong is said in one line that names the whole key.</summary>
+/// <summary>Reads the settings below one path. Each error is one line that names the full key.</summary>
 internal sealed partial class SettingsReader(Config config, string root)
 {
     public Config Config => config;
@@ -21,7 +21,7 @@ internal sealed partial class SettingsReader(Config config, string root)
             ? names.Select(n => CheckName(key, n))
             : throw new SettingsException($"{root}.{key} must be set");
 
-    /// <summary>Any texts, possibly none.</summary>
+    /// <summary>A list of strings, possibly empty.</summary>
     public IList<string> Texts(string key) => Read(key, path => config.GetStringList(path));
 
     public int Int(string key, int min, int max) => Bounded(key, $"{min}", $"{max}", (from, path) => from.GetInt(path));
@@ -53,7 +53,7 @@ internal sealed partial class SettingsReader(Config config, string root)
                 $"{root}.{key}: \"{name}\" is not a valid node name (letters, digits, '-', '_' and '.')"
             );
 
-    /// <param name="min">As one would write it in a file; so is <paramref name="max"/>.</param>
+    /// <param name="min">In HOCON syntax, like <paramref name="max"/>.</param>
     private T Bounded<T>(string key, string min, string max, Func<Config, string, T> get)
         where T : IComparable<T>
     {

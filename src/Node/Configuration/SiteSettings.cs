@@ -3,8 +3,8 @@ using Failover.Core.Sites;
 namespace Failover.Node.Configuration;
 
 /// <param name="Follow">Addresses of the other site's data nodes.</param>
-/// <param name="AuthToken">What these ask for; empty: nothing.</param>
-/// <param name="Witness">The directory that decides between the two; null: there is none.</param>
+/// <param name="AuthToken">The token that those nodes require; empty if none.</param>
+/// <param name="Witness">The directory that arbitrates between the sites; null if there is none.</param>
 internal sealed record SiteSettings(SiteOptions Options, ImmutableArray<Uri> Follow, string AuthToken, string? Witness)
 {
     public string Name => Options.Name;

@@ -1,6 +1,6 @@
 namespace Failover.Node.Configuration;
 
-/// <summary>A file that a setting names. It is read again when it changes; if the new content is unusable, the former stays in force.</summary>
+/// <summary>A file that a setting names, reloaded when it changes. If the new content is invalid, the previous one stays in effect.</summary>
 internal sealed class WatchedFile : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
@@ -15,7 +15,7 @@ internal sealed class WatchedFile : IDisposable
     private string? _applied;
 
     /// <param name="apply">Receives the content at once, and after each change. It throws <see cref="SettingsException"/> to refuse it.</param>
-    /// <param name="complain">Told once why a change is not used.</param>
+    /// <param name="complain">Called once with the reason why a change is rejected.</param>
     /// <exception cref="SettingsException">The file cannot be read, or is refused.</exception>
     public WatchedFile(string setting, string path, TimeProvider time, Action<string> apply, Action<string> complain)
     {

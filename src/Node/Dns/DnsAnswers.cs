@@ -9,13 +9,13 @@ using Response = DNS.Protocol.Response;
 namespace Failover.Node.Dns;
 
 /// <summary>
-/// Answers who is primary, who is standby and where a node is: <c>primary.NAME.failover</c>, <c>standby.NAME.failover</c>,
-/// <c>NODE.NAME.failover</c>, where NAME is <c>failover.service.name</c>. SRV records also stand where RFC 2782 puts them, at
-/// <c>_SERVICE._tcp.</c> before these names, with any name for the service.
+/// Resolves the primary, the standbys and single nodes: <c>primary.NAME.failover</c>, <c>standby.NAME.failover</c>,
+/// <c>NODE.NAME.failover</c>, where NAME is <c>failover.service.name</c>. SRV records are also served with the RFC 2782 prefix
+/// <c>_SERVICE._tcp.</c> before these names, for any service name.
 /// </summary>
 internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
 {
-    /// <summary>What every client takes over UDP.</summary>
+    /// <summary>The UDP payload size that every client accepts.</summary>
     public const int MaxPacket = 512;
 
     private const int HeaderBytes = 12;
@@ -23,7 +23,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
     /// <summary>The records at a name.</summary>
     private enum Place
     {
-        /// <summary>Nothing, but there are names below it.</summary>
+        /// <summary>An empty non-terminal: no records, but there are names below it.</summary>
         Between,
         Host,
         Service,
@@ -31,12 +31,12 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
 
     private readonly string _zone = $"{settings.Service.Name}.failover";
 
-    /// <returns>Null if the packet is no question: then nobody is answered.</returns>
+    /// <returns>Null if the packet is not a query, and gets no response.</returns>
     public byte[]? Answer(ReadOnlySpan<byte> packet)
     {
         if (EndOfQuestion(packet) is not { } end)
             return null;
-        // Without what follows the question: clients add what they are able to, and nothing of that is needed.
+        // Drop the sections after the question. Clients list their EDNS options there, and none is needed.
         var question = packet[..end].ToArray();
         question.AsSpan(6, 6).Clear();
         var response = Response.FromRequest(Request.FromArray(question));
@@ -68,12 +68,12 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
             response.AnswerRecords.Add(Authority());
         if (nodes is null)
             response.ResponseCode = ResponseCode.NameError;
-        // Says for how long it may be remembered that there is nothing: not at all.
+        // The SOA record's TTL of 0 disables negative caching.
         if (response.AnswerRecords.Count == 0)
             response.AuthorityRecords.Add(Authority());
     }
 
-    /// <summary>Splits off what belongs to a service. Resolvers that tell no more than they must ask for each part of a name first.</summary>
+    /// <summary>Splits off the SRV prefix. Resolvers that use QNAME minimization first query each suffix of a name.</summary>
     private static (string Label, Place Place) Split(string name)
     {
         const string Tcp = "_tcp.";
@@ -134,12 +134,12 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
     }
 
     /// <summary>
-    /// Where the packet's only question ends; null if it has none. A question's name is written out: one that points
-    /// elsewhere could lead the parser round in circles.
+    /// The end of the packet's only question; null if it has none. Compressed names are rejected, because a pointer could send the parser
+    /// into a loop.
     /// </summary>
     private static int? EndOfQuestion(ReadOnlySpan<byte> packet)
     {
-        // An answer, another operation than a question, an error.
+        // The flag bits of a response, an opcode other than QUERY, and an error code.
         const int Others = 0b1111_1000_0000_1111;
         const int MaxLabel = 63;
         if (

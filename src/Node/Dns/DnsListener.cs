@@ -4,14 +4,14 @@ using Failover.Transport.Sockets;
 
 namespace Failover.Node.Dns;
 
-/// <summary>Takes questions over UDP, on the host of HTTP (<c>failover.dns.port</c>).</summary>
+/// <summary>Serves DNS queries over UDP, on the HTTP host (<c>failover.dns.port</c>).</summary>
 /// <param name="open">Called once the node has started.</param>
 internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers> open, ILogger<DnsListener> log)
     : BackgroundService
 {
     private Socket? _socket;
 
-    /// <exception cref="SettingsException">The port cannot be had.</exception>
+    /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         var address = new IPEndPoint(ListenHost.Resolve("http", settings.Http.Host), settings.DnsPort);
@@ -52,7 +52,7 @@ internal sealed partial class DnsListener(NodeSettings settings, Func<DnsAnswers
             }
             catch (SocketException failed)
             {
-                // This one client cannot be reached, or sent too much.
+                // Only this client is affected: it is unreachable, or its packet was too large.
                 LogFailed(failed.Message);
             }
         }

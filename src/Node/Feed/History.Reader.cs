@@ -1,7 +1,7 @@
 namespace Failover.Node.Feed;
 
 /// <summary>A log entry's matching changes: the last state of each key.</summary>
-/// <param name="Index">Of its partition among the reader's.</param>
+/// <param name="Index">The index of its partition among the reader's partitions.</param>
 internal sealed record MatchedEntry(int Index, Position Position, FeedEvent.Change[] Changes);
 
 internal sealed partial class History

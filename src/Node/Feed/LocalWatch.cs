@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Failover.Node.Feed;
 
 /// <summary>Serves a <see cref="WatchRequest"/> from this node's replicas. Enumerate it once.</summary>
-/// <param name="furthest">The newest position of a partition that this node has heard of. A listing waits for it.</param>
+/// <param name="furthest">The latest position of a partition that this node knows of. A listing waits for it.</param>
 internal sealed class LocalWatch(ChangeFeed feed, WatchRequest request, Func<PartitionId, Position?> furthest)
 {
     private readonly int[] _partitions = request.Partitions;

@@ -29,7 +29,7 @@ internal sealed class LogSpan(Position start, long from)
     public void BeginEpoch(Position first) =>
         _epochs = [.. _epochs.AsSpan(Math.Max(0, _epochs.Length - EpochsKept)), first];
 
-    /// <summary>Whether the log has this very entry, and not another epoch's at the same sequence.</summary>
+    /// <summary>Whether the log has exactly this entry, and not another epoch's at the same sequence.</summary>
     public bool Contains(Position entry) =>
         entry.Sequence <= Published.Sequence
         && Array.FindLast(_epochs, first => first.Sequence <= entry.Sequence).Epoch == entry.Epoch;

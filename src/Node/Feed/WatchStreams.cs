@@ -79,7 +79,7 @@ internal sealed class WatchStreams(
             .Select(key => _gaps[key].Gap)
             .FirstOrDefault();
 
-    /// <summary>Moves the partitions whose node can no longer serve them. Streams that lose or gain none go on.</summary>
+    /// <summary>Reassigns the partitions whose node can no longer serve them. Unaffected streams keep running.</summary>
     public async Task Assign(bool isListing, CancellationToken cancel)
     {
         var current = _streams.SelectMany(s => s.Partitions, (s, p) => (p, s.Node)).ToDictionary();
@@ -169,7 +169,7 @@ internal sealed class WatchStreams(
                 && !(_failedAt.TryGetValue((partition, node), out var at) && time.GetElapsedTime(at) < RetryAfter)
             );
 
-    /// <summary>Stands in for a stream, so that the other partitions go on.</summary>
+    /// <summary>A placeholder stream for partitions without a replica, so that the others continue.</summary>
     private async IAsyncEnumerable<FeedEvent> AwaitReplica(
         int[] partitions,
         [EnumeratorCancellation] CancellationToken cancel

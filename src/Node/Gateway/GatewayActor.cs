@@ -7,7 +7,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Gateway;
 
-/// <summary>Answers clients outside the cluster, which reach any node's desk by Akka's <see cref="ClusterClient"/>.</summary>
+/// <summary>Serves clients outside the cluster, which connect to any node through Akka's <see cref="ClusterClient"/>.</summary>
 /// <remarks>The partition in a request is ignored: the service finds it.</remarks>
 internal sealed class GatewayActor : ReceiveActor
 {
@@ -47,7 +47,7 @@ internal sealed class GatewayActor : ReceiveActor
         Context.ActorSelection($"/user/{ActorNames.Voter}").Tell(ReadFormation.Instance);
     }
 
-    /// <summary>The client hears of the state now, and of every change for as long as it asks again now and then.</summary>
+    /// <summary>Sends the client the current state, and every change for as long as it periodically repeats the request.</summary>
     private void OnStateWanted(string token)
     {
         if (_authenticate(token) is not { } credential)
@@ -57,7 +57,7 @@ internal sealed class GatewayActor : ReceiveActor
             return;
         }
 
-        // Its sender is the receptionist's stand-in for the client, which ends when the client has been silent for a while.
+        // The sender is the receptionist's proxy for the client, which stops when the client has been idle for a while.
         if (_watching.TryAdd(Sender, credential))
             Context.Watch(Sender);
         if (_state is not null)
@@ -83,7 +83,7 @@ internal sealed class GatewayActor : ReceiveActor
             return;
         }
 
-        // One by one: each may be as large as a message can be.
+        // One entry per message, because each may reach the message size limit.
         foreach (var entry in map.Entries)
             Sender.Tell(new MapPart(answer.Id, [entry], Final: false));
         Sender.Tell(new MapPart(answer.Id, [], Final: true));
@@ -152,7 +152,7 @@ internal sealed class GatewayActor : ReceiveActor
             ? new RequestOutcome.Refused(RefusalKind.Conflict, refusal.Detail)
             : done(answer.Value);
 
-    /// <summary>A retry comes with a mark that says: the request may be of any age.</summary>
+    /// <summary>A retry gets an empty position list, which means that the first attempt may be of any age.</summary>
     private static ClientStamp? Stamp(SessionStamp? session) =>
         session is null ? null : new(session.Client.ToString(), session.Request, session.Since is null ? null : []);
 

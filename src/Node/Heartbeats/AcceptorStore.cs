@@ -4,8 +4,8 @@ using Failover.Core.Consensus;
 namespace Failover.Node.Heartbeats;
 
 /// <summary>
-/// The memory of this node's voter: its votes, and which formation the node belongs to. Epochs and ballots of two
-/// formations cannot be compared, so data of one must never pass for the other's. One thread at a time saves.
+/// The durable state of this node's voter: its votes, and the node's formation. Epochs and ballots of two formations cannot be compared, so
+/// the data of one must never be mistaken for the other's. Only one thread may save at a time.
 /// </summary>
 internal sealed class AcceptorStore
 {
@@ -21,7 +21,7 @@ internal sealed class AcceptorStore
         _directory = directory;
         _votes = directory.File("acceptor");
         _formation = directory.File("formation");
-        // Without a file this is a new node, or one whose memory was taken from it: nothing here tells which.
+        // Without the file, a new node cannot be distinguished from one whose disk was wiped.
         Votes = Load(_votes) is { } votes ? Decode(votes) : AcceptorState.Initial;
         Formation = Load(_formation) switch
         {
@@ -44,23 +44,23 @@ internal sealed class AcceptorStore
         }
     }
 
-    /// <summary>The promises and the accepted state from before this process.</summary>
+    /// <summary>The promises and the accepted state that were on disk at start-up.</summary>
     public AcceptorState Votes { get; }
 
-    /// <summary>Null until this node has heard of a committed state for the first time.</summary>
+    /// <summary>Null until this node has first learned a committed state.</summary>
     public FormationId? Formation { get; }
 
-    /// <summary>The duration of the votes' sync in flight or of a recent one, whichever is longer. Any thread may read it.</summary>
+    /// <summary>The duration of the fsync in flight or of a recent one, whichever is longer. Any thread may read it.</summary>
     public TimeSpan SyncTime => _directory.Disk.LastSyncTime.AtLeast(_directory.Disk.SilentFor);
 
-    /// <exception cref="StorageException">They are not on disk.</exception>
+    /// <exception cref="StorageException">The write failed.</exception>
     public void Save(AcceptorState votes)
     {
         var content = StateCodec.Encode(votes);
         _directory.Disk.BeginCommit();
         try
         {
-            // Release 0.4.0 would drop what such a state says.
+            // Release 0.4.0 would drop the newer fields of this state.
             if (votes.State?.Level >= ProtocolLevel.SafeDefaults)
                 _directory.Upgrade(FileFormat.Level5);
             Save(_votes, content);
@@ -71,7 +71,7 @@ internal sealed class AcceptorStore
         }
     }
 
-    /// <exception cref="StorageException">It is not on disk.</exception>
+    /// <exception cref="StorageException">The write failed.</exception>
     public void Save(FormationId formation)
     {
         _store.Release();

@@ -13,8 +13,8 @@ using Failover.Node.Metrics;
 namespace Failover.Node.Heartbeats;
 
 /// <summary>
-/// The host of this node's <see cref="Voter"/>: heartbeats, votes, proposals. It has a thread and connections of its own, so that
-/// load on the data path cannot starve it.
+/// Hosts this node's <see cref="Voter"/>: heartbeats, votes and proposals. It has its own thread and connections, so that load on the data
+/// path cannot starve it.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "PostStop disposes the writer.")]
 internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
@@ -107,7 +107,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
 
     public void WakeVoter(Instant at) => _setup.Loop.Alarm(at - Now, _onDeadline);
 
-    /// <summary>Those who are told something and look at the picture must find it there.</summary>
+    /// <summary>Publishes the peer statuses before the effects run, so that anyone who is notified reads current ones.</summary>
     public void Stepped(List<VoterEffect> effects)
     {
         if (!effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
@@ -191,7 +191,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
             connection.Sent.Advance(responses);
     }
 
-    /// <summary>With the heartbeats and not behind the data, if it fits.</summary>
+    /// <summary>Uses the heartbeat connection if the message fits, so that it does not queue behind data.</summary>
     private void Send(NodeId to, RegisterMessage message)
     {
         var envelope = new RegisterEnvelope(_setup.Options.Self, message);
@@ -213,7 +213,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
             _voter.Tell(new VoterInput.DataLinkReplied(new(node), new Instant(new TimeSpan(ticks))));
     }
 
-    /// <summary>Somebody who connects again and again with the same is mentioned now and then.</summary>
+    /// <summary>Rate-limits the warning about a client that keeps sending the same invalid frame.</summary>
     private void OnGarbage(InvalidHeartbeatFrame garbage)
     {
         var now = Now;
@@ -269,7 +269,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
 
     private void OnRead(FormationState? state)
     {
-        // What others told before may have come when not everybody here listened yet.
+        // An earlier state may have been published before all local actors had subscribed.
         if (state is not null)
             Context.System.EventStream.Publish(new StateLearned(state));
         foreach (var reader in _readers)
@@ -321,7 +321,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
     }
 }
 
-/// <summary>The parts of the node that the voter's actor uses.</summary>
+/// <summary>The dependencies of the heartbeat actor.</summary>
 /// <param name="Replica">The actor of a partition's replica on this node; null if the node holds no data.</param>
 internal sealed record VoterSetup(
     VoterOptions Options,
@@ -339,7 +339,7 @@ internal sealed record VoterSetup(
     public IActorRef PartitionHost { get; init; } = ActorRefs.Nobody;
 }
 
-/// <summary>The voter's picture of the other nodes, for anybody who shows it. Replaced as a whole; any thread reads.</summary>
+/// <summary>The voter's latest status of each node. Replaced as a whole; any thread may read it.</summary>
 internal sealed class PeerStatusTable
 {
     private volatile IReadOnlyDictionary<NodeId, PeerStatus> _peers = new Dictionary<NodeId, PeerStatus>();

@@ -6,11 +6,11 @@ using Failover.Core.Voting;
 namespace Failover.Node.Heartbeats;
 
 /// <summary>
-/// One probe connection: whole frames in, whole frames out. It is read when the loop says that there is something; writing
-/// never blocks. A frame that the kernel has no room for is not sent, since the next heartbeat says it better; of one that it
-/// took in part, the rest follows as soon as there is room.
+/// One heartbeat connection, which sends and receives whole frames. Reads are driven by the event loop, and writes never block. If the send
+/// buffer is full, the frame is dropped, because the next heartbeat supersedes it. The rest of a partly written frame is sent as soon as
+/// the socket is writable.
 /// </summary>
-/// <remarks>Any thread may send; all else happens on the loop's.</remarks>
+/// <remarks>Any thread may send; everything else runs on the event loop.</remarks>
 internal sealed class HeartbeatConnection
 {
     private readonly ActorLoop _loop;
@@ -25,7 +25,7 @@ internal sealed class HeartbeatConnection
     private int _filled;
     private bool _isClosed;
 
-    /// <param name="receiver">Told of each frame, and of what is none.</param>
+    /// <param name="receiver">Receives each frame, and a notice of invalid input.</param>
     /// <param name="ended">Called when the peer has ended the connection or does not speak this protocol.</param>
     public HeartbeatConnection(
         ActorLoop loop,
@@ -40,7 +40,7 @@ internal sealed class HeartbeatConnection
         _socket = socket;
         _receiver = receiver;
         _ended = ended;
-        // For good: then .NET asks the kernel directly. One that is made blocking again would go through its event thread.
+        // Stay non-blocking, so that .NET calls the kernel directly. A socket switched back to blocking would use its event thread.
         socket.Blocking = false;
         loop.Watch(socket, OnReadable);
     }
@@ -48,8 +48,8 @@ internal sealed class HeartbeatConnection
     /// <summary>The state sent to the peer so far. Only the voter uses it.</summary>
     public DeltaBaseline Sent { get; } = new();
 
-    /// <param name="frame">As <c>HeartbeatCodec.Encode</c> gives it.</param>
-    /// <returns>False if the frame was not sent, as one that is longer than the peer would read.</returns>
+    /// <param name="frame">The result of <c>HeartbeatCodec.Encode</c>.</param>
+    /// <returns>False if the frame was not sent, for example because it exceeds the size limit.</returns>
     public bool TrySend(byte[] frame)
     {
         if (frame.Length - HeartbeatCodec.HeaderBytes > HeartbeatCodec.MaxFrameBytes || _authenticator.IsIsolated)
@@ -75,7 +75,7 @@ internal sealed class HeartbeatConnection
         }
     }
 
-    /// <summary>It comes before any other frame, or the peer could not read on.</summary>
+    /// <summary>A partly written frame must be completed before the next one, or the peer would lose the framing.</summary>
     private bool TrySendRest()
     {
         _unsent = _unsent[Send(_unsent.Span)..];
@@ -105,7 +105,7 @@ internal sealed class HeartbeatConnection
     }
 
     private int Send(ReadOnlySpan<byte> bytes) =>
-        // Whatever keeps it from being sent, the reading side sees the same end, and tells.
+        // Errors are ignored here: the reading side sees the same failure, and reports it.
         bytes.IsEmpty
             ? 0
             : _socket.Send(bytes, SocketFlags.None, out _);
@@ -118,8 +118,8 @@ internal sealed class HeartbeatConnection
         _ended(this);
     }
 
-    /// <summary>Reads once, however much there is: a peer that floods takes no more than its turn.</summary>
-    /// <returns>False when the connection is over.</returns>
+    /// <summary>Reads only once, so that a flooding peer cannot monopolize the loop.</summary>
+    /// <returns>False if the connection has ended.</returns>
     private bool TryRead()
     {
         if (_filled == _buffer.Length)

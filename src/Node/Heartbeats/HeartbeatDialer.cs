@@ -9,13 +9,13 @@ using Failover.Core.Voting;
 namespace Failover.Node.Heartbeats;
 
 /// <summary>
-/// Keeps one plain connection to another node's probe port. When the kernel closes it and the port then refuses a new
-/// one, the process is gone: its host is there to say so.
+/// Keeps one TCP connection to another node's heartbeat port. If the kernel closes it and the port then refuses a new one, the peer's host
+/// is up and its process has exited.
 /// </summary>
 /// <remarks>
-/// Connecting may take a second, so it has a thread of its own while there is no connection; the connection itself belongs to
-/// the loop. A connection that has lasted is replaced at once; attempts that fail after that come further and further apart, up to
-/// <c>retryEvery</c>: a process that dies may still accept for an instant, and one that accepts and hangs up must not be dialled without a pause.
+/// Connecting may take a second, so it runs on its own thread; an established connection belongs to the loop. A long-lived connection is
+/// replaced at once. Further attempts back off up to <c>retryEvery</c>: a dying process may still accept for an instant, and one that
+/// accepts and then disconnects must not cause a busy loop.
 /// </remarks>
 internal sealed class HeartbeatDialer : IDisposable
 {
@@ -24,14 +24,14 @@ internal sealed class HeartbeatDialer : IDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A connection whose other end acknowledges nothing for so long is given up. The kernel alone would repeat what is lost
-    /// further and further apart, and find out two minutes late that a cut is over.
+    /// Drops a connection whose data stays unacknowledged this long. With TCP's retransmission backoff alone, the end of a network
+    /// partition would be noticed up to two minutes late.
     /// </summary>
     private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FirstRetryIn = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>A node that was met through its other port, and cannot be reached here for so long, has a firewall in the way.</summary>
+    /// <summary>If a peer is reachable on its remoting port but not on this one for this long, a firewall is probably blocking it.</summary>
     private static readonly TimeSpan SuspiciousAfter = TimeSpan.FromSeconds(3);
 
     private static readonly OwnThreadScheduler Threads = new("failover-probe", ThreadPriority.AboveNormal);
@@ -47,10 +47,10 @@ internal sealed class HeartbeatDialer : IDisposable
     private volatile bool _everConnected;
     private bool _complained;
 
-    /// <summary>When the last connection was made; before the first, when the first attempt was.</summary>
+    /// <summary>The time of the last connection or, until there is one, of the first attempt.</summary>
     private long _connectedAt;
 
-    /// <summary>Before the next attempt. The dialling thread's while there is one, the loop's while there is a connection.</summary>
+    /// <summary>The delay before the next attempt. Owned by the dialing thread while connecting, and by the loop while connected.</summary>
     private TimeSpan _pause;
 
     public HeartbeatDialer(
@@ -82,7 +82,7 @@ internal sealed class HeartbeatDialer : IDisposable
         Dial();
     }
 
-    /// <param name="frame">As <c>HeartbeatCodec.Seal</c> gives it for <see cref="Process"/>.</param>
+    /// <param name="frame">The result of <c>HeartbeatCodec.Sign</c> for <see cref="Process"/>.</param>
     /// <returns>False if the frame was not sent.</returns>
     public bool TrySend(byte[] frame) => Connection?.TrySend(frame) ?? false;
 
@@ -148,15 +148,13 @@ internal sealed class HeartbeatDialer : IDisposable
     }
 
     /// <summary>A connection attempt that never takes longer than <see cref="ConnectTimeout"/>, on this thread.</summary>
-    /// <remarks>
-    /// The kernel keeps the time (SO_SNDTIMEO), so that no timer and no thread of the pool has a part in it.
-    /// </remarks>
+    /// <remarks>The kernel enforces the timeout (SO_SNDTIMEO), so it depends on neither a timer nor the thread pool.</remarks>
     private (Socket? Socket, bool Refused) Connect()
     {
         Socket? socket = null;
         try
         {
-            // There may be no file left for it.
+            // This throws if file descriptors are exhausted.
             socket = new Socket(_endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
             {
                 NoDelay = true,
@@ -165,9 +163,9 @@ internal sealed class HeartbeatDialer : IDisposable
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption(Tcp, TcpUserTimeout, BitConverter.GetBytes((int)DeadAfter.TotalMilliseconds));
             socket.Connect(_endpoint);
-            // The kernel may choose the very port that is dialled as the one to dial from, if nobody listens there:
-            // then TCP connects the socket with itself, and a process that is gone would seem to be there for ever.
-            // A peer that dies in this very moment leaves a socket that is connected to nothing and knows no end of its own.
+            // If nothing listens on the target port, the kernel may pick it as the source port. TCP then connects the socket to itself, and
+            // a dead process would look alive forever. A peer that dies at this moment leaves an unconnected socket without a local
+            // endpoint.
             if (socket.LocalEndPoint is not { } local)
                 throw new SocketException((int)SocketError.ConnectionReset);
             if (local.Equals(socket.RemoteEndPoint))
@@ -186,5 +184,5 @@ internal sealed class HeartbeatDialer : IDisposable
         _receiver.Tell(new VoterInput.LinkChanged(_peer.Node, _peer.Incarnation, state), ActorRefs.NoSender);
 }
 
-/// <summary>A node lives, and its heartbeat port could not be reached since it was met.</summary>
+/// <summary>A peer is alive, but its heartbeat port has been unreachable since it was admitted.</summary>
 internal sealed record HeartbeatBlocked(NodeId Node, IPEndPoint Port);

@@ -5,7 +5,7 @@ using Failover.Transport.Sockets;
 
 namespace Failover.Node.Heartbeats;
 
-/// <summary>Accepts the other nodes' probe connections.</summary>
+/// <summary>Accepts the other nodes' heartbeat connections.</summary>
 internal sealed class HeartbeatListener : IDisposable
 {
     private readonly ActorLoop _loop;
@@ -14,7 +14,7 @@ internal sealed class HeartbeatListener : IDisposable
     private readonly MessageAuthenticator _authenticator;
     private readonly HashSet<HeartbeatConnection> _open = [];
 
-    /// <exception cref="SocketException">The port cannot be had.</exception>
+    /// <exception cref="SocketException">The port cannot be bound.</exception>
     public HeartbeatListener(IPAddress host, int port, IActorRef receiver, ActorLoop loop, MessageAuthenticator? authenticator = null)
     {
         _authenticator = authenticator ?? new MessageAuthenticator();
@@ -54,10 +54,10 @@ internal sealed class HeartbeatListener : IDisposable
         catch (SocketException)
         {
             socket?.Dispose();
-            // The peer has gone again, or there are too many open files; the other connections go on.
+            // The peer has disconnected, or file descriptors are exhausted. The other connections are unaffected.
         }
     }
 }
 
-/// <summary>Somebody who does not speak the probe's protocol connected; the connection was closed.</summary>
+/// <summary>A client did not speak the heartbeat protocol, and its connection was closed.</summary>
 internal sealed record InvalidHeartbeatFrame(string What);

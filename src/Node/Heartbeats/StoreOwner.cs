@@ -3,8 +3,8 @@ using Failover.Core.Consensus;
 namespace Failover.Node.Heartbeats;
 
 /// <summary>
-/// The file <c>store/formation</c>, which travels with a copied store. Positions of two formations cannot be compared, so a
-/// foreign replica could pass for an up-to-date one.
+/// The file <c>store/formation</c>, which is copied along with the store. Positions of two formations cannot be compared, so a foreign
+/// replica could be mistaken for an up-to-date one.
 /// </summary>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class StoreOwner

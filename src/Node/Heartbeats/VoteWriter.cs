@@ -3,8 +3,8 @@ using Failover.Core.Consensus;
 
 namespace Failover.Node.Heartbeats;
 
-/// <summary>Saves a voter's memory on a thread that exists beforehand, because starting one needs file descriptors.</summary>
-/// <remarks>While no file can be opened, a save is retried and looks like a slow one. Any other error is final.</remarks>
+/// <summary>Saves the acceptor state on a thread that is started in advance, because starting one needs file descriptors.</summary>
+/// <remarks>While file descriptors are exhausted, a save is retried and only looks slow. Any other error is final.</remarks>
 internal sealed class VoteWriter(AcceptorStore memory, IActorRef owner) : IDisposable
 {
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(20);

@@ -5,10 +5,10 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>Hands what actors log to the host's log. The category is the actor's class; the text has no second time and level.</summary>
+/// <summary>Forwards actor logs to the host's logger, with the actor's class as category, and no duplicate timestamp or level.</summary>
 internal sealed class ActorLog : LoggerFactoryLogger
 {
-    /// <summary>What remoting says with every attempt to reach a node that cannot be reached. The transport says it once.</summary>
+    /// <summary>Remoting logs these for every attempt to connect to an unreachable node. The transport logs that once.</summary>
     private static readonly string[] Repeated =
     [
         "AssociationError [",
@@ -23,7 +23,7 @@ internal sealed class ActorLog : LoggerFactoryLogger
 
     protected override void Log(LogEvent log, ActorPath path)
     {
-        // Remoting has said already that a connection is lost: its supervisor says it again, as an error.
+        // Remoting has already logged the lost connection, and its supervisor repeats that as an error.
         if (log.LogClass == typeof(OneForOneStrategy) && log.Cause?.GetType().Namespace == "Akka.Remote")
             return;
         var text = TextOf(log.Message).Split('\n')[0];
@@ -42,8 +42,8 @@ internal sealed class ActorLog : LoggerFactoryLogger
     }
 
     /// <summary>
-    /// Remoting puts whole exceptions into its sentences. Reading their stacks helps nobody, and takes milliseconds while a
-    /// primary is replaced.
+    /// Remoting formats whole exceptions into its messages. The stack traces are useless, and rendering them adds milliseconds to a
+    /// failover.
     /// </summary>
     private static string TextOf(object message) =>
         message is LogMessage text

@@ -26,11 +26,11 @@ internal sealed class ActorSystemHost : IDisposable
                     .AddHocon(ShutdownLimits.Hocon(settings), HoconAddMode.Prepend)
                     // The directory joins the cluster, once it knows which seeds are of this formation.
                     .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
-                    // Other nodes write to it before it has started here.
+                    // Other nodes may send to the pub/sub mediator before it has started here.
                     .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
                     .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
                     .AddSetup(guard.Authentication)
-                    // Actors inject from the application. AddSetup would ignore this one.
+                    // Actors resolve dependencies from the application's container. AddSetup would ignore this setup.
                     .Setups.Add(DependencyResolverSetup.Create(application.Provider)))
             .BuildServiceProvider();
 

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Kestrel's connections; those of Redis' clients are on the thread of the replicas. From the node's own ports no more are taken than <see cref="ConnectionLimit"/> lets in, and a few that are
-/// told so: all others wait in the kernel, where they cost the process no file.
+/// Kestrel's transport. Redis connections run on the replicas' thread. The node's ports accept up to <see cref="ConnectionLimit"/> clients,
+/// and a few more to send them an error. The rest wait in the backlog, and use no file descriptor.
 /// </summary>
 internal sealed class BoundedTransport(
     IOptions<SocketTransportOptions> options,
@@ -36,7 +36,7 @@ internal sealed class BoundedTransport(
 
     private sealed class Listener(IConnectionListener sockets, ConnectionLimit limit) : IConnectionListener
     {
-        /// <summary>So many are told at the same time that there is no room.</summary>
+        /// <summary>How many excess connections may be open at once to receive the error.</summary>
         private const int Refused = 4;
 
         private TaskCompletionSource _changed = NewSignal();
@@ -49,7 +49,7 @@ internal sealed class BoundedTransport(
         {
             while (true)
             {
-                // Taken before the look, so that nobody leaves unseen between the two.
+                // Read the signal before the count, so that a disconnect in between is not missed.
                 var changed = Volatile.Read(ref _changed).Task;
                 var open = Volatile.Read(ref _open);
                 if (open == 0 || open < limit.Max + Refused || _isEnding)

@@ -5,18 +5,18 @@ using Microsoft.AspNetCore.Connections;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// How many clients may be connected to one port (<c>failover.limits.connections</c>). One more is answered in its own protocol, and
-/// has to leave: each takes one of the files that the process may open, and votes, logs and heartbeats need some.
+/// Limits the clients of one port (<c>failover.limits.connections</c>). An excess client gets an error in its own protocol, and is
+/// disconnected. Each connection uses a file descriptor, and votes, logs and heartbeats need some too.
 /// </summary>
-/// <param name="max">0: as many as leave the node enough files.</param>
-/// <param name="name">Of the port, for the log.</param>
+/// <param name="max">0 derives the limit from the available file descriptors.</param>
+/// <param name="name">The port's name in the log.</param>
 internal sealed partial class ConnectionLimit(int max, string name, string answer, ILogger log)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly byte[] _answer = Encoding.UTF8.GetBytes(answer);
 
-    // Counted when the first client comes: by then the node has opened what it works with.
+    // Computed at the first connection, when the node has opened its own files.
     private readonly Lazy<int> _max = new(() => max > 0 ? max : Spare(), LazyThreadSafetyMode.PublicationOnly);
     private int _connected;
     private int _isFull;
@@ -37,7 +37,7 @@ internal sealed partial class ConnectionLimit(int max, string name, string answe
                 if (Interlocked.Exchange(ref _isFull, 1) == 0)
                     LogFull(name, Max);
                 await connection.Transport.Output.WriteAsync(_answer, connection.ConnectionClosed);
-                // A connection that is closed with a request unread breaks, and the client may miss the answer.
+                // Closing with unread data resets the connection, and the client may miss the response.
                 using var soon = new CancellationTokenSource(RequestTimeout);
                 var request = connection.Transport.Input.ReadAsync(soon.Token).AsTask();
                 await ((Task)request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -49,7 +49,7 @@ internal sealed partial class ConnectionLimit(int max, string name, string answe
             }
         };
 
-    /// <summary>Half of what is left for each of two ports, after a hundred for the node: its log, other nodes, programs that it runs.</summary>
+    /// <summary>Reserves 100 descriptors for the node's log, peers and child processes, and splits the rest between two ports.</summary>
     private static int Spare()
     {
         const int any = int.MaxValue / 2;

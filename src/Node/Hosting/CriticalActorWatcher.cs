@@ -4,8 +4,8 @@ using Akka.Event;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Ends the node when an actor that it cannot do without has ended by itself. None is started again in place: a new
-/// proposer would repeat ballots, a new router request numbers. A new process has a new incarnation and repeats neither.
+/// Stops the node when a critical actor terminates unexpectedly. None is restarted in place: a new proposer would reuse ballots, and a new
+/// router request numbers. A new process has a new incarnation, and reuses neither.
 /// </summary>
 internal sealed class CriticalActorWatcher : ReceiveActor
 {
@@ -22,7 +22,7 @@ internal sealed class CriticalActorWatcher : ReceiveActor
 
     private void OnTerminated(IActorRef ended)
     {
-        // A node that is told to stop ends its actors in no particular order, and one that ends all the others after the first.
+        // During a shutdown, actors stop in any order. After a failure, only the first one is reported.
         if (_ends || CoordinatedShutdown.Get(Context.System).ShutdownReason is not null)
             return;
         _ends = true;

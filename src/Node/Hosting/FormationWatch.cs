@@ -23,10 +23,10 @@ internal sealed partial class FormationWatch(
 {
     private static readonly TimeSpan UpdateAlarmsEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>An outage that returns within this time is not logged again, such as a store that hovers at its limit.</summary>
+    /// <summary>An outage that recurs within this time is not logged again, as when a store hovers at its limit.</summary>
     private static readonly TimeSpan RecoveredAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the log has said since all partitions last served.</summary>
+    /// <summary>The diagnoses logged since all partitions were last serving.</summary>
     private readonly HashSet<Diagnosis> _logged = [];
     private OutageDetector? _detector;
     private Instant _lastOutageAt;

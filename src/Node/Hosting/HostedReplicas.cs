@@ -10,8 +10,8 @@ using Failover.Node.Routing;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Starts and deletes replicas as the voter asks. A node that does not know its formation yet starts as many as it is configured
-/// for, because a bootstrap needs them. It switches to the formation's count as soon as it learns it.
+/// Starts and deletes replicas as the voter asks. A node that does not know its formation yet starts the configured number, because a
+/// bootstrap needs them. It switches to the formation's partition count as soon as it learns it.
 /// </summary>
 /// <param name="startFollowers">Starts what runs for a partition on every data node, with or without a replica.</param>
 internal sealed partial class HostedReplicas(
@@ -143,7 +143,7 @@ internal sealed partial class HostedReplicas(
             LogTailCut(partition, cut);
 
         var setup = setupOf(partition, recovered.Data);
-        // The first heartbeat names every replica of this node, or a formation would be founded without it.
+        // The first heartbeat must list every replica of this node, or a formation could be bootstrapped without it.
         board.Post(
             new ReplicaStatus(
                 partition,

@@ -12,14 +12,14 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>Where the node serves HTTP (<c>failover.http</c>) and clients of Redis (<c>failover.redis</c>).</summary>
+/// <summary>Where the node serves HTTP (<c>failover.http</c>) and Redis clients (<c>failover.redis</c>).</summary>
 internal sealed class HttpAddress
 {
     private readonly NodeSettings _settings;
     private readonly InterfacePath _path;
     private readonly OwnListener _own;
 
-    /// <summary>Where the program around the node is told to serve, by <c>--urls</c> for example.</summary>
+    /// <summary>The host application's URLs, for example from <c>--urls</c>.</summary>
     private readonly string[] _urls;
     private readonly bool _isRedisSecure;
     private readonly ConnectionLimit _httpClients;
@@ -58,14 +58,14 @@ internal sealed class HttpAddress
             throw new SettingsException($"failover.redis.tls is on, and failover.{key}.path is not set");
         var max = failover.Int("limits.connections", 0, 1_000_000);
         _httpClients = new ConnectionLimit(max, "HTTP", TooManyOverHttp(settings), log);
-        // In Redis' own words.
+        // The same error as Redis sends.
         _redisClients = new ConnectionLimit(max, "Redis", "-ERR max number of clients reached\r\n", log);
     }
 
     /// <summary>Null if HTTP does not use TLS.</summary>
     public CertificateFile? Certificate { get; }
 
-    /// <summary>The address for the other nodes; the port is the real one, also when a free one was asked for.</summary>
+    /// <summary>The URL advertised to peers. It has the bound port, even if port 0 was configured.</summary>
     public Uri Url =>
         new UriBuilder(
             Certificate is null ? "http" : "https",
@@ -96,7 +96,7 @@ internal sealed class HttpAddress
         foreach (var url in _urls.Select(BindingAddress.Parse).Where(url => url.Port != http.Port))
             ListenFor(server, url);
         var earlier = ApplicationPorts.EndpointsOf(server).Count;
-        // Any free port is as good as one of the program's own.
+        // With port 0, share the application's listener if it has one.
         if (http.Port > 0 || _listening is null)
             server.Listen(ListenHost.Resolve("http", http.Host), http.Port, listening =>
             {
@@ -105,7 +105,7 @@ internal sealed class HttpAddress
                     Secure(listening);
                 listening.Use(_httpClients.Guard);
             });
-        // `failover pbm HOST:PORT` connects here, and with node.conf the commands on the node's own machine.
+        // `failover pbm HOST:PORT` connects here. With node.conf, so do CLI commands on the node's own machine.
         if (_settings.PbmPort > 0 && !(_settings.PbmPort == http.Port && IsSameHost(_settings.PbmHost, http.Host)))
             server.Listen(ListenHost.Resolve("pbm", _settings.PbmHost), _settings.PbmPort, listening =>
             {
@@ -120,7 +120,7 @@ internal sealed class HttpAddress
                 if (_isRedisSecure)
                     listening.Use(SecureOnLoop);
                 listening.Use(_redisClients.Guard);
-                // Made with the first connection: the server itself is a part of what it needs.
+                // Resolved at the first connection, because it depends on the server itself.
                 listening.Run(client =>
                     server.ApplicationServices.GetRequiredService<RedisConnections>().Serve(client)
                 );
@@ -143,10 +143,10 @@ internal sealed class HttpAddress
     public void ListenOnApplicationPorts(KestrelServerOptions server) =>
         ApplicationPorts.Listen(server, _nodeEndpoints);
 
-    /// <summary>Whether a server at the other host answers at this one, too.</summary>
+    /// <summary>Whether a listener on the other host also covers this one.</summary>
     private static bool IsSameHost(string host, string other) => host == other || NodeSettings.IsAny(other);
 
-    /// <summary>As the server itself does with them. It looks at none of them once it is told to listen anywhere else.</summary>
+    /// <summary>Binds an application URL as Kestrel would. Kestrel ignores these URLs once any endpoint is added in code.</summary>
     private void ListenFor(KestrelServerOptions server, BindingAddress url)
     {
         void Configure(ListenOptions listening)
@@ -165,16 +165,16 @@ internal sealed class HttpAddress
             server.ListenAnyIP(url.Port, Configure);
     }
 
-    /// <summary>Whether clients are connected on the thread that carries their requests out.</summary>
+    /// <summary>Whether the endpoint's connections run on the event loop that executes their requests.</summary>
     public bool IsOnLoop(EndPoint endpoint) => endpoint == _listeningToRedis?.EndPoint;
 
-    /// <returns>Null for a port that the program around the node has added.</returns>
+    /// <returns>Null for a port that the host application has added.</returns>
     public ConnectionLimit? LimitOf(EndPoint endpoint) =>
         endpoint == _listening?.EndPoint ? _httpClients
         : endpoint == _listeningToRedis?.EndPoint ? _redisClients
         : null;
 
-    /// <summary>An answer without a request: the server behind it is not asked.</summary>
+    /// <summary>A raw 503 response, which is sent without parsing the request.</summary>
     private static string TooManyOverHttp(NodeSettings settings)
     {
         var body =
@@ -191,7 +191,7 @@ internal sealed class HttpAddress
                 await next(client);
         };
 
-    /// <summary>Each connection is shown the certificate that the file has by then.</summary>
+    /// <summary>Reads the certificate for each connection, so that a renewal takes effect.</summary>
     private void Secure(ListenOptions listening) =>
         listening.UseHttps(
             new TlsHandshakeCallbackOptions

@@ -5,21 +5,21 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>Ends a run of a node whose joining the cluster has lost. Akka.NET lets an actor system join only once.</summary>
+/// <summary>Restarts a node whose join the cluster has lost. Akka.NET lets an actor system join only once.</summary>
 /// <remarks>
-/// 1. A member welcomes this node. 2. That member dies before it has told another one. 3. The others ignore the gossip of a node that they do not
-/// know, so it is joining for ever. It serves all the same, but can neither host the Monitor nor leave.
+/// 1. A member welcomes this node. 2. That member dies before it gossips the join. 3. The others ignore gossip from an unknown node, so it
+/// stays Joining forever. It still serves, but can neither host the Monitor nor leave.
 /// </remarks>
 internal sealed class JoinWatch : ReceiveActor, IWithTimers
 {
-    /// <summary>For so many rounds of gossip in a row no member must have answered.</summary>
+    /// <summary>The consecutive gossip rounds without a reply from any member, after which the node restarts.</summary>
     private const int Rounds = 50;
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private int _ignored;
 
     /// <param name="round">How often members gossip.</param>
-    /// <param name="canBeSpared">Whether the formation goes on while this node starts again.</param>
+    /// <param name="canBeSpared">Whether the formation stays available while this node restarts.</param>
     public JoinWatch(TimeSpan round, Func<bool> canBeSpared)
     {
         Receive<Look>(_ =>

@@ -50,7 +50,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
 
     private string Status => $"{_settings.Node} is {_activity()}";
 
-    /// <summary>Gives the port back.</summary>
+    /// <summary>Releases the port.</summary>
     public async ValueTask DisposeAsync()
     {
         await _loaded.CancelAsync();
@@ -61,7 +61,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
     private async Task Run(HttpAddress http, TimeProvider time)
     {
         await Task.Delay(StartAfter, time, _loaded.Token);
-        // Nobody knows a port that has yet to be chosen.
+        // With port 0, no client could know where to connect.
         await using var server = _settings.Http.Port > 0 ? await Listen(http) : null;
         while (!_loaded.IsCancellationRequested)
         {
@@ -69,7 +69,7 @@ internal sealed partial class LoadingListener : IAsyncDisposable
             await Task.Delay(LogEvery, time, _loaded.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        // Disposal alone would take the services away from requests in flight, which then fail with status 500.
+        // Disposal alone would dispose the services of requests in flight, which then fail with status 500.
         if (server is not null)
             await server.StopAsync(CancellationToken.None);
     }

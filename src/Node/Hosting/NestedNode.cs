@@ -49,7 +49,7 @@ internal sealed class NestedNode : IHostedLifecycleService, IDisposable
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>The primary roles go first, while the application's services still run.</summary>
+    /// <summary>Gives up the primary roles first, while the application's services still run.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken) =>
         _host.Services.GetRequiredService<NodeHost>().StoppingAsync(cancellationToken);
 

@@ -11,7 +11,7 @@ using Failover.Node.Sites;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>What runs beside the map and follows its primary: the program's services, the operator's application, its health check.</summary>
+/// <summary>The parts that follow a partition's primary: primary services, the operator's application and its health check.</summary>
 internal sealed partial class NodeActors
 {
     /// <summary>Restarts the services after a lapse of the lease that <see cref="ServiceTerms"/> has stopped waiting for.</summary>
@@ -20,7 +20,7 @@ internal sealed partial class NodeActors
     /// <summary>Null if HTTP does not use TLS.</summary>
     private readonly CertificateFile? _httpCertificate;
 
-    /// <summary>The node stops, and its role is gone: no service and no application of the operator's is left primary here.</summary>
+    /// <summary>Demotes all services and the operator's application during a shutdown, after the node has given up its roles.</summary>
     public Task TakeApplicationDown() => Task.WhenAll(_applications.Select(TakeDown));
 
     private async Task TakeDown(IActorRef application)
@@ -38,7 +38,7 @@ internal sealed partial class NodeActors
         }
     }
 
-    /// <summary>A node without it could not run the actor.</summary>
+    /// <summary>A node also needs the proxy to run the actor itself.</summary>
     public void StartProxy(PrimaryActorType actor, ActorRegistry application)
     {
         HandlerTracking.For(_system);
@@ -123,13 +123,13 @@ internal sealed partial class NodeActors
                 _log
             );
 
-    /// <summary>The services that follow a partition are one application, in partition 0 with the operator's handler: it leads when all do.</summary>
+    /// <summary>A partition's services (and partition 0's handler) form one application, which is primary when all of them are.</summary>
     private IActorRef StartApplication(PrimaryServices services, PartitionId partition)
     {
         var settings = partition.Value == 0 ? _settings.Handler : null;
         if (settings is null && services.IsEmpty)
             return StartVital(
-                // An expression would be compiled for each partition.
+                // The overload that takes an expression would compile it for each partition.
                 Props.Create<NoApplicationActor>(_settings.Node, partition, _directory),
                 ActorNames.Following(partition)
             );
@@ -173,7 +173,7 @@ internal sealed partial class NodeActors
         };
         return StartVital(Props.Create(() => new ApplicationActor(setup)), ActorNames.Following(partition));
 
-        // The formation's own number counts. The setting may have been changed since it was founded, and on one node before the others.
+        // Use the formation's partition count. The setting may have changed since the bootstrap, and may differ between nodes.
         ImmutableArray<PrimaryServiceType> Here() =>
             services.In(partition, _stateCache.State?.Views.Count ?? _settings.Partitions);
 
@@ -184,7 +184,7 @@ internal sealed partial class NodeActors
 
         async Task<string?> Run(DesiredRole desired, CancellationToken abort)
         {
-            // The services may need what the handler makes primary: they start after it, and end before it steps down.
+            // The services may depend on the handler's application: they start after its promotion, and stop before its demotion.
             if (desired.Role == ApplicationRole.Standby)
                 await terms.End();
             var failure = handler is null ? null : await handler.Run(desired, abort);

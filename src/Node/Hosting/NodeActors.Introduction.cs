@@ -5,10 +5,10 @@ using Failover.Node.Membership;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>The beginning and the end of this node, as the other nodes learn of them.</summary>
+/// <summary>Announces this node's start and shutdown to its peers.</summary>
 internal sealed partial class NodeActors
 {
-    /// <summary>From here on the others find this node. A meeting is announced once, so all actors must listen by then.</summary>
+    /// <summary>Makes this node discoverable. A peer's admission is published only once, so all actors must have subscribed first.</summary>
     /// <param name="http">Where it serves HTTP.</param>
     public async Task Introduce(Uri http, CancellationToken cancellation)
     {
@@ -65,7 +65,7 @@ internal sealed partial class NodeActors
             }
             : _settings.Redis;
 
-    /// <summary>The others listen to nothing that this process says: a new run of the node can do better.</summary>
+    /// <summary>Peers know a higher incarnation and ignore this process, so restart above it.</summary>
     private void RestartWithIncarnation(Incarnation known)
     {
         LogOutgrown(known);
@@ -73,7 +73,7 @@ internal sealed partial class NodeActors
         _ = CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 
-    /// <summary>Tells the others, and this node's next run, that it ends because it was asked to.</summary>
+    /// <summary>Records for the peers, and for this node's next run, that the shutdown was requested.</summary>
     public void NoteStop()
     {
         _board.IsStopping = true;

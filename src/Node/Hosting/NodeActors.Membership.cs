@@ -7,7 +7,7 @@ namespace Failover.Node.Hosting;
 /// <summary>The two changes of membership that end a run of this node: its removal, and a recovery.</summary>
 internal sealed partial class NodeActors
 {
-    /// <summary>Lets the reply to the operator leave first.</summary>
+    /// <summary>Time to send the reply to the operator first.</summary>
     private static readonly TimeSpan RestartAfter = TimeSpan.FromMilliseconds(100);
 
     private DurableFile RecoveryFile => _disk.File("recovery");

@@ -26,7 +26,8 @@ using Microsoft.Extensions.Logging;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// A node's actors, created in the order in which they need each other: voter, replicas, Monitor, router; last, once everything listens, the directory that makes this node known.
+/// A node's actors, created in dependency order: voter, replicas, Monitor, router. The directory announces the node, so it comes last, when
+/// all others have subscribed.
 /// </summary>
 internal sealed partial class NodeActors : IDisposable
 {
@@ -66,7 +67,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly ConcurrentQueue<IActorRef> _applications = [];
 
     /// <exception cref="StorageException">The node's files cannot be read.</exception>
-    /// <exception cref="SettingsException">The probe's address or port cannot be had, or a program of the operator's.</exception>
+    /// <exception cref="SettingsException">The heartbeat port cannot be bound, or an operator's program is missing.</exception>
     public NodeActors(
         NodeSettings settings,
         NodeDirectory disk,
@@ -117,7 +118,7 @@ internal sealed partial class NodeActors : IDisposable
         if (!_board.Signs && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost)))
             LogNoSecret(settings.AnnouncedProbeHost);
         _tails = new TailFiles(Path.Combine(settings.DataDirectory, "tails"));
-        // Of two sites, neither acknowledges anything before it knows that it may.
+        // With two sites, neither acknowledges anything until it holds the site lease.
         if (settings.Site is not null)
             _board.SiteHeldUntil = null;
         Observer = new NodeObserver(settings.Node, TimeProvider.System);
@@ -239,7 +240,7 @@ internal sealed partial class NodeActors : IDisposable
         _replicaDisk.Dispose();
     }
 
-    /// <summary>Starts an actor with which the whole node ends. A replica may end alone: the others go on without it.</summary>
+    /// <summary>Starts an actor whose termination stops the node. Replicas are not critical: the others continue without one.</summary>
     private IActorRef StartVital(Props props, string name)
     {
         var actor = _system.ActorOf(props, name);
@@ -332,7 +333,7 @@ internal sealed partial class NodeActors : IDisposable
         };
     }
 
-    /// <returns>The actor that stands by on this node, which also carries out what an operator forces.</returns>
+    /// <returns>This node's stand-in for the Monitor, which also executes forced failovers.</returns>
     private IActorRef StartMonitoring()
     {
         var setup = new MonitorSetup(

@@ -14,8 +14,8 @@ using Microsoft.AspNetCore.Hosting.Server;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Runs the node in its host. The order matters: the data directory is locked, the actor system starts, the actors, HTTP
-/// listens, and only then are the others told where this node is.
+/// Runs the node in its host. The order matters: lock the data directory, start the actor system, start the actors, listen for HTTP, and
+/// only then announce this node to its peers.
 /// </summary>
 internal sealed partial class NodeHost(
     NodeSettings settings,
@@ -31,7 +31,7 @@ internal sealed partial class NodeHost(
     ILoggerFactory loggers
 ) : IHostedLifecycleService, IDisposable
 {
-    /// <summary>The others may have stopped talking to a node that they took out: then they fail over as soon as it is gone.</summary>
+    /// <summary>Limits the switchovers of a removed node. Peers may already ignore it, and fail over as soon as it is gone.</summary>
     private static readonly TimeSpan RemovedTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _log = loggers.CreateLogger<NodeHost>();
@@ -54,7 +54,7 @@ internal sealed partial class NodeHost(
 
     public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
 
-    /// <summary>Why it has ended, or is about to.</summary>
+    /// <summary>Why the node has stopped, or is stopping.</summary>
     public ExitReason Ending =>
         CoordinatedShutdown.Get(_system!).ShutdownReason switch
         {
@@ -73,7 +73,7 @@ internal sealed partial class NodeHost(
 
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
     /// <exception cref="StorageException">Its files cannot be read.</exception>
-    /// <exception cref="SettingsException">An address or port of remoting or the heartbeats cannot be had.</exception>
+    /// <exception cref="SettingsException">The remoting or heartbeat port cannot be bound.</exception>
     /// <exception cref="InsufficientMemoryException">The data does not fit into memory.</exception>
     private async Task Start(CancellationToken cancellationToken)
     {
@@ -137,7 +137,7 @@ internal sealed partial class NodeHost(
             Gateway.GatewayActor.Props(_service, settings.Http.Checked, services.GetRequiredService<AccessTokens>()),
             ActorNames.Desk
         );
-        // However the node comes to its end, its primary roles go first, then its clients, then its membership.
+        // Whatever stops the node, it gives up its primary roles first, then its clients, then its membership.
         CoordinatedShutdown
             .Get(_system)
             .AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "stop-serving", StopServing);
@@ -164,7 +164,7 @@ internal sealed partial class NodeHost(
         return Task.CompletedTask;
     }
 
-    /// <summary>Gives the ports and the directory back. The actor system has ended by now.</summary>
+    /// <summary>Releases the ports and the data directory. The actor system has terminated by now.</summary>
     public void Dispose()
     {
         _actors?.Dispose();
@@ -178,10 +178,10 @@ internal sealed partial class NodeHost(
         ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
         if (IsAsked)
             _actors!.NoteStop();
-        // A node that has broken has nothing to hand over with.
+        // A switchover needs a running actor system.
         if (!_system!.WhenTerminated.IsCompleted)
             await HandOver();
-        // Ends the event streams, and the program if it was the cluster that ended the node.
+        // Ends the event streams, and stops the application if the cluster initiated the shutdown.
         lifetime.StopApplication();
         using var timeout = new CancellationTokenSource(ShutdownLimits.Requests);
         await server.StopAsync(timeout.Token);
@@ -189,7 +189,7 @@ internal sealed partial class NodeHost(
         return Done.Instance;
     }
 
-    /// <summary>The host gives no reason: it ends because its process was asked to.</summary>
+    /// <summary>Whether the shutdown was requested. A stop by the host sets no reason.</summary>
     private bool IsAsked =>
         CoordinatedShutdown.Get(_system!).ShutdownReason
             is null
@@ -255,7 +255,7 @@ internal sealed partial class NodeHost(
 /// <summary>Why a node has ended.</summary>
 internal enum ExitReason
 {
-    /// <summary>Something it cannot do without has failed, or it could not join.</summary>
+    /// <summary>A critical component has failed, or the node could not join.</summary>
     Broken,
 
     /// <summary>The process was asked to stop.</summary>
@@ -264,6 +264,6 @@ internal enum ExitReason
     /// <summary>It was told to leave the cluster.</summary>
     Left,
 
-    /// <summary>The others took it out of the cluster although it lived. A new run can join again.</summary>
+    /// <summary>Its peers removed it from the cluster although it was alive. It can rejoin after a restart.</summary>
     Removed,
 }

@@ -9,7 +9,7 @@ internal static class NodeLogging
     {
         var logging = builder.Configuration.GetSection("Logging");
         logging["LogLevel:Microsoft"] ??= "Warning";
-        // Otherwise an Activity is made for each request, in case something of it is logged.
+        // Otherwise ASP.NET Core creates an Activity for each request, only for logging.
         logging["LogLevel:Microsoft.AspNetCore.Hosting.Diagnostics"] ??= "None";
         // A failed start is reported on standard error, in one line.
         logging["LogLevel:Microsoft.Extensions.Hosting.Internal.Host"] ??= "None";

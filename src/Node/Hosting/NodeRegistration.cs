@@ -60,7 +60,7 @@ internal static class NodeRegistration
     /// <summary>Adds what the application can inject. Its own registrations win, whether they come before or after.</summary>
     public static void AddApplicationServices(this IServiceCollection services)
     {
-        // A log that nobody reads must not hold up the node: what does not fit is left out, and counted.
+        // A blocked console must not stall the node: messages that do not fit into the queue are dropped, and counted.
         services.Configure<ConsoleLoggerOptions>(log => log.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
         services.TryAddSingleton(provider => provider.GetRequiredService<NodeSystem>().Actors);
         services.TryAddSingleton(provider => ActorRegistry.For(provider.GetRequiredService<ActorSystem>()));

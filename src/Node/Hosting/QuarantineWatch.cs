@@ -6,7 +6,7 @@ using Failover.Node.Membership;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Ends a node that another one has quarantined: this run of it is not talked to any more, and would never notice by itself.
+/// Restarts a node that a peer has quarantined. The peer ignores this run from then on, and the node would not otherwise notice.
 /// </summary>
 internal sealed class QuarantineWatch : ReceiveActor
 {

@@ -76,12 +76,12 @@ internal sealed partial class ReplicaDisk : IDisposable
     {
         if (_store is null)
         {
-            // Memory is lost with the process: each process's replica is another one.
+            // The data is lost with the process, so each process's replica gets a new id.
             var empty = new RecoveredReplica(new DataId(Guid.NewGuid()), Snapshot.Empty, [], [], null);
             return (null, empty, _ => { });
         }
 
-        // Nothing is written, so nothing is answered, before the actor exists.
+        // No callback runs before the actor exists, because only the actor writes.
         IActorRef actor = ActorRefs.Nobody;
         var callbacks = new StorageCallbacks
         {

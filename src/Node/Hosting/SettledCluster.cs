@@ -4,13 +4,13 @@ using Failover.Node.Heartbeats;
 
 namespace Failover.Node.Hosting;
 
-/// <summary>Tells whether Akka.NET's membership has nothing to do. One thread calls it.</summary>
+/// <summary>Detects when Akka.NET's membership has converged and is idle. Not thread-safe.</summary>
 internal sealed class SettledCluster(Func<ClusterEvent.CurrentClusterState> membership, PeerStatusTable peerStatuses)
 {
     private ClusterEvent.CurrentClusterState? _checked;
     private bool _hasConverged;
 
-    /// <summary>Our heartbeats miss a peer long before the cluster's do, so the cluster is back at its full rate in time.</summary>
+    /// <summary>Our heartbeats detect a failure long before the cluster's do, so the cluster returns to its full rate in time.</summary>
     public bool IsSettled()
     {
         var (state, peers) = (membership(), peerStatuses.Peers);

@@ -13,12 +13,12 @@ using Failover.Monitor.Policy;
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// Plays a failover of three nodes in memory before the first real one. .NET compiles much of the code when it first runs,
-/// and a promotion would wait longer for that than for anything else.
+/// Simulates a three-node failover in memory before the first real one. .NET compiles much of the code on first use, and JIT compilation
+/// would otherwise dominate the time of a promotion.
 /// </summary>
 /// <remarks>
-/// The parts are those of production, down to the bytes of the messages. Clock, network and disk are not: a message arrives
-/// at once, and time passes when none is left.
+/// It uses the production components and message serialization, with a simulated clock, network and disk: messages arrive at once, and time
+/// advances when none is pending.
 /// </remarks>
 internal sealed class WarmUp
 {
@@ -133,7 +133,7 @@ internal sealed class WarmUp
             _messages.Enqueue(() => message(peer));
     }
 
-    /// <summary>As the receiver reads it.</summary>
+    /// <summary>Serializes and deserializes a message, as the network would.</summary>
     private T Sent<T>(T message)
         where T : IWireMessage => (T)_wire.FromBinary(_wire.ToBinary(message), _wire.Manifest(message));
 
@@ -143,7 +143,7 @@ internal sealed class WarmUp
             peer.Tell(new VoterInput.LinkChanged(about.Node, WarmUpPeer.Run, link));
     }
 
-    /// <summary>One node.</summary>
+    /// <summary>One simulated node.</summary>
     private sealed class WarmUpPeer : IVoterHost, IPolicyHost, IReplicaHost
     {
         public static readonly Incarnation Run = new(1);
@@ -207,7 +207,7 @@ internal sealed class WarmUp
 
         public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(1);
 
-        /// <summary>Looks at everybody's deadlines.</summary>
+        /// <summary>Checks the deadlines of all components.</summary>
         public void OnTick()
         {
             Tell(VoterInput.DeadlineReached.Instance);

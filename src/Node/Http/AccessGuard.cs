@@ -44,7 +44,7 @@ internal sealed class AccessGuard(
 
     private bool? _isOwnPortShared;
 
-    /// <summary>The name and address of the client, for the history and the log.</summary>
+    /// <summary>The client's name and address, for the history and the log.</summary>
     public static string Caller(HttpContext context)
     {
         var name = context.Features.Get<Credential>() is { Name: not "" } known
@@ -79,7 +79,7 @@ internal sealed class AccessGuard(
         return credential;
     }
 
-    /// <summary>The role that a request needs. An address that leads nowhere needs any token.</summary>
+    /// <summary>The role that a request needs. An unknown route needs any valid token.</summary>
     private static AccessRole RoleOf(HttpRequest request, Endpoint? endpoint) =>
         endpoint?.Metadata.GetMetadata<RequiredRole>() is not { } required ? AccessRole.Read
         : IsApplications(endpoint) && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null ? AccessRole.None
@@ -99,7 +99,7 @@ internal sealed class AccessGuard(
         endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null
         && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null;
 
-    /// <summary>A browser names the page that a change comes from.</summary>
+    /// <summary>A browser sends the page's origin with every request that changes something.</summary>
     private static bool IsCrossSite(HttpRequest request) =>
         !IsSafe(request)
         && request.Headers.Origin.ToString() is { Length: > 0 } origin
@@ -165,8 +165,8 @@ internal sealed class AccessGuard(
             .All(other => other == port || (other != 0 && (other == settings.PbmPort || other == settings.Redis.Port)));
 
     /// <summary>
-    /// DNS rebinding: a page whose name has come to resolve to loopback is its own origin here. Other clients may use any name, as
-    /// they do through a proxy. Browsers send no origin with a read, but all of them have <c>Gecko</c> in their user agent.
+    /// DNS rebinding: a page whose host name now resolves to loopback passes the origin check. Other clients may use any name, as they do
+    /// through a proxy. Browsers send no origin with a read, but all of them have <c>Gecko</c> in their user agent.
     /// </summary>
     private bool IsRebound(HttpContext context) =>
         context.Request.Headers is var headers

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 
 namespace Failover.Node.Http;
 
-// The JSON documents of the interface, as clients know them: members may be added, never renamed. Several members stand on a line
-// so that a document can be taken in at a glance.
+// The JSON documents of the interface, as clients know them: members may be added, never renamed. Several members share a line,
+// so that each document can be read at a glance.
 // csharpier-ignore-start
 
 /// <param name="Ttl">Time to live in seconds.</param>
@@ -175,7 +175,7 @@ internal sealed class RawJson : JsonConverter<ReadOnlyMemory<byte>>
 [JsonSerializable(typeof(EventDocument))]
 internal sealed partial class Documents : JsonSerializerContext
 {
-    /// <summary>Text that a page could misread as markup needs no escape: every answer says it is JSON, and nosniff.</summary>
+    /// <summary>HTML characters need no escaping, because every response has a JSON content type and nosniff.</summary>
     public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static Documents Relaxed => field ??= new(new(Default.Options) { Encoder = Writing.Encoder });

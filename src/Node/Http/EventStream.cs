@@ -8,9 +8,9 @@ using Failover.Node.Metrics;
 
 namespace Failover.Node.Http;
 
-/// <param name="MaxReaders">How many may read at a time; further ones get 503.</param>
+/// <param name="MaxReaders">The limit for concurrent readers; further ones get 503.</param>
 /// <param name="Backlog">Events kept for one slow reader.</param>
-/// <param name="HeartbeatMs">A comment on a stream that is idle for so long lets both ends notice a dead connection.</param>
+/// <param name="HeartbeatMs">After this idle time a comment is sent, so that both ends notice a dead connection.</param>
 /// <param name="MaxWatchers">The limit for watches of keys, which are counted separately.</param>
 internal sealed record EventStreamOptions(
     int MaxReaders = 256,
@@ -20,8 +20,8 @@ internal sealed record EventStreamOptions(
 );
 
 /// <summary>
-/// <c>GET /events</c>: what happens, as server-sent events, until the reader leaves or the node stops. With <c>?key=…</c> or <c>?prefix=…</c>
-/// what becomes of that key, or of those: see <see cref="KeyStream"/>.
+/// <c>GET /events</c>: the node's events as server-sent events, until the reader disconnects or the node stops. With <c>?key=…</c> or
+/// <c>?prefix=…</c> it watches keys instead: see <see cref="KeyStream"/>.
 /// </summary>
 /// <remarks>
 /// A slow reader never slows the node: its backlog is bounded, the oldest events go first, and an event of the kind
@@ -66,7 +66,7 @@ internal sealed class EventStream(
         }
         catch (OperationCanceledException)
         {
-            // The reader left, or the node stops: either way the stream ends here, in good order.
+            // The reader disconnected, or the node is stopping. Both end the stream normally.
         }
         finally
         {
@@ -89,7 +89,7 @@ internal sealed class EventStream(
                 metrics.EventDropped();
             }
         );
-        // Observed before the first byte goes out: a reader of that byte misses nothing from then on.
+        // Subscribe before sending the first byte, so that a reader that has received it misses no later event.
         using var observing = service.Observe(happened => backlog.Writer.TryWrite(happened));
         Begin(response);
         var output = response.BodyWriter;

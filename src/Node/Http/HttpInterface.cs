@@ -10,18 +10,18 @@ using Microsoft.OpenApi;
 
 namespace Failover.Node.Http;
 
-/// <summary>Marks an endpoint of the node's interface.</summary>
-/// <param name="MaxRequestBodySize">The server refuses more.</param>
+/// <summary>Marks an endpoint of the node's HTTP API.</summary>
+/// <param name="MaxRequestBodySize">The server rejects larger bodies.</param>
 /// <param name="IsApplications">The application has mapped it, with <see cref="GuardedEndpoints.MapGuardedGroup"/>.</param>
 internal sealed record NodeEndpoint(long? MaxRequestBodySize, bool IsApplications = false) : IRequestSizeLimitMetadata;
 
 /// <summary>Marks an operator's command, which is logged with its caller.</summary>
 internal sealed record Audited;
 
-/// <param name="Operation">The word by which an endpoint's requests are counted.</param>
+/// <param name="Operation">The metric label for the endpoint's requests.</param>
 internal sealed record CountedAs(string Operation);
 
-/// <summary>Where the interface begins: empty, or as <c>/failover</c>.</summary>
+/// <summary>The path prefix of the HTTP API: empty, or for example <c>/failover</c>.</summary>
 internal sealed class InterfacePath
 {
     public string Value { get; set; } = "";
@@ -30,7 +30,7 @@ internal sealed class InterfacePath
 /// <summary>The services and endpoints of the node's HTTP interface.</summary>
 internal static class HttpInterface
 {
-    /// <summary>Behind whatever the program maps itself at the same address.</summary>
+    /// <summary>Gives precedence to the application's own routes.</summary>
     private const int LastInOrder = 1_000;
 
     public static IServiceCollection AddHttpInterface(this IServiceCollection services)
@@ -42,7 +42,7 @@ internal static class HttpInterface
         services.AddSingleton<MetricsHistory>().AddSingleton<KeyStream>().AddSingleton<LargeBodies>();
         services.AddSingleton<LargeResponses>();
         services.AddSingleton(provider => new NodeMemory(provider.GetRequiredService<NodeSettings>().Memory));
-        // With it the program adds figures of its own to /metrics.
+        // Lets the application add its own metrics to /metrics.
         services.AddSingleton(provider => provider.GetRequiredService<MetricsRegistry>().Create);
         services.ConfigureHttpJsonOptions(json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, Documents.Default)

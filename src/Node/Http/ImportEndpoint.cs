@@ -27,7 +27,7 @@ internal static class ImportEndpoint
 {
     public static void MapImport(this IEndpointRouteBuilder api)
     {
-        // The level never falls, and a snapshot of the formation is too slow for each part.
+        // Cached, because the level never falls, and a snapshot of the formation is too slow for each part.
         var canStage = false;
         Describe(api.MapPost("/state/import", Post));
         Describe(

@@ -7,13 +7,13 @@ using Microsoft.Extensions.Options;
 
 namespace Failover.Node.Http;
 
-/// <summary>Turns typed values into JSON and back, and asks the node as HTTP does.</summary>
+/// <summary>Serializes typed values as JSON, and calls the node as the HTTP endpoints do.</summary>
 internal sealed class InProcessMap(IServiceProvider services, NodeSettings settings) : IReplicatedMap, IDisposable
 {
     private readonly CancellationTokenSource _disposed = new();
     private readonly MapJson _json = new(services.GetService<IOptions<ReplicatedMapOptions>>()?.Value.JsonOptions);
 
-    /// <summary>There is none until the node has started, and a service may be created before that.</summary>
+    /// <summary>Resolved on use, because a service may be created before the node has started.</summary>
     private INodeService Node => services.GetRequiredService<INodeService>();
 
     private TimeSpan Timeout => settings.Http.RequestTimeout;

@@ -8,7 +8,7 @@ namespace Failover.Node.Http;
 /// <summary>One key: <c>/kv-store/v1/kv/{key}</c>. The hot path.</summary>
 internal static class KeyEndpoints
 {
-    /// <summary>Past this a value goes into the response piece by piece.</summary>
+    /// <summary>Larger values are written to the response in pieces.</summary>
     private const int LargeValue = 16 * 1024;
 
     /// <summary>95 years.</summary>
@@ -131,7 +131,7 @@ internal static class KeyEndpoints
         await Write(response, new KeyWritten(key, stored.Version, epoch.Value), Documents.Relaxed.KeyWritten);
     }
 
-    /// <summary>Counts, however many do so at once.</summary>
+    /// <summary>Increments a number atomically.</summary>
     private static async Task<KeySum> Add(HttpContext context, string key, NodeSettings settings, INodeService node)
     {
         key = KeyOf(context, node);
@@ -215,7 +215,7 @@ internal static class KeyEndpoints
             ? TimeToLive.Reset(TimeSpan.FromSeconds(seconds))
             : throw RequestBody.Invalid("ttl must be a number of seconds from 0.001 to 3 billion");
 
-    /// <summary>With its length, unlike ASP.NET's own: clients and proxies do less for such an answer.</summary>
+    /// <summary>Sets Content-Length, unlike ASP.NET Core's JSON results. Clients and proxies handle that faster than chunks.</summary>
     private static async Task Write<T>(HttpResponse response, T document, JsonTypeInfo<T> type)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(document, type);

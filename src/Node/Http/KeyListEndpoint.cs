@@ -3,18 +3,18 @@ using Failover.Core.Store;
 
 namespace Failover.Node.Http;
 
-/// <summary>The names of keys, page by page: <c>GET /kv-store/v1/kv?prefix=…</c>. A page takes as long in a large map as in a small one.</summary>
+/// <summary>Lists keys page by page: <c>GET /kv-store/v1/kv?prefix=…</c>. The time per page does not depend on the map's size.</summary>
 internal static class KeyListEndpoint
 {
     private const int DefaultLimit = 1000;
 
-    /// <summary>Where few keys have the prefix, an answer holds what was found so far.</summary>
+    /// <summary>Bounds the scan if few keys match the prefix. The response then has the keys found so far.</summary>
     private const int MaxPages = 64;
 
     public static void MapKeyList(this IEndpointRouteBuilder api) =>
         api.MapGet(KeyPath.Prefix.TrimEnd('/'), Get).CountAs("get");
 
-    /// <param name="limit">Roughly.</param>
+    /// <param name="limit">The approximate page size.</param>
     /// <param name="after">The <c>next</c> of the page before.</param>
     private static async Task<KeysDocument> Get(
         HttpContext context,

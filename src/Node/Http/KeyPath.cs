@@ -7,12 +7,11 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Failover.Node.Http;
 
-/// <summary>Finds the key in a request's target as it came over the wire.</summary>
+/// <summary>Extracts the key from the raw request target.</summary>
 /// <remarks>
-/// The decoded path is of no use: the server leaves %2F alone in it (so that %2F and %252F look the same) and removes
-/// dot segments (so that the key <c>..</c> would be another address). A key may be any bytes. A slash in it may stand
-/// for itself or be written %2F. One slash at the end is tolerated and does not belong to the key: a key that ends in one
-/// writes it as %2F.
+/// The decoded path is ambiguous: the server keeps %2F in it (so %2F and %252F look the same) and removes dot segments (so the key
+/// <c>..</c> would change the route). A key may be any bytes. A slash in it may be literal or %2F. One trailing slash is ignored, so a key
+/// that ends in a slash must encode it as %2F.
 /// </remarks>
 internal static class KeyPath
 {
@@ -21,14 +20,14 @@ internal static class KeyPath
     public static string TargetOf(HttpContext context) =>
         context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
 
-    /// <returns>Its name, if it is no text.</returns>
+    /// <returns>The key; a non-UTF-8 key in its escaped form.</returns>
     /// <exception cref="ProblemException">It is empty, or badly encoded.</exception>
     public static string KeyOf(HttpContext context)
     {
         var path = TargetOf(context).AsSpan();
         if (path.IndexOf('?') is >= 0 and var query)
             path = path[..query];
-        // Somewhere else than at the start when a proxy sends the whole address; nowhere when parts of it were escaped without need.
+        // The prefix is not at the start if a proxy sends an absolute URL, and is not found if it was needlessly percent-encoded.
         var start = path.IndexOf(Prefix, StringComparison.OrdinalIgnoreCase);
         if (start < 0)
             throw Bad($"the path of a key is {Prefix}KEY");
@@ -83,7 +82,7 @@ internal static class KeyPath
     private static bool IsTooLong(string key, long limit) =>
         key.Length > limit / 3 && Databases.PlainName(key).Length > limit;
 
-    /// <summary>Unlike <see cref="Uri.UnescapeDataString(string)"/> it refuses what is no escape.</summary>
+    /// <summary>Unlike <see cref="Uri.UnescapeDataString(string)"/>, it rejects invalid escapes.</summary>
     private static string Decode(ReadOnlySpan<char> encoded)
     {
         var bytes = new byte[encoded.Length];

@@ -5,7 +5,7 @@ using Failover.Core.Memory;
 
 namespace Failover.Node.Http;
 
-/// <summary>Makes large request bodies take turns, so that together they stay within half of the clients' memory.</summary>
+/// <summary>Queues large request bodies, so that together they stay within half of the memory budget for clients.</summary>
 /// <remarks>A body waits on disk until it has arrived completely, so a slow upload never holds memory that another request needs.</remarks>
 internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class LargeBodies(NodeMemory memory, NodeSettings settings) : ID
     public long MaxBytesOnDisk { get; init; } = 1L << 30;
 
     /// <summary>Receives the body, waits for memory, and parses it. The request keeps the memory until its response has ended.</summary>
-    /// <exception cref="ProblemException">There is no room for it on disk.</exception>
+    /// <exception cref="ProblemException">There is not enough disk space for the body.</exception>
     public async Task<T> Read<T>(HttpContext context, Func<ReadOnlySequence<byte>, T> parse)
     {
         await using var file = CreateFile();

@@ -45,7 +45,7 @@ internal sealed class LargeResponses(NodeMemory memory, NodeSettings settings)
         await write(spool.Merge());
     }
 
-    /// <summary>Streamed responses share what a snapshot of all data leaves of the share.</summary>
+    /// <summary>Streamed responses share the part of the snapshot budget that a snapshot of all data would leave free.</summary>
     private bool TryStream(long bytes)
     {
         var spare = memory.Budget[MemoryUse.Snapshots] - memory.Budget[MemoryUse.Data];
@@ -66,7 +66,7 @@ internal sealed class LargeResponses(NodeMemory memory, NodeSettings settings)
         ExportSpool spool
     )
     {
-        // The client waits only so long for the headers. A failure after they are sent aborts the response.
+        // Flush the headers before the client times out. A failure after they are sent aborts the response.
         while (!TryAdmit(group))
         {
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);

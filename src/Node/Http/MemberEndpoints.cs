@@ -39,7 +39,7 @@ internal static class MemberEndpoints
         if (service.Current.Nodes.FirstOrDefault(n => n.Node.Value == node)?.Address is not { } known)
             throw new ProblemException(new Problem(404, "unknown-node", $"there is no node {node} in the cluster"));
         var address = Address.Parse(known);
-        // The cluster would ignore it without a word.
+        // The cluster would silently ignore the command.
         if (cluster.State.Members.All(member => member.Address != address))
             throw new ProblemException(
                 new Problem(

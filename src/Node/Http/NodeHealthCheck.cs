@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Failover.Node.Http;
 
-/// <summary>What <c>GET /health</c> says, for the application's own health checks.</summary>
+/// <summary>Exposes the result of <c>GET /health</c> to the application's health checks.</summary>
 internal sealed class NodeHealthCheck(INodeService node, DirectoryWatch? disk = null) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken)

@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Failover.Node.Http;
 
-/// <summary>An error as a client gets it: an RFC 9457 problem document.</summary>
-/// <param name="Reason">A stable word for programs.</param>
-/// <param name="Detail">One sentence for people; never a stack trace.</param>
+/// <summary>An error response: an RFC 9457 problem document.</summary>
+/// <param name="Reason">A stable, machine-readable code.</param>
+/// <param name="Detail">One human-readable sentence; never a stack trace.</param>
 internal sealed record Problem(int Status, string Reason, string Detail) : IResult, IStatusCodeHttpResult
 {
     /// <summary>Further members of the document.</summary>
@@ -68,7 +68,7 @@ internal sealed class ProblemException(Problem problem) : Exception(problem.Deta
 
 internal static class Answers
 {
-    /// <exception cref="ProblemException">There is a reason why there is no value.</exception>
+    /// <exception cref="ProblemException">The result is an error.</exception>
     public static T OrProblem<T>(this ServiceResult<T> answer) =>
         answer.Refusal is { } refusal ? throw new ProblemException(Problem.Of(refusal)) : answer.Value!;
 }

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 
 namespace Failover.Node.Http;
 
-/// <summary>Reads a request's body and turns what is in it into JSON text.</summary>
+/// <summary>Reads and parses JSON request bodies.</summary>
 internal static class RequestBody
 {
     /// <summary>Passes the whole body to <paramref name="parse"/>. A small one is not copied out of the connection's buffers.</summary>
@@ -51,15 +51,15 @@ internal static class RequestBody
         {
             var reader = new Utf8JsonReader(json);
             var document = json.IsEmpty ? null : JsonSerializer.Deserialize(ref reader, type);
-            // Throws at anything but whitespace behind the document.
+            // Throws if anything but whitespace follows the document.
             if (document is not null)
                 reader.Read();
             return document;
         });
 
     /// <summary>
-    /// The value that <paramref name="reader"/> stands on as compact JSON text: whitespace between tokens gone, every
-    /// token as it was sent, so that numbers keep their digits and strings their escapes.
+    /// The value at <paramref name="reader"/> as compact JSON. Whitespace is removed and tokens are kept verbatim, so numbers keep their
+    /// digits and strings their escapes.
     /// </summary>
     /// <remarks>Leaves the reader on the value's last token.</remarks>
     public static Bytes CompactValue(ref Utf8JsonReader reader, ReadOnlySequence<byte> json, long limit, string key)
@@ -117,7 +117,7 @@ internal static class RequestBody
 
     private static Problem InvalidJson(JsonException broken)
     {
-        // The reader's message carries its place in words of its own; ours count from one, as editors do.
+        // Replace the zero-based position in the reader's message with a one-based one, as editors count.
         var what = broken.Message.Split([" LineNumber:", " Path:"], StringSplitOptions.None)[0];
         var line = (broken.LineNumber ?? 0) + 1;
         var column = (broken.BytePositionInLine ?? 0) + 1;
@@ -127,7 +127,7 @@ internal static class RequestBody
         };
     }
 
-    /// <summary>Refuses what is compressed, or not in UTF-8. Routing has refused other types.</summary>
+    /// <summary>Rejects compressed and non-UTF-8 bodies. Routing has already rejected other media types.</summary>
     private static void MustBePlain(HttpRequest request)
     {
         if (request.Headers.ContentEncoding.Count == 0 && request.ContentType is null or "application/json")

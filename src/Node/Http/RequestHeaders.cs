@@ -4,13 +4,13 @@ using Microsoft.Extensions.Primitives;
 
 namespace Failover.Node.Http;
 
-/// <summary>The headers that steer one request.</summary>
+/// <summary>Parses the headers that control a request.</summary>
 internal static class RequestHeaders
 {
     private const int MaxClient = 128;
     private const string TimeoutHeader = "Failover-Timeout-Ms";
 
-    /// <summary><c>Failover-Timeout-Ms</c> may ask for less patience than <paramref name="max"/>, never for more.</summary>
+    /// <summary><c>Failover-Timeout-Ms</c> can shorten the timeout, but not extend it beyond <paramref name="max"/>.</summary>
     public static TimeSpan Timeout(HttpRequest request, TimeSpan max)
     {
         if (!request.Headers.TryGetValue(TimeoutHeader, out var text))
@@ -27,7 +27,7 @@ internal static class RequestHeaders
             ? throw new ProblemException(Problem.Isolated(node.Self))
             : Timeout(request, settings.Http.RequestTimeout);
 
-    /// <summary>The client's session mark; null when the client sent none.</summary>
+    /// <summary>The client's session stamp; null if it sent none.</summary>
     public static ClientStamp? Stamp(HttpRequest request)
     {
         var hasClient = request.Headers.TryGetValue("Failover-Client", out var client);

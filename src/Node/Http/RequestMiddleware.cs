@@ -4,8 +4,8 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Http;
 
-/// <summary>Every request to the node passes here: it checks access, sets common headers, and gives errors their form.</summary>
-/// <remarks>Endpoints that the program around the node has added are left alone.</remarks>
+/// <summary>Checks access, sets common headers and formats errors for every request to the node.</summary>
+/// <remarks>The host application's own endpoints are not affected.</remarks>
 internal sealed partial class RequestMiddleware(
     RequestDelegate next,
     NodeSettings settings,
@@ -19,7 +19,7 @@ internal sealed partial class RequestMiddleware(
 {
     public const string PositionHeader = "Failover-Position";
 
-    /// <summary>What proxies write down for "the client went away"; nobody reads it as an answer.</summary>
+    /// <summary>The status that proxies log when the client has disconnected. No client receives it.</summary>
     private const int ClientClosedRequest = 499;
 
     private readonly string _name = Uri.EscapeDataString(node.Self.Value);
@@ -30,7 +30,7 @@ internal sealed partial class RequestMiddleware(
         var startedAt = Stopwatch.GetTimestamp();
         var endpoint = context.GetEndpoint();
         var isOurs = endpoint?.Metadata.GetMetadata<NodeEndpoint>() is not null;
-        // Routing's own answers, to a wrong method or type, have no metadata at all.
+        // The endpoints that routing creates for a wrong method or media type have no metadata.
         if (!isOurs && (endpoint is { Metadata.Count: > 0 } || IsElsewhere(context.Request.Path)))
         {
             await next(context);
@@ -51,7 +51,7 @@ internal sealed partial class RequestMiddleware(
         try
         {
             ClientRoutes.CheckFormation(context, node);
-            // A watch or an export ends with its token.
+            // Revoking the token aborts a running watch or export.
             using var revocation = guard
                 .Admit(context, endpoint)
                 .Revoked.UnsafeRegister(static state => ((HttpContext)state!).Abort(), context);
@@ -74,14 +74,14 @@ internal sealed partial class RequestMiddleware(
         }
     }
 
-    /// <summary>Whether an address that leads nowhere is the business of the program around the node.</summary>
+    /// <summary>Whether an unmatched path belongs to the host application.</summary>
     private bool IsElsewhere(PathString address) =>
         path.Value.Length > 0 ? !address.StartsWithSegments(path.Value) : IsGuest;
 
-    /// <summary>The program has endpoints of its own.</summary>
+    /// <summary>The host application has its own endpoints.</summary>
     private bool IsGuest => _isGuest ??= endpoints.Endpoints.Any(e => e.Metadata.GetMetadata<NodeEndpoint>() is null);
 
-    /// <summary>ASP.NET refuses with a status alone what it cannot route or bind.</summary>
+    /// <summary>ASP.NET Core returns only a status code if it cannot route or bind a request.</summary>
     private static Problem? Explain(HttpContext context) =>
         context.Response.StatusCode switch
         {
@@ -97,7 +97,7 @@ internal sealed partial class RequestMiddleware(
         if (context.RequestAborted.IsCancellationRequested)
             context.Response.StatusCode = ClientClosedRequest;
         else if (context.Response.HasStarted)
-            context.Abort(); // Half an answer is out: cutting the connection is the only honest end.
+            context.Abort(); // Part of the response is sent, so only an abort can signal the error.
         else
             await ProblemOf(context, error).ExecuteAsync(context);
     }

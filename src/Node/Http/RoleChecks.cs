@@ -8,13 +8,13 @@ internal sealed record RoleChecks(NodeId Self, ReplicaDocument? Replica, Partiti
     public bool InSync => View is not null && View.InSync.Contains(Self);
 
     /// <summary>
-    /// Says it is primary, is the view's primary, and holds a lease: a deposed primary fails the second as soon as it hears of
-    /// it, and the last even if it never does.
+    /// The replica reports the primary role, the view agrees, and it holds a lease. A deposed primary fails the second check when it learns
+    /// the new view, and the third even if it never does.
     /// </summary>
     public bool IsPrimary =>
         Replica is { Reported: "primary" } && View is { Serving: true } && View.Primary == Self && HoldsLease;
 
-    /// <summary>For all it knows, this node still has the primary's role, with or without a lease.</summary>
+    /// <summary>As far as this node knows, it is still the primary, with or without a lease.</summary>
     public bool KeepsTerm =>
         Replica is { Reported: "primary" } && View?.Primary == Self && View.Epoch.Value == Replica.Epoch;
 
@@ -30,7 +30,7 @@ internal sealed record RoleChecks(NodeId Self, ReplicaDocument? Replica, Partiti
             now.Partitions.FirstOrDefault(p => p.Partition == partition)
         );
 
-    /// <param name="lag">The most entries it may be behind; null: only a standby in sync will do.</param>
+    /// <param name="lag">The maximum replication lag in entries; null requires an in-sync standby.</param>
     public bool IsStandby(long? lag) =>
         lag is null ? IsSync : (IsSync || Replica is { Reported: "joining" or "standby" }) && Replica!.Lag <= lag;
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Failover.Node.Http;
 
-/// <summary>Health and role checks for load balancers: the status is the answer, the body explains it. They need no token.</summary>
+/// <summary>Health and role checks for load balancers. The status code is the result, and the body explains it. They need no token.</summary>
 internal static class RoleEndpoints
 {
     /// <summary>A health check with this tag makes the node <c>degraded</c> when it fails, and leaves it in service.</summary>
@@ -32,7 +32,7 @@ internal static class RoleEndpoints
         checks.MapMethods("/sync", Methods, Sync).Produces<RoleDocument>();
     }
 
-    /// <summary>As Patroni does, OPTIONS answers with the status and no body; so does HEAD, by itself.</summary>
+    /// <summary>As in Patroni, OPTIONS returns the status without a body. The server already does that for HEAD.</summary>
     private static async ValueTask<object?> StatusAlone(
         EndpointFilterInvocationContext call,
         EndpointFilterDelegate next
@@ -95,7 +95,7 @@ internal static class RoleEndpoints
         return TypedResults.Json(health, statusCode: isUnhealthy ? 503 : 200);
     }
 
-    /// <summary>Whether this node still has the threads and the directory without which it can do no work: if not, only a new process helps.</summary>
+    /// <summary>Whether the node's event loops respond and its data directory exists. If not, only a restart helps.</summary>
     private static async Task<IResult> Liveness(INodeService node, IServiceProvider services)
     {
         var problem = services.GetService<DirectoryWatch>() is { IsGone: true } disk ? disk.Problem : null;
@@ -123,8 +123,8 @@ internal static class RoleEndpoints
     }
 
     /// <summary>
-    /// A busy machine may renew a lease some milliseconds late; the node keeps its role then. So the answer waits until the
-    /// lease is renewed or the role is lost, and for one lease at most. It never says yes without a lease.
+    /// A busy machine may renew a lease a few milliseconds late without losing the role. So the check waits until the lease is renewed or
+    /// the role is lost, for at most one lease duration. It never passes without a lease.
     /// </summary>
     private static async Task<IResult> Primary(
         INodeService node,

@@ -4,13 +4,13 @@ using Failover.Node.Sites;
 
 namespace Failover.Node.Http;
 
-/// <summary>The requests of one site to the other, and of operators to both.</summary>
+/// <summary>The endpoints for the other site, and for operators' site commands.</summary>
 internal static class SiteEndpoints
 {
-    /// <summary>Beyond what the settings allow.</summary>
+    /// <summary>Larger than any duration that the settings allow.</summary>
     private const double MaxSeconds = 7_200;
 
-    /// <summary>How often to look for new entries: what the other site is behind at least, and no load on the log.</summary>
+    /// <summary>How often to poll for new entries. It is the other site's minimum lag, and polling puts no load on the log.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     public static void MapSites(this IEndpointRouteBuilder api)
@@ -82,7 +82,7 @@ internal static class SiteEndpoints
         return new OperationAnswer(done.Version, done.Epoch.Value, done.Primary?.Value, done.Message);
     }
 
-    /// <summary>Sends what is committed behind a position, and goes on as long as the other site listens and this node is the primary.</summary>
+    /// <summary>Streams the entries committed after a position, while the other site stays connected and this node is the primary.</summary>
     private static async Task Log(
         HttpContext context,
         INodeService node,
@@ -125,7 +125,7 @@ internal static class SiteEndpoints
             await context.Response.Body.FlushAsync(aborted);
             if (read.Entries is [.., var newest])
                 last = newest.Position;
-            // What comes within that time shares a frame: a frame costs both sites as much as many entries.
+            // Entries that arrive during the wait share a frame, because each frame costs both sites as much as many entries.
             for (
                 var left = LogStream.KeepAliveInterval;
                 left > TimeSpan.Zero && read.Commit <= last.Sequence;
@@ -171,8 +171,8 @@ internal static class SiteEndpoints
         }
     }
 
-    /// <summary>An address may have been given away: the log of one pair of sites is nothing for another one.</summary>
-    /// <param name="pair">Null: an older release, which does not say.</param>
+    /// <summary>An address may have been reassigned, and one pair of sites must not copy another pair's log.</summary>
+    /// <param name="pair">Null if the request does not name its pair.</param>
     private static void RefuseForeignNode(SiteService sites, Guid? pair, int? partitions, int? level)
     {
         if (sites.WhyNotCopy(partitions, level) is { } reason)

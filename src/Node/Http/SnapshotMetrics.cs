@@ -5,7 +5,7 @@ using Failover.Node.Sites;
 
 namespace Failover.Node.Http;
 
-/// <summary>The gauges of a node's snapshot, made anew for each scrape: a peer that has left leaves no figures behind.</summary>
+/// <summary>Gauges from a node's snapshot. They are rebuilt for each scrape, so a departed peer leaves no stale series.</summary>
 internal sealed class SnapshotMetrics
 {
     private static readonly string[] Roles =
@@ -212,7 +212,7 @@ internal sealed class SnapshotMetrics
 
     private void Gauge(string name, string help, double value) => _registry.Create.CreateGauge(name, help).Set(value);
 
-    /// <summary>One series for each item that has the figure.</summary>
+    /// <summary>One series for each item that has a value.</summary>
     private void Gauge<T>(
         string name,
         string help,

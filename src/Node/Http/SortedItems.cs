@@ -14,7 +14,7 @@ internal sealed unsafe class SortedItems : IDisposable
 
     private readonly record struct Entry(int Table, ItemAddress At);
 
-    /// <param name="maps">Copies, which nobody writes.</param>
+    /// <param name="maps">Copies that are no longer modified.</param>
     public SortedItems(StoredMap[] maps)
     {
         _tables =

@@ -7,7 +7,7 @@ namespace Failover.Node.Http;
 /// <summary>The whole map: <c>/state</c>.</summary>
 internal static class StateEndpoints
 {
-    /// <summary>Marks what a replica holds itself: the primary may be ahead of it.</summary>
+    /// <summary>Marks a response read from a replica, which may lag behind the primary.</summary>
     public const string StaleHeader = "Failover-Stale";
 
     private const int FlushEvery = 32 * 1024;
@@ -36,7 +36,7 @@ internal static class StateEndpoints
         return (replica, RequestHeaders.Timeout(context.Request, settings.Http.RequestTimeout));
     }
 
-    /// <summary>The map, keys in ordinal order: two replicas that hold the same answer with the same bytes.</summary>
+    /// <summary>The map with its keys in ordinal order, so that replicas with the same data return the same bytes.</summary>
     private static Task Get(
         HttpContext context,
         string? replica,

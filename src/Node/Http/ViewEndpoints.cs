@@ -3,7 +3,7 @@ using Failover.Node.Services;
 
 namespace Failover.Node.Http;
 
-/// <summary>What people and dashboards read: members, views, decisions, configuration, metrics.</summary>
+/// <summary>Read-only endpoints for operators and dashboards: members, views, history, configuration and metrics.</summary>
 internal static class ViewEndpoints
 {
     public static void MapViews(this IEndpointRouteBuilder api)
@@ -39,7 +39,7 @@ internal static class ViewEndpoints
 
     private static async Task Metrics(HttpContext context, MetricsRegistry counted, INodeService node)
     {
-        // Whole or not at all: half a scrape would look like metrics that vanished.
+        // Buffer the response, because a partial scrape would look like vanished metrics.
         using var text = new MemoryStream();
         await counted.WriteTo(text, context.RequestAborted);
         await SnapshotMetrics.Of(node, node.Sites?.Describe()).WriteTo(text, context.RequestAborted);

@@ -7,7 +7,7 @@ namespace Failover.Node.Http;
 /// <summary>Turns the node's snapshot into the documents clients read.</summary>
 internal static class Views
 {
-    // Members stand in lines as in the documents.
+    // The arguments are grouped into lines like the members of the documents.
     // csharpier-ignore-start
 
     public static ClusterDocument Cluster(NodeSnapshot now, NodeId self) =>
@@ -57,8 +57,8 @@ internal static class Views
             Milliseconds(age), check.Replica?.Position, now.Application);
     }
 
-    /// <summary>Seed 001's health document: its node list holds the others, its counts hold this node too.</summary>
-    /// <param name="timeout">How long a request is held. The router sends it again every second, so many times at most.</param>
+    /// <summary>The store's health document. Its node list excludes this node; its counts include it.</summary>
+    /// <param name="timeout">How long a request is held. The router retries once a second, so this gives the number of retries.</param>
     public static StoreHealth Store(NodeSnapshot now, NodeId self, TimeSpan timeout)
     {
         var total = Math.Max(now.Voters.Length, now.Nodes.Length);
@@ -73,7 +73,7 @@ internal static class Views
             new(
                 ReplicationEnabled: now.Nodes.Count(n => n.Roles.Contains("data")) > 1,
                 TotalNodes: total, HealthyNodes: healthy, UnhealthyNodes: total - healthy, RequiredForQuorum: required,
-                // A primary serves only while a majority answers it, whichever nodes can be reached from here.
+                // A serving primary implies a majority, whichever nodes are reachable from here.
                 HasQuorum: serves || voters >= required,
                 CanAcceptWrites: writable, AutomaticFailoverEnabled: !now.Paused, RetryAttempts: (int)timeout.TotalSeconds,
                 [.. others.Select(n => new StoreNode($"{n.Http}/kv-store/v1", IsHealthy(n)))]));

@@ -14,7 +14,7 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
 {
     public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Long enough to hear of a cluster that another node has just started.</summary>
+    /// <summary>Long enough to learn of a cluster that another node has just started.</summary>
     private static readonly TimeSpan StartAfter = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan TryAnotherAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Stagger = TimeSpan.FromSeconds(2);
@@ -50,8 +50,8 @@ internal sealed class ClusterEntry(Cluster cluster, DirectorySetup setup, IReadO
     }
 
     /// <summary>
-    /// Two nodes that have not met yet can both see a majority, and both be the first that they know to be alive. A node therefore waits
-    /// longer for each member before it by name. <see cref="ClusterSplit"/> repairs the cases that remain.
+    /// Two nodes that have not connected yet can both see a majority, and each consider itself the first live node. A node therefore waits
+    /// longer for each member before it by name. <see cref="ClusterSplit"/> repairs the remaining cases.
     /// </summary>
     public static TimeSpan StartDelay(NodeId self, FormationState state)
     {

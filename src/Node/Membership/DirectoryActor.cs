@@ -9,8 +9,8 @@ using Failover.Core.Voting;
 namespace Failover.Node.Membership;
 
 /// <summary>
-/// The host of this node's <see cref="PeerAdmission"/>: meets the members of the cluster and the processes that answer at a seed's address. Seeds are
-/// asked directly, so that nodes find each other even while membership cannot converge.
+/// Hosts this node's <see cref="PeerAdmission"/>, which handshakes with the cluster's members and the seeds. Seeds are contacted directly,
+/// so that nodes find each other even while membership cannot converge.
 /// </summary>
 internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
 {
@@ -24,7 +24,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
     private AdmittedPeers? _shown;
     private FormationState? _state;
 
-    /// <summary>The news of the process at each address that the doorkeeper does not need.</summary>
+    /// <summary>Each peer's details from its latest handshake, which peer admission itself does not keep.</summary>
     private readonly Dictionary<NodeId, NodeInfo> _introduced = [];
 
     public DirectoryActor(DirectorySetup setup)
@@ -132,7 +132,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
 
     public void Stepped(PeerAdmission admission)
     {
-        // Those who are told of a guest may be spoken to by it at once.
+        // Update the authenticator first, because a newly admitted peer may send messages at once.
         if (admission.Peers != _shown)
             ShowAuthenticator();
         _setup.Directory.Standing = new Standing(admission.IsAdmitted, admission.Refusals);
@@ -180,7 +180,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         }
     }
 
-    /// <summary>Only the seeds that have not turned out to be strangers: a stranger's cluster would take this node in.</summary>
+    /// <summary>Skips seeds that turned out to be foreign nodes, because their cluster would accept this node.</summary>
     private void JoinCluster()
     {
         var own = _setup
@@ -196,13 +196,13 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
     }
 }
 
-/// <summary>The parts of the node that the directory's actor uses.</summary>
-/// <param name="Voters">The configured ones.</param>
-/// <param name="Formation">The one that the disk remembers.</param>
-/// <param name="Remembered">Its state, as far as the disk remembers it.</param>
-/// <param name="Seeds">Where the others may be.</param>
-/// <param name="StatusOf">The voter's picture of a node.</param>
-/// <param name="RestartWithIncarnation">Ends this run, and begins one above an incarnation that the others know.</param>
+/// <summary>The dependencies of the directory actor.</summary>
+/// <param name="Voters">The configured voters.</param>
+/// <param name="Formation">The formation recorded on disk.</param>
+/// <param name="Remembered">The formation state recorded on disk.</param>
+/// <param name="Seeds">The addresses at which to look for peers.</param>
+/// <param name="StatusOf">The voter's status of a node.</param>
+/// <param name="RestartWithIncarnation">Restarts the node with an incarnation above the one that its peers know.</param>
 internal sealed record DirectorySetup(
     NodeInfo Self,
     ImmutableArray<NodeId> Voters,

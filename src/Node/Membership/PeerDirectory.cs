@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace Failover.Node.Membership;
 
-/// <summary>The nodes this one has met, and how to reach their actors. One actor writes, any thread reads.</summary>
+/// <summary>The admitted nodes, and how to reach their actors. One actor writes; any thread may read.</summary>
 internal sealed class PeerDirectory(ActorSystem system)
 {
     private readonly IActorRefProvider _provider = ((ExtendedActorSystem)system).Provider;
@@ -15,7 +15,7 @@ internal sealed class PeerDirectory(ActorSystem system)
 
     public ImmutableDictionary<NodeId, NodeInfo> Nodes => _nodes;
 
-    /// <summary>How this node stands with the others.</summary>
+    /// <summary>This node's admission status.</summary>
     public Standing Standing
     {
         get => _standing;
@@ -31,11 +31,11 @@ internal sealed class PeerDirectory(ActorSystem system)
 
     public NodeInfo? Find(NodeId node) => _nodes.GetValueOrDefault(node);
 
-    /// <summary>Where a node runs, as the others reach it; null while it has not been met.</summary>
+    /// <summary>The host at which peers reach a node; null until it is admitted.</summary>
     public string? HostOf(NodeId? node) =>
         node is { } known && Find(known) is { } info ? Address.Parse(info.Address).Host : null;
 
-    /// <summary>A node's actor by its name below <c>/user</c>; null while the node has not been met.</summary>
+    /// <summary>A node's actor by its name below <c>/user</c>; null until the node is admitted.</summary>
     public IActorRef? Actor(NodeId node, string name)
     {
         if (Find(node) is not { } info)
@@ -48,7 +48,7 @@ internal sealed class PeerDirectory(ActorSystem system)
         );
     }
 
-    /// <summary>To the replica of the same partition on another node. Lost while that node has not been met.</summary>
+    /// <summary>Sends to the same partition's replica on another node. Drops the message if that node is not admitted.</summary>
     public void Send(NodeId to, ReplicaEnvelope message)
     {
         if (AddressOf(to) is { } address && !_lines.TrySend(to, address, message))
@@ -73,7 +73,7 @@ internal sealed class PeerDirectory(ActorSystem system)
     private Address? AddressOf(NodeId node) =>
         Find(node) is { } info ? _addresses.GetOrAdd(info.Address, Address.Parse) : null;
 
-    /// <returns>False if this very process was known already, or a newer one is.</returns>
+    /// <returns>False if this incarnation or a newer one is already known.</returns>
     public bool Add(NodeInfo node)
     {
         if (Find(node.Node) is { } known && known.Incarnation >= node.Incarnation)
@@ -83,6 +83,6 @@ internal sealed class PeerDirectory(ActorSystem system)
     }
 }
 
-/// <param name="IsAdmitted">False while it asks whether it may.</param>
-/// <param name="Refusals">The processes that it refuses, and those that refuse it: a sentence each.</param>
+/// <param name="IsAdmitted">False until this node has been admitted.</param>
+/// <param name="Refusals">One message for each process that this node rejects, or that rejects it.</param>
 internal sealed record Standing(bool IsAdmitted, ImmutableArray<string> Refusals);

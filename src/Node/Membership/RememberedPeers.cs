@@ -4,7 +4,7 @@ using Failover.Messages;
 
 namespace Failover.Node.Membership;
 
-/// <summary>The addresses of the nodes that this one has met, on disk, so that a restart does not depend on the configured seeds.</summary>
+/// <summary>Stores the addresses of known peers on disk, so that a restart does not depend on the configured seeds.</summary>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class RememberedPeers
 {
@@ -37,7 +37,7 @@ internal sealed class RememberedPeers
     public bool Exist => _saved is not null;
 
     /// <summary>The configured seeds, without those of removed nodes, and all other known peers.</summary>
-    /// <param name="protocol">This node's. It changes when the formation is restarted with TLS.</param>
+    /// <param name="protocol">This node's protocol, which changes when the formation is restarted with TLS.</param>
     public string[] Seeds(IEnumerable<string> configured, string protocol) =>
         [.. configured.Except(AddressesOf(removed: true, protocol)).Union(AddressesOf(removed: false, protocol))];
 

@@ -37,7 +37,7 @@ internal sealed class RemotingGuard : IDisposable
 
     public PeerAuthentication Authentication { get; } = new();
 
-    /// <summary>Applies what the data directory remembers.</summary>
+    /// <summary>Applies the state recorded in the data directory.</summary>
     public void Restore(NodeDirectory disk)
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using Failover.Node.Configuration;
 
 namespace Failover.Node.Membership;
 
-/// <summary>Where the formation's secret comes from: a setting, or a file that is read again when it has changed.</summary>
+/// <summary>The formation's secret, from a setting or from a file that is reloaded when it changes.</summary>
 internal sealed class SecretSource : IDisposable
 {
     private const int MinSecret = 16;
@@ -11,7 +11,7 @@ internal sealed class SecretSource : IDisposable
     private readonly WatchedFile? _file;
     private volatile Secrets _current;
 
-    /// <param name="complain">Told once why a changed file is not used.</param>
+    /// <param name="complain">Called once with the reason why a changed file is rejected.</param>
     /// <exception cref="SettingsException">The secret is too short, or the file cannot be read.</exception>
     public SecretSource(SettingsReader failover, TimeProvider time, Action<string> complain)
     {
@@ -25,7 +25,7 @@ internal sealed class SecretSource : IDisposable
         _file = new WatchedFile("failover.secret-file", path, time, Apply, complain);
     }
 
-    /// <summary>Called when other secrets count.</summary>
+    /// <summary>Called when the secrets have changed.</summary>
     public Action? Changed { get; set; }
 
     public Secrets Current => _current;
@@ -59,7 +59,7 @@ internal sealed class SecretSource : IDisposable
     }
 }
 
-/// <summary>Other secrets count from now on.</summary>
+/// <summary>The secrets have changed.</summary>
 internal sealed record SecretsRead
 {
     public static readonly SecretsRead Instance = new();

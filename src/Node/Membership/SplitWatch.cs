@@ -6,7 +6,7 @@ using Failover.Core.Consensus;
 
 namespace Failover.Node.Membership;
 
-/// <summary>Feeds <see cref="ClusterSplit"/> with the membership and the heartbeats, and carries out its decisions.</summary>
+/// <summary>Feeds <see cref="ClusterSplit"/> with the membership and the heartbeats, and executes its decisions.</summary>
 internal sealed class SplitWatch : ReceiveActor, IWithTimers
 {
     private const int GossipIntervalsPerRound = 5;

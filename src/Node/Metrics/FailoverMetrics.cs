@@ -7,7 +7,7 @@ using Prometheus;
 
 namespace Failover.Node.Metrics;
 
-/// <summary>The counters and times of the node's actors. Every method may be called from any thread.</summary>
+/// <summary>The metrics that the node's actors record. Thread-safe.</summary>
 internal sealed class FailoverMetrics(MetricsRegistry registry)
 {
     // csharpier-ignore
@@ -54,7 +54,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
         new HistogramConfiguration { Buckets = Seconds }
     );
 
-    /// <summary>Looked up once, and when there is the first: the others show what never happened.</summary>
+    /// <summary>Cached on first use, so that no series is exported for an event that never happened.</summary>
     private Histogram.Child? _writesDone;
     private Histogram.Child? _linearizableReads;
     private readonly Histogram _reads = registry.Create.CreateHistogram(
@@ -136,7 +136,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     public void Failover(string kind) => _failovers.WithLabels(kind).Inc();
 
     /// <param name="time">From the old primary's last sign of life, or the last request it admitted, to the new one's first commit.</param>
-    /// <param name="isPlanned">Whether it was a switchover: nothing had to be recovered from.</param>
+    /// <param name="isPlanned">Whether it was a switchover rather than a failover.</param>
     public void Recovered(TimeSpan time, bool isPlanned = false) =>
         (isPlanned ? _switchovers : _recovery).Observe(time.TotalSeconds);
 
@@ -192,7 +192,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     public void RegisterRound(TimeSpan time, string outcome) => _rounds.WithLabels(outcome).Observe(time.TotalSeconds);
 
     /// <summary>Updates the memory gauges.</summary>
-    /// <returns>The figures that this node tells the others.</returns>
+    /// <returns>The counters that this node publishes to its peers.</returns>
     public NodeCounters Sample(NodeMemory memory)
     {
         var shares = memory.Shares(GC.GetTotalMemory(forceFullCollection: false));
@@ -206,7 +206,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
             gauges.Limit.Set(share.Limit);
         }
 
-        // The partitions share the limit. With these parts of it, each one's ratio of use is that of the node.
+        // The partitions share the limit. Split it by size, so that each one's usage ratio equals the node's.
         var stores = _stores.ToArray();
         var limit = stores is [] ? 0 : memory.Budget[MemoryUse.Data];
         var weights = Array.ConvertAll(stores, store => store.Value.Bytes.Value + 1);
@@ -234,7 +234,7 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
     private sealed record ShareGauges(Gauge.Child Used, Gauge.Child Limit);
 }
 
-/// <summary>How much one replica holds; told at every step, so there is nothing to look up.</summary>
+/// <summary>One replica's size gauges. They are set at every step, so the label lookup is done once.</summary>
 internal readonly record struct StoreMetrics(Gauge.Child Entries, Gauge.Child Bytes)
 {
     public void Set(long entries, long bytes)

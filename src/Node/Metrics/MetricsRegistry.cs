@@ -2,7 +2,7 @@ using Prometheus;
 
 namespace Failover.Node.Metrics;
 
-/// <summary>The metrics of one node: several nodes in one process, as in tests, never mix their figures.</summary>
+/// <summary>The metrics of one node, kept separate from those of other nodes in the same process, as in tests.</summary>
 internal sealed class MetricsRegistry
 {
     private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();

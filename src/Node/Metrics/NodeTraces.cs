@@ -34,7 +34,7 @@ internal static class NodeTraces
     }
 
     /// <summary>Records a completed promotion, with a child span for each phase.</summary>
-    /// <param name="kind">The label of <c>failover_failovers_total</c>.</param>
+    /// <param name="kind">The label of <c>failover_events_total</c>.</param>
     public static void Promotion(string kind, HistoryEvent promotion, PhaseTimes phases)
     {
         var decision = DateTimeOffset.FromUnixTimeMilliseconds(promotion.At.UnixMilliseconds);

@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace Failover.Node.Metrics;
 
-/// <summary>Counts and times HTTP requests by operation and outcome. Any thread.</summary>
+/// <summary>Counts and times HTTP requests by operation and outcome. Thread-safe.</summary>
 internal sealed class RequestMetrics(MetricsRegistry registry)
 {
     // csharpier-ignore
@@ -28,7 +28,7 @@ internal sealed class RequestMetrics(MetricsRegistry registry)
     );
 
     /// <param name="operation">The kind of request; one of a fixed set of words.</param>
-    /// <param name="status">The HTTP status it was answered with.</param>
+    /// <param name="status">The HTTP status of the response.</param>
     /// <param name="startedAt">A <see cref="Stopwatch"/> timestamp.</param>
     public void Answered(string operation, int status, long startedAt)
     {

@@ -19,7 +19,7 @@ internal sealed class RequestTrace
 
     private RequestTrace(ActivityContext parent) => _parent = parent;
 
-    /// <summary>The sampler's decision on a new trace. Only the node programs can tell it, because they own their sampler.</summary>
+    /// <summary>The sampler's decision on a new trace. Only the standalone programs set it, because they own their sampler.</summary>
     public static Func<ActivityTraceId, bool>? SamplesRoot { get; set; }
 
     private DateTimeOffset Now => _start + Stopwatch.GetElapsedTime(_startedAt);

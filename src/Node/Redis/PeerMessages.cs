@@ -7,11 +7,10 @@ using Failover.Redis.Server;
 
 namespace Failover.Node.Redis;
 
-/// <summary>Takes what clients publish at the other nodes, and tells them who listens at this one.</summary>
+/// <summary>Receives pub/sub messages published on other nodes, and replies to their queries about local subscribers.</summary>
 /// <remarks>
-/// A message is bytes, which every release can send. At a node of a release without this actor it ends nowhere, and nobody there has
-/// subscribed to anything. A question is a request as clients write it: its first bytes would be the length of a channel that is longer
-/// than any message.
+/// Messages and queries are both byte arrays. A query is a RESP request: read as a message, its first bytes would give a channel length
+/// larger than any message.
 /// </remarks>
 internal sealed class PeerMessages : ReceiveActor, IWithTimers
 {

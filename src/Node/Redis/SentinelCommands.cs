@@ -4,10 +4,10 @@ using Failover.Redis.Protocol;
 namespace Failover.Node.Redis;
 
 /// <summary>Tells Redis Sentinel clients where the primary of partition 0 is.</summary>
-/// <remarks>They know it as <c>failover.service.name</c>, and by no other name: events would not reach a client that asks for another one.</remarks>
+/// <remarks>Only <c>failover.service.name</c> is accepted, because a client that used another name would receive no events.</remarks>
 internal sealed class SentinelCommands(INodeService node, string service)
 {
-    /// <returns>Null if it is no such command.</returns>
+    /// <returns>Null if it is not a SENTINEL command.</returns>
     public Reply? Run(string name, byte[][] args) => name == "SENTINEL" ? Ask(ArgumentParser.ToWord(args[0]), args[1..]) : null;
 
     private Reply Ask(string what, byte[][] args)
@@ -28,7 +28,7 @@ internal sealed class SentinelCommands(INodeService node, string service)
         switch (what, args.Length)
         {
             case ("GET-MASTER-ADDR-BY-NAME", 1):
-                // During a failover clients are better off here: this node holds their requests for the next primary.
+                // During a failover, direct clients to this node, which holds their requests for the next primary.
                 var goal = IsThere(primary) ? primary : nodes.FirstOrDefault(n => n.Node == node.Self);
                 return goal is null ? Reply.NullArray : Reply.Array([.. AddressOf(goal.Redis!).Select(Reply.Bulk)]);
             case ("MASTERS", 0):

@@ -28,7 +28,7 @@ internal sealed class SentinelEvents(NodeId self, string service)
         public string Address => $"{Redis.DnsSafeHost} {Redis.Port}";
     }
 
-    /// <param name="hasMajority">Without one, it is more likely this node that is cut off.</param>
+    /// <param name="hasMajority">Without a majority, this node is more likely the one that is cut off.</param>
     /// <param name="now">Since any fixed instant.</param>
     public List<(string Channel, string Message)> Step(Topology topology, bool hasMajority, TimeSpan now)
     {

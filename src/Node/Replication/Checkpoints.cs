@@ -3,7 +3,7 @@ using Failover.Core.Replication;
 
 namespace Failover.Node.Replication;
 
-/// <summary>Decides when a replica's snapshot is written, and tells <paramref name="owner"/> when the write has ended.</summary>
+/// <summary>Decides when a replica's snapshot is written, and notifies <paramref name="owner"/> when the write has ended.</summary>
 internal sealed class Checkpoints(Replica replica, ReplicaStore store, CheckpointPolicy policy, IActorRef owner)
 {
     /// <summary>The size of the log when the last snapshot failed. The next attempt waits until it has grown as much again.</summary>
@@ -11,8 +11,8 @@ internal sealed class Checkpoints(Replica replica, ReplicaStore store, Checkpoin
     private bool _isRequested;
 
     /// <summary>
-    /// The data in the latest snapshot, or attempt at one. The file's size is used only at first: it includes sessions, so it could
-    /// make one snapshot after another due.
+    /// The data size at the latest snapshot attempt. The file's size is used only at start-up: it includes sessions, so it could trigger
+    /// snapshots endlessly.
     /// </summary>
     private long _snapshotBytes = Math.Max(replica.Size, store.InitialSnapshotBytes);
 

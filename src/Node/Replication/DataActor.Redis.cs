@@ -59,7 +59,7 @@ internal sealed partial class DataActor : IChangeSink
         _setup.PubSub.KeyspaceEvents.UseLog(_setup.Options.Partition.Value, isLocal: false);
     }
 
-    /// <summary>A poll only says when to try again, so it needs neither the primary's role nor its lease.</summary>
+    /// <summary>A poll only reports when to retry, so it needs neither the primary role nor the lease.</summary>
     private void OnPoll(Request.Write poll, IActorRef? sender)
     {
         _waiting.Handle((Command.Execute)poll.Command, reply =>

@@ -7,7 +7,7 @@ namespace Failover.Node.Replication;
 /// <summary>Hosts command execution: direct calls, worker threads, and flow control of replies to other nodes.</summary>
 internal sealed partial class DataActor
 {
-    /// <summary>Routers repeat a request after this time, so an older copy need not be kept.</summary>
+    /// <summary>Routers retry a request after this time, so an older copy can be dropped.</summary>
     private static readonly TimeSpan RepeatedAfter = TimeSpan.FromSeconds(1);
 
     private readonly IActorContext _context = Context;
@@ -34,7 +34,7 @@ internal sealed partial class DataActor
                 Drive(next);
         };
 
-    /// <summary>A request from this node's router, which gets the answer through <see cref="LocalRoutes"/>.</summary>
+    /// <summary>Submits a request from this node's router, which gets the reply through <see cref="LocalRoutes"/>.</summary>
     public void Submit(Request.Write request) => Submit(request, sender: null);
 
     /// <summary>Handles an input after the requests of this turn, so that a batch which it starts includes them.</summary>
@@ -124,7 +124,7 @@ internal sealed partial class DataActor
 
     public void OnForwarded(Request.Write request, IActorRef sender)
     {
-        // The router sends a dropped request again.
+        // The router retries a dropped request.
         if (!_setup.Limits.Memory.HasCapacityForForwarded(request.Command.Size))
             return;
         if (
@@ -160,7 +160,7 @@ internal sealed partial class DataActor
             Submit(next.Request, next.Sender);
     }
 
-    /// <summary>Each runs on a thread of its own, so that it cannot starve the pool. Reads take turns; a replica has one write at a time.</summary>
+    /// <summary>Each runs on its own thread, so that it cannot starve the pool. Reads run one at a time, as do a replica's writes.</summary>
     private void RunDetached(DetachedRequest request)
     {
         var (isRead, queuedAt) = (request.Request.Command.IsRead, Now);

@@ -14,8 +14,8 @@ using Failover.Redis.Server;
 namespace Failover.Node.Replication;
 
 /// <summary>
-/// The host of one <see cref="Replica"/>: requests, other replicas' messages, the storage's answers and views in; log writes,
-/// messages and answers out.
+/// Hosts one <see cref="Replica"/>. Its inputs are requests, replication messages, storage results and views; its outputs are log writes,
+/// messages and replies.
 /// </summary>
 internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 {
@@ -35,7 +35,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     private readonly Checkpoints? _checkpoints;
     private long _tokens;
 
-    /// <param name="content">It is emptied: the actor's <see cref="Props"/> would keep the data of the start alive for ever.</param>
+    /// <param name="content">Cleared here, or the actor's <see cref="Props"/> would keep the recovered data alive forever.</param>
     public DataActor(DataSetup setup, ReplicaStore? store, StrongBox<RecoveredReplica?> content)
     {
         var recovered = content.Value ?? throw new InvalidOperationException("A replica is never restarted in place.");
@@ -178,7 +178,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         _feed.Publish();
         ServeWaiting();
 
-        // It only waits for the others of its batch: what comes of it shows when that is flushed.
+        // A write is only queued for its batch. Nothing changes until the batch is flushed.
         if (input is ReplicaInput.Write)
             return;
         _store?.Commit(_replica.Commit);
@@ -187,8 +187,8 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     }
 
     /// <summary>
-    /// The impossible has happened: the replica serves no more rather than guess, and its node goes on telling
-    /// why. It is never restarted in place, because what it holds may be what broke it.
+    /// An invariant is broken, so the replica stops serving, and the node keeps reporting why. It is never restarted in place, because its
+    /// state may be the cause.
     /// </summary>
     private void GiveUp(Exception broken)
     {
@@ -235,7 +235,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 Announce(Doing(became.Role), $"in epoch {became.Epoch}");
                 break;
             case ReplicaEffect.Propose or ReplicaEffect.ReleaseLease:
-                // These are the voter's.
+                // The voter handles these.
                 break;
             case ReplicaEffect.Serving serving:
                 Announce(
@@ -344,7 +344,7 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         }
     }
 
-    /// <summary>On this node any thread may read it as it is; another one gets it in parts.</summary>
+    /// <summary>A local receiver gets the map by reference, because any thread may read it. A remote one gets it in parts.</summary>
     private void SendMap(IActorRef receiver, long id, Core.Store.StoredMap map)
     {
         if (receiver.Path.Address.HasLocalScope)
@@ -361,10 +361,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     }
 }
 
-/// <summary>The reader of the other site's log, or of this one for the other site; answered with an <see cref="Response"/>.</summary>
+/// <summary>A request to copy the log from or to the other site. The reply is a <see cref="Response"/>.</summary>
 internal sealed record SiteRequestMessage(Func<RequestToken, ReplicaInput.SiteRequest> Make);
 
-/// <summary>The parts of the node that a replica's actor uses.</summary>
+/// <summary>The dependencies of a replica's actor.</summary>
 /// <param name="Timeout">How long one proposal may take.</param>
 internal sealed record DataSetup(
     ReplicaOptions Options,
@@ -378,7 +378,7 @@ internal sealed record DataSetup(
     TailFiles Tails
 )
 {
-    /// <summary>How often a replica that has nothing to do shows that it could; whatever it does shows it as well.</summary>
+    /// <summary>How often an idle replica reports that it is alive. Any other activity also counts.</summary>
     public TimeSpan SignOfLifeEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Called when the partition has moved away, to have the actor stopped and its data deleted.</summary>

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace Failover.Node.Replication;
 
 /// <summary>
-/// Sends a large request or reply in parts, each when the receiver asks for it. Small messages on the same connection pass
-/// in between.
+/// Sends a large request or reply in parts, each when the receiver asks for it. Small messages on the same connection can be sent between
+/// the parts.
 /// </summary>
 internal sealed class PartSender : ReceiveActor
 {

@@ -3,11 +3,10 @@ using Failover.Core.Consensus;
 
 namespace Failover.Node.Routing;
 
-/// <summary>Tells when a standby on this node has every acknowledged write, so that a whole map need not be fetched from its primary.</summary>
+/// <summary>Detects when a local standby has every acknowledged write, so that a whole map need not be fetched from its primary.</summary>
 /// <remarks>
-/// A primary acknowledges only what all in-sync replicas have stored, and goes on without one only after a majority has removed
-/// it. So a standby that a majority lists as in sync has all earlier acknowledged writes in its log, and in its map once it has
-/// applied that log.
+/// A primary acknowledges only what all in-sync replicas have stored, and proceeds without one only after a majority has removed it. So a
+/// standby that a majority lists as in sync has all earlier acknowledged writes in its log, and in its map once it has applied that log.
 /// </remarks>
 /// <param name="confirmed">A state that a majority has confirmed since the request arrived.</param>
 internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
@@ -24,7 +23,7 @@ internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
         return StandbyOf(partition)?.Commit >= last;
     }
 
-    /// <summary>Of two sites, only the primaries know whether this one may serve.</summary>
+    /// <summary>Null with two sites, because only the primaries know whether this site may serve.</summary>
     private Core.Voting.ReplicaStatus? StandbyOf(PartitionId partition) =>
         confirmed.Site is null
         && confirmed.ViewOf(partition) is { } view

@@ -6,8 +6,8 @@ using Failover.Node.Heartbeats;
 namespace Failover.Node.Routing;
 
 /// <summary>
-/// How far the partitions' logs are known to have come, from this node's own replicas and the others' heartbeats: what is
-/// asked for from now on can only stand behind it. Any thread asks.
+/// The latest known log position of each partition, from local replicas and peers' heartbeats. Any request made from now on can only be
+/// logged after it. Thread-safe.
 /// </summary>
 internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerStatuses)
 {
@@ -16,13 +16,13 @@ internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerS
 
     private const int MaxMark = 32_768;
 
-    /// <returns>Null if nothing was heard of the partition.</returns>
+    /// <returns>Null if no position of the partition is known.</returns>
     public Position? Of(PartitionId partition) =>
         board.Of(partition) is { Role: Core.Replication.ReplicaRole.Primary } own
             ? own.Last
             : board.FurthestOf(partition, peerStatuses.Peers.Values);
 
-    /// <summary>The positions of partitions 0, 1, …, as <c>Failover-Position</c> and <c>Failover-Since</c> spell them.</summary>
+    /// <summary>The positions of partitions 0, 1, …, in the format of <c>Failover-Position</c> and <c>Failover-Since</c>.</summary>
     public string Mark(int partitions) =>
         partitions == 1
             ? (Of(new PartitionId(0)) ?? Position.Zero).ToString()
@@ -32,7 +32,7 @@ internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerS
     public string Mark(PartitionId partition, int partitions) =>
         $"{partition}/{partitions}={Of(partition) ?? Position.Zero}";
 
-    /// <param name="positions">From partition 0 on. Those before the one that a mark names are zero.</param>
+    /// <param name="positions">Indexed by partition. If the header names one partition, the earlier ones are zero.</param>
     public static bool TryParse(string mark, [NotNullWhen(true)] out IReadOnlyList<Position>? positions)
     {
         positions = null;

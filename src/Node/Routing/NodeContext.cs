@@ -9,9 +9,9 @@ using Failover.Node.Replication;
 
 namespace Failover.Node.Routing;
 
-/// <summary>The running node, as its HTTP front and its picture need it.</summary>
+/// <summary>The parts of the running node that request handling and status reporting need.</summary>
 /// <param name="Replica">The actor of a partition's replica on this node; null if the node holds no data.</param>
-/// <param name="ReplicaTimeout">How long one named replica is waited for.</param>
+/// <param name="ReplicaTimeout">The timeout for a request to one specific replica.</param>
 internal sealed record NodeContext(
     NodeId Self,
     ActorSystem System,
@@ -47,15 +47,15 @@ internal sealed record NodeContext(
     /// <summary>Restarts this node as the only member of a formation that continues the given state.</summary>
     public required Action<FormationState> BeginRecovery { get; init; }
 
-    /// <summary>Null unless the node was heard just now.</summary>
+    /// <summary>The node's last report; null unless it is alive.</summary>
     public NodeReport? LiveReport(NodeId node) =>
         PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status ? status.Report : null;
 
-    /// <summary>Whether services with leases of their own follow a partition, of so many.</summary>
+    /// <summary>Whether a partition has services with their own leases, given the partition count.</summary>
     public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;
 }
 
-/// <summary>The newest committed formation state this node has heard of. Any thread reads.</summary>
+/// <summary>The latest committed formation state that this node knows. Any thread may read it.</summary>
 internal sealed class FormationStateCache
 {
     private readonly TaskCompletionSource<int> _partitions = new(TaskCreationOptions.RunContinuationsAsynchronously);

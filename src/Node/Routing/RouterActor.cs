@@ -7,7 +7,7 @@ using Failover.Node.Replication;
 
 namespace Failover.Node.Routing;
 
-/// <summary>The host of this node's <see cref="Router"/>, on the thread of the replicas.</summary>
+/// <summary>Hosts this node's <see cref="Router"/>, on the replicas' thread.</summary>
 internal sealed class RouterActor : ReceiveActor, IRouterHost
 {
     private readonly RouterDriver _router;
@@ -19,10 +19,10 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
     private readonly LocalRoutes _local;
 
     /// <param name="self">This node.</param>
-    /// <param name="incarnation">The run of its process.</param>
-    /// <param name="directory">Where the others are.</param>
-    /// <param name="clock">The node's.</param>
-    /// <param name="reached">How far a partition's log is known to have come; null if nothing was heard of it.</param>
+    /// <param name="incarnation">The incarnation of this process.</param>
+    /// <param name="directory">The peers' addresses.</param>
+    /// <param name="clock">The node's clock.</param>
+    /// <param name="reached">A partition's latest known log position; null if none is known.</param>
     /// <param name="clockOf">A peer's clock, from its last heartbeat.</param>
     public RouterActor(
         NodeId self,
@@ -92,13 +92,13 @@ internal sealed class RouterActor : ReceiveActor, IRouterHost
             return;
         }
 
-        // Nobody waits for the rest of a map that was asked for anew.
+        // Do not fetch the rest of a map whose request has been retried.
         if (!part.Final && _router.Router.Awaits(part.Id))
             Sender.Tell(new NextPart(part.Id));
         _router.Tell(new RouterInput.PartReceived(part.Id, part.Entries, part.Final) { Chunk = part.Chunk });
     }
 
-    /// <summary>Large values are collected here before they are rendered. The read that has come furthest always continues.</summary>
+    /// <summary>Large values are collected here before they are rendered. The read with the most data always continues.</summary>
     private bool ExceedsMemory(MapPart part)
     {
         var reads = _router

@@ -9,11 +9,11 @@ internal readonly record struct ServiceResult<T>(T? Value, RequestError? Refusal
 }
 
 /// <summary>Why a request was refused.</summary>
-/// <param name="Reason">A stable word for programs.</param>
-/// <param name="Detail">One sentence for people.</param>
+/// <param name="Reason">A stable, machine-readable code.</param>
+/// <param name="Detail">One human-readable sentence.</param>
 internal sealed record RequestError(RefusalReason Reason, string Detail)
 {
-    /// <summary>The active site, for a request that only that one answers.</summary>
+    /// <summary>The active site, if only that site can serve the request.</summary>
     public string? Site { get; init; }
 }
 
@@ -25,10 +25,10 @@ internal enum RefusalReason
     /// <summary>Fewer in-sync replicas than <c>min-in-sync</c>: 503.</summary>
     NotEnoughReplicas,
 
-    /// <summary>Too many requests wait already: 503.</summary>
+    /// <summary>Too many requests are queued: 503.</summary>
     Overloaded,
 
-    /// <summary>Of two sites, the other one is active: 503.</summary>
+    /// <summary>The other site is the active one: 503.</summary>
     StandbySite,
 
     /// <summary>The store is full, and the write would grow it: 507.</summary>
@@ -37,10 +37,10 @@ internal enum RefusalReason
     /// <summary>The named node is not part of the formation: 404.</summary>
     UnknownNode,
 
-    /// <summary>The named node or replica does not answer: 503.</summary>
+    /// <summary>The named node or replica is unreachable: 503.</summary>
     Unreachable,
 
-    /// <summary>The session's answer is no longer kept: 409.</summary>
+    /// <summary>The session's reply is no longer stored: 409.</summary>
     SessionExpired,
 
     /// <summary>The client has used the request's number for another write: 409.</summary>

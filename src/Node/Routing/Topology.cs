@@ -1,7 +1,7 @@
 namespace Failover.Node.Routing;
 
 /// <summary>The addresses of the nodes and the primary of each partition, for clients that route by key.</summary>
-/// <param name="Version">Of the formation's state.</param>
+/// <param name="Version">The version of the formation's state.</param>
 /// <param name="Primaries">By partition, alive or not.</param>
 /// <param name="Live">Ordered by name, and including this node.</param>
 internal sealed record Topology(

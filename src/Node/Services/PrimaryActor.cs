@@ -6,15 +6,15 @@ using Failover.Node.Membership;
 namespace Failover.Node.Services;
 
 /// <summary>One call of <see cref="FailoverExtensions.AddPrimaryActor{TKey}"/>.</summary>
-/// <param name="Name">Of the actor, and of its lease.</param>
-/// <param name="Key">By which the program finds the proxy.</param>
+/// <param name="Name">The name of the actor and its lease.</param>
+/// <param name="Key">The registry key of the proxy.</param>
 internal sealed record PrimaryActorType(
     string Name,
     Type Key,
     Func<ActorSystem, IActorRegistry, IDependencyResolver, PrimaryTerm, Props> Props
 );
 
-/// <summary>Has the proxy on this node run the actor for one term: what holds for services holds for the actor.</summary>
+/// <summary>A service that has the local proxy run the actor for one term, so the actor gets the same guarantees as a service.</summary>
 internal sealed class PrimaryActor(IEnumerable<PrimaryActorType> actors, NodeSystem node, IActorRegistry registry)
     : IPrimaryService
 {
@@ -33,10 +33,10 @@ internal sealed class PrimaryActor(IEnumerable<PrimaryActorType> actors, NodeSys
     }
 }
 
-/// <param name="Ended">By the proxy, when the actor and its children have stopped and their handlers have finished. Fails if the actor could not go on.</param>
+/// <param name="Ended">Completes when the actor, its children and their handlers have stopped. Faults if the actor failed.</param>
 internal sealed record PrimaryActorRun(Props Props, TaskCompletionSource Ended);
 
-/// <summary>The term is lost: the actor works off what it has, and ends.</summary>
+/// <summary>The term is lost: the actor drains its mailbox, and stops.</summary>
 internal sealed record PrimaryActorLost
 {
     public static readonly PrimaryActorLost Instance = new();

@@ -9,16 +9,16 @@ using Failover.Node.Membership;
 namespace Failover.Node.Services;
 
 /// <summary>
-/// The way to an actor that runs on the primary, on every node, and there the actor's parent. It holds messages while no primary is
-/// known that lives, or while the actor has not started yet.
+/// Runs on every node, and forwards messages to the actor on the primary, where it is also the actor's parent. It buffers messages while no
+/// live primary is known, or the actor has not started yet.
 /// </summary>
 /// <remarks>
-/// Nodes learn of a new primary one after the other. So a message says in which epoch it was sent: a proxy that knows only an older one
-/// waits until it knows more, and one that knows a newer one sends it on. No message goes round in circles.
+/// Nodes learn of a new primary at different times, so each message carries its sender's epoch. A proxy that knows only an older epoch
+/// waits until it catches up, and one that knows a newer epoch forwards the message. So messages cannot loop.
 /// </remarks>
 internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
 {
-    /// <summary>How many messages are held.</summary>
+    /// <summary>The maximum number of buffered messages.</summary>
     public const int Capacity = 1_000;
 
     private readonly PrimaryActorSetup _setup;
@@ -46,7 +46,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         Receive<Late>(m => Context.Stop(m.Actor));
         Receive<Terminated>(_ => OnEnded());
         Receive<ActorMessage>(OnMessage);
-        // Another formation's node has this one's address in mind, or somebody does not know the secret.
+        // The sender belongs to another formation, or does not know the secret.
         Receive<UnauthenticatedMessage>(_ => { });
         ReceiveAny(m => Deliver(m, Sender));
     }
@@ -70,7 +70,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         EndRun(failure: null);
     }
 
-    /// <summary>As Akka.NET's own: an actor that fails is started again in place, unless it could not even start.</summary>
+    /// <summary>Akka.NET's default: a failed actor is restarted in place, unless it failed during its start.</summary>
     protected override SupervisorStrategy SupervisorStrategy() =>
         new OneForOneStrategy(failure =>
         {
@@ -116,7 +116,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         _actor = null;
         _run?.Handlers.LoseTerm();
         actor.Tell(PoisonPill.Instance);
-        // A long queue must not cost the process its life.
+        // Draining a long mailbox must not exceed the stop timeout, which would terminate the process.
         Timers.StartSingleTimer(nameof(Late), new Late(actor), _setup.Timeout);
     }
 
@@ -182,7 +182,7 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
         _hasDropped &= _held.Count > 0;
     }
 
-    /// <returns>False while there is nobody to send it to.</returns>
+    /// <returns>False while there is no destination.</returns>
     private bool TrySend(object message, IActorRef sender)
     {
         if (_actor is { } actor)
@@ -205,8 +205,8 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// With the serializer that is bound to its type, and within a message of the node's own: that one has a seal, by which the other
-    /// node knows who sends it.
+    /// Serializes the message with the serializer bound to its type, and wraps it in one of the node's own messages, whose authentication
+    /// trailer identifies the sender.
     /// </summary>
     private ActorMessage? Write(object message, Epoch epoch)
     {
@@ -231,8 +231,8 @@ internal sealed class PrimaryActorProxy : ReceiveActor, IWithTimers
     }
 }
 
-/// <param name="Name">The actor's.</param>
-/// <param name="Timeout">How long the actor may work off what it had received when its term was lost.</param>
+/// <param name="Name">The actor's name.</param>
+/// <param name="Timeout">How long the actor may drain its mailbox after its term is lost.</param>
 internal sealed record PrimaryActorSetup(
     string Name,
     NodeId Self,

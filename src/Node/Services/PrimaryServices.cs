@@ -3,17 +3,17 @@ using System.Collections.Concurrent;
 namespace Failover.Node.Services;
 
 /// <summary>One call of <see cref="FailoverExtensions.AddPrimaryService{T}(WebApplicationBuilder)"/> or its overload.</summary>
-/// <param name="Lease">The service runs where the primary of this lease's partition is; null: that of partition 0.</param>
+/// <param name="Lease">The service runs on the primary of this lease's partition; null means partition 0.</param>
 internal sealed record PrimaryServiceType(Type Type, string? Lease = null)
 {
-    /// <summary>For people.</summary>
+    /// <summary>The display name.</summary>
     public string Name => Lease is null ? Type.Name : $"{Type.Name} ({Lease})";
 
     public PartitionId PartitionOf(int partitions) =>
         Lease is null ? new PartitionId(0) : HashSlot.OfLease(Lease, partitions);
 }
 
-/// <summary>The services that the program has added, and how they are run for one term.</summary>
+/// <summary>The application's primary services. Runs them for one term at a time.</summary>
 internal sealed partial class PrimaryServices(
     IEnumerable<PrimaryServiceType> types,
     IServiceScopeFactory scopes,
@@ -31,14 +31,14 @@ internal sealed partial class PrimaryServices(
 
     public bool IsEmpty => !types.Any();
 
-    /// <summary>Those that follow this partition's primary.</summary>
+    /// <summary>The services that run on this partition's primary.</summary>
     public ImmutableArray<PrimaryServiceType> In(PartitionId partition, int partitions) =>
         [.. types.Distinct().Where(service => service.PartitionOf(partitions) == partition)];
 
     public bool HasLease(PartitionId partition, int partitions) =>
         In(partition, partitions).Any(service => service.Lease is not null);
 
-    /// <summary>The node that has each lease; null: none now.</summary>
+    /// <summary>The node that holds each lease; null if none does now.</summary>
     public SortedDictionary<string, string?> Leases(ImmutableArray<PartitionView> partitions) =>
         new(
             types
@@ -54,11 +54,11 @@ internal sealed partial class PrimaryServices(
                 )
         );
 
-    /// <summary>The names of those in a partition that have not ended, for people.</summary>
+    /// <summary>The display names of a partition's services that are still running.</summary>
     public string Running(PartitionId partition) =>
         string.Join(", ", _running.Where(one => one.Value.Partition == partition).Select(one => one.Key));
 
-    /// <returns>Ends when every service has ended. Never fails.</returns>
+    /// <returns>Completes when every service has stopped. Never faults.</returns>
     public Task Run(PrimaryTerm term, PartitionId partition, ImmutableArray<PrimaryServiceType> services) =>
         // A service may block its thread, and must not hold up the others.
         Task.WhenAll(
@@ -100,7 +100,7 @@ internal sealed partial class PrimaryServices(
             }
             catch (Exception failed)
             {
-                // What ran well for a while has not failed again and again.
+                // Reset the backoff after a long run.
                 wait = time.GetElapsedTime(began) > MaxWait ? MinWait : wait;
                 LogFailed(service.Name, term.Epoch, failed);
             }

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace Failover.Node.Services;
 
 /// <summary>
-/// Stands for a primary actor's proxy in the application's own actor system. Other nodes cannot reply to an address in that system, so
-/// each sender gets a relay in the node's.
+/// Represents a primary actor's proxy in the application's own actor system. Other nodes cannot reply to an address in that system, so each
+/// sender gets a relay in the node's.
 /// </summary>
 internal sealed class SenderBridge : ReceiveActor, IWithTimers
 {

@@ -2,7 +2,7 @@ using Failover.Core.Leases;
 
 namespace Failover.Node.Services;
 
-/// <summary>Runs the program's services while this node leads: one term after the other, never two at once.</summary>
+/// <summary>Runs the application's services while this node is primary. Terms never overlap.</summary>
 /// <remarks>One caller at a time.</remarks>
 internal sealed class ServiceTerms(ServiceSetup setup)
 {
@@ -17,15 +17,15 @@ internal sealed class ServiceTerms(ServiceSetup setup)
         _terms = new EpochTerms(setup, epoch);
     }
 
-    /// <returns>Ends when no service runs any more.</returns>
+    /// <returns>Completes when all services have stopped.</returns>
     public Task End() => _terms?.End() ?? Task.CompletedTask;
 }
 
-/// <param name="Lease">Of the partition whose primary runs the services.</param>
-/// <param name="Lapse">For how long they go on without a lease.</param>
-/// <param name="Run">Starts the services. Ends when they have ended, and never fails.</param>
-/// <param name="StopTimeout">How long they may take to end once their term is lost.</param>
-/// <param name="GiveUp">Ends the process, because they did not.</param>
+/// <param name="Lease">The lease of the partition whose primary runs the services.</param>
+/// <param name="Lapse">How long the services keep running without a lease.</param>
+/// <param name="Run">Starts the services. Completes when they have stopped, and never faults.</param>
+/// <param name="StopTimeout">How long the services may take to stop once their term is lost.</param>
+/// <param name="GiveUp">Terminates the process if they do not stop in time.</param>
 internal sealed record ServiceSetup(
     PublishedLease Lease,
     TimeSpan Lapse,
@@ -64,7 +64,7 @@ internal sealed class EpochTerms
 
     public bool IsOver => _over.Task.IsCompleted;
 
-    /// <returns>Ends when no service runs any more.</returns>
+    /// <returns>Completes when all services have stopped.</returns>
     public Task End()
     {
         _over.TrySetResult();
@@ -101,7 +101,7 @@ internal sealed class EpochTerms
         var services = _setup.Run(new PrimaryTerm(Epoch.Value, lost.Token));
         while (_setup.Remaining(Epoch) is var left && left > TimeSpan.Zero && !_over.Task.Wait(left)) { }
 
-        // What the services have registered with the token runs elsewhere: it may take its time, or fail.
+        // The services' cancellation callbacks run on another thread, because they may block or throw.
         var ended = Task.WhenAll(services, lost.CancelAsync());
         if (Task.WaitAny([ended], _setup.StopTimeout) >= 0)
             return;

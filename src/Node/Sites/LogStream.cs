@@ -5,12 +5,12 @@ using Failover.Core.Replication;
 namespace Failover.Node.Sites;
 
 /// <summary>
-/// A log on its way to the other site: frames of a length, a checksum, and then how far the log is committed and the next
-/// entries. A frame without entries says that the connection lives.
+/// The wire format of a log sent to the other site. Each frame has a length, a checksum, the commit position and the next entries. A frame
+/// without entries is a keep-alive.
 /// </summary>
 internal static class LogStream
 {
-    /// <summary>How this release writes it. A site that says nothing writes the first format, and reads no other.</summary>
+    /// <summary>The format that this release reads and writes. A response without the header has format 1.</summary>
     public const int Format = 1;
 
     /// <summary>The header by which the sender names its format.</summary>
@@ -53,7 +53,7 @@ internal static class LogStream
     }
 
     /// <exception cref="EndOfStreamException">The stream has ended.</exception>
-    /// <exception cref="InvalidDataException">The bytes were changed on their way.</exception>
+    /// <exception cref="InvalidDataException">The frame is corrupt.</exception>
     public static async Task<Frame> Read(Stream stream, CancellationToken cancellation)
     {
         var header = new byte[HeaderBytes];

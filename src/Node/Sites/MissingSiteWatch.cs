@@ -66,7 +66,7 @@ internal sealed class MissingSiteWatch : ReceiveActor
     /// <summary>A dissolved pair has no <see cref="SiteCoordinator"/> to begin the term that raised epochs need.</summary>
     private Change? NextChange(FormationState state)
     {
-        // A replica that has not been met may still have the setting.
+        // A replica on a node that is not admitted yet may still have the setting.
         if (
             state.Site is not { } site
             || state.Views.Values.SelectMany(v => v.InSync).Any(r => _directory.Find(r.Node) is null)

@@ -6,13 +6,13 @@ using Failover.Client.Api;
 
 namespace Failover.Node.Sites;
 
-/// <summary>The other site's HTTP interface. Any of its nodes will do, but for a partition's log, which its primary has. Any thread may use it.</summary>
+/// <summary>A thread-safe HTTP client for the other site. Any node will do, but only a partition's primary serves its log.</summary>
 internal sealed class OtherSite : IDisposable
 {
     private readonly HttpClient _http;
     private readonly TimeSpan _timeout;
 
-    /// <summary>The one that answered last comes first.</summary>
+    /// <summary>The node that responded last comes first.</summary>
     private volatile Uri[] _nodes;
 
     /// <exception cref="SettingsException">The file that <c>FAILOVER_CA</c> names cannot be used.</exception>
@@ -37,8 +37,8 @@ internal sealed class OtherSite : IDisposable
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", settings.AuthToken);
     }
 
-    /// <summary>Asks how the other site stands, and for time if there is a request.</summary>
-    /// <exception cref="HttpRequestException">No node answers as it should.</exception>
+    /// <summary>Fetches the other site's status. With a request, it also asks for a lease grant.</summary>
+    /// <exception cref="HttpRequestException">No node returned a valid response.</exception>
     public async Task<SiteDocument> Ask(GrantRequest? request)
     {
         var document = await Try(
@@ -58,9 +58,9 @@ internal sealed class OtherSite : IDisposable
         return document;
     }
 
-    /// <summary>Opens what the primary of a partition sends.</summary>
-    /// <param name="timeout">Until it begins; null: as long as an answer may take.</param>
-    /// <returns>Null if its log has another past than the position that was asked for.</returns>
+    /// <summary>Opens a stream from a partition's primary.</summary>
+    /// <param name="timeout">The time until the stream begins; null uses the normal request timeout.</param>
+    /// <returns>Null if the primary's log does not continue from the requested position.</returns>
     /// <exception cref="HttpRequestException">No node is the partition's primary.</exception>
     public Task<Stream?> Open(string path, CancellationToken cancellation, TimeSpan? timeout = null) =>
         Try(
@@ -122,7 +122,7 @@ internal sealed class OtherSite : IDisposable
                 failures.Add($"{node.Authority} returned HTTP {(int)response.StatusCode}");
                 response.Dispose();
             }
-            // .NET says the second when the connection was lost as soon as it was made.
+            // .NET throws SocketException if the connection is lost right after it was established.
             catch (Exception failed) when (failed is HttpRequestException or SocketException)
             {
                 failures.Add($"{node.Authority}: {RequestFailure.Reason(failed)}");

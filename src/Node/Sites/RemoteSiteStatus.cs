@@ -3,14 +3,14 @@ using Failover.Core.Sites;
 
 namespace Failover.Node.Sites;
 
-/// <summary>This node's knowledge of the other site, for its pages. Any thread reads.</summary>
+/// <summary>This node's knowledge of the other site, for status reports. Any thread may read it.</summary>
 internal sealed class RemoteSiteStatus
 {
     private volatile News? _update;
 
-    /// <param name="HeardAt">When the other site last answered.</param>
-    /// <param name="HeldUntil">Until when this site may acknowledge; null: not now.</param>
-    /// <param name="Fault">Why the other site, or the witness, gave no answer.</param>
+    /// <param name="HeardAt">When the other site last responded.</param>
+    /// <param name="HeldUntil">Until when this site may acknowledge writes; null if it may not now.</param>
+    /// <param name="Fault">Why the other site or the witness did not respond.</param>
     internal sealed record News(
         SiteReport? Other,
         Instant? HeardAt,
@@ -33,7 +33,7 @@ internal sealed class RemoteSiteStatus
     }
 
     /// <param name="Missing">Entries that the active site has committed and this one does not have.</param>
-    /// <param name="LevelAt">When none was missing last.</param>
+    /// <param name="LevelAt">When this site was last caught up.</param>
     internal sealed record Copy(long Missing, Instant LevelAt);
 
     public News? Newest
@@ -42,6 +42,6 @@ internal sealed class RemoteSiteStatus
         set => _update = value;
     }
 
-    /// <summary>Of the partitions that this node leads and copies.</summary>
+    /// <summary>The progress of the partitions that this node copies as their primary.</summary>
     public ConcurrentDictionary<PartitionId, Copy> Copies { get; } = [];
 }

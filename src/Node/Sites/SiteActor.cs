@@ -6,7 +6,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Node.Sites;
 
-/// <summary>The host of this node's <see cref="SiteCoordinator"/>: asks the other site and the witness.</summary>
+/// <summary>Hosts this node's <see cref="SiteCoordinator"/>, and sends its requests to the other site and the witness.</summary>
 internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 {
     private const string OtherSite = "the other site";
@@ -16,7 +16,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     private readonly SiteDriver _coordinator;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>The sides that do not answer, and why.</summary>
+    /// <summary>The last error of the other site and of the witness, while they do not respond.</summary>
     private readonly Dictionary<string, string> _faults = [];
 
     public SiteActor(SiteSetup setup)
@@ -37,7 +37,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 
     public TimeSpan Timeout => _setup.Settings.Options.PollInterval;
 
-    /// <summary>An operator's order; answered with <see cref="Ordered"/>.</summary>
+    /// <summary>An operator's takeover command. The reply is <see cref="Ordered"/>.</summary>
     internal sealed record TakeOver(bool IsForced, string? By);
 
     /// <param name="Refusal">Null if this site takes over as soon as it may.</param>
@@ -61,7 +61,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
 
     public void Tell(VoterInput input) => _setup.Voter.Tell(input);
 
-    /// <summary>Nothing is known of this site before its formation is.</summary>
+    /// <summary>This site has no report until its formation's state is known.</summary>
     private void Observe()
     {
         if (Report() is { } own)
@@ -170,8 +170,8 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     }
 }
 
-/// <summary>The parts of the node that the site's actor uses.</summary>
-/// <param name="Report">How this site stands; null while its formation is not known. Any thread may ask.</param>
+/// <summary>The dependencies of the site actor.</summary>
+/// <param name="Report">This site's status; null until its formation is known. Thread-safe.</param>
 internal sealed record SiteSetup(
     SiteSettings Settings,
     OtherSite Other,

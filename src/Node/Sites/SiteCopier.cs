@@ -7,15 +7,15 @@ using Failover.Node.Replication;
 namespace Failover.Node.Sites;
 
 /// <summary>
-/// Copies one partition's log from the active site, for as long as this node leads the partition and its site follows. The
-/// replica checks that each batch continues its log; so whatever is lost, repeated or late here does no harm.
+/// Copies one partition's log from the active site, while this node is the partition's primary at the standby site. The replica checks that
+/// each batch continues its log, so lost, duplicate or late batches are harmless.
 /// </summary>
 internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 {
-    /// <summary>How soon to look again whether there is something to do.</summary>
+    /// <summary>How often an idle copier checks for work.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Until a batch is on the disks of this site, or a snapshot.</summary>
+    /// <summary>How long to wait for this site to store a batch or a snapshot.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(60);
 
     private string? _fault;
@@ -52,7 +52,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         && replica.Epoch == view.Epoch
         && setup.PeerStatus.Newest?.Mismatch is null;
 
-    /// <summary>The asker says its name: the other site's addresses may belong to another program by now.</summary>
+    /// <summary>Identifies the requesting site, because the other site's addresses may have been reassigned.</summary>
     private string OwnPair =>
         $"pair={setup.State()!.Site!.Pair}&partitions={setup.State()!.Views.Count}&level={setup.State()!.Level}";
 
@@ -94,7 +94,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
         }
     }
 
-    /// <summary>This log is no part of the other one, or that one has forgotten its continuation: the whole takes its place.</summary>
+    /// <summary>Installs a snapshot, because this log has diverged or the other site no longer has the next entries.</summary>
     private async Task Adopt(CancellationToken stop)
     {
         var started = Stopwatch.GetTimestamp();
@@ -125,8 +125,8 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
             : RequestOutcome.NotPrimary.Instance;
 }
 
-/// <summary>The parts of the node that the copiers use.</summary>
-/// <param name="Directory">Where a snapshot may lie while it comes in.</param>
+/// <summary>The dependencies of the copiers.</summary>
+/// <param name="Directory">Where an incoming snapshot is stored temporarily.</param>
 internal sealed record SiteCopierSetup(
     OtherSite Other,
     RemoteSiteStatus PeerStatus,

@@ -3,7 +3,7 @@ using Failover.Core.Sites;
 
 namespace Failover.Node.Sites;
 
-// What the sites tell each other and their operators: members may be added, never renamed.
+// The JSON documents for the other site and for operators: members may be added, never renamed.
 // csharpier-ignore-start
 
 /// <param name="Active">The active site, as known to this site; null if unknown.</param>
@@ -27,7 +27,7 @@ internal sealed record SiteDocument(
 /// <param name="Epoch">Epoch of the last entry; null if no primary responds.</param>
 internal sealed record SitePartitionDocument(int Partition, long? Epoch, long? Sequence, bool Settled);
 
-/// <param name="TakeoverAfter">Seconds for which the grant forbids a takeover; null from an older release.</param>
+/// <param name="TakeoverAfter">Seconds for which the grant forbids a takeover; null if not stated.</param>
 /// <param name="StopsWithin">Seconds for which the requesting site's services may keep running after that.</param>
 internal sealed record GrantRequest(
     string Site, Guid Pair, long Term, double? TakeoverAfter = null, double? StopsWithin = null, AgreedWitness? Witness = null);
@@ -41,7 +41,7 @@ internal sealed record HandOverRequest(string? To = null);
 [JsonSerializable(typeof(HandOverRequest))]
 internal sealed partial class SiteDocuments : JsonSerializerContext
 {
-    /// <summary>The other site's report, as the keeper needs it.</summary>
+    /// <summary>Converts the other site's document to the report that the coordinator needs.</summary>
     public static SiteReport ReportOf(SiteDocument document) =>
         new(
             document.Site,

@@ -8,7 +8,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Sites;
 
-/// <summary>What operators and the other site ask of this one. Any method may be called from any thread.</summary>
+/// <summary>Handles site requests from operators and from the other site. Thread-safe.</summary>
 internal sealed class SiteService(
     SiteSettings settings,
     RemoteSiteStatus status,
@@ -84,8 +84,8 @@ internal sealed class SiteService(
     }
 
     /// <summary>
-    /// The other site's log can only have grown since it was heard of. So the active site never names too few. One that follows
-    /// does not know what the other has written since.
+    /// The other site's log can only have grown since its last report, so the active site never underestimates the lag. A standby site does
+    /// not know what the active one has written since.
     /// </summary>
     private long? Lag(SiteReport own, SiteReport? other)
     {
@@ -109,11 +109,11 @@ internal sealed class SiteService(
         return missing;
     }
 
-    /// <summary>Whether the other site has a part of what this one wrote in its term.</summary>
+    /// <summary>Whether the other site is a standby that has replicated every partition in this site's current term.</summary>
     private static bool Follows(SiteReport? other, SiteState active) =>
         other is { State.IsActive: false, IsCurrent: true } && other.State.Term == active.Term;
 
-    /// <returns>How this site stands; null while its formation is not known.</returns>
+    /// <returns>This site's status; null until its formation is known.</returns>
     public static SiteReport? Report(string name, NodeContext parts) =>
         parts.StateCache.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
                     ? parts.Board.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
@@ -121,7 +121,7 @@ internal sealed class SiteService(
                     ? status.Report?.Of(partition)
                 : null) : null;
 
-    /// <summary>The other site is active, or wants to know whether it still is.</summary>
+    /// <summary>Grants a lease to the other site, if that site is still the active one.</summary>
     public async Task<SiteDocument> Grant(GrantRequest request)
     {
         var change = new Change.GrantSite(request.Site, request.Term, new FormationId(request.Pair))
@@ -152,7 +152,7 @@ internal sealed class SiteService(
             );
     }
 
-    /// <summary>Only when the other site is close behind: until it serves, nobody does.</summary>
+    /// <summary>Waits until the other site has nearly caught up, because neither site serves during the switchover.</summary>
     public async Task<ServiceResult<OperationDone>> HandOver(
         string? to,
         string? by,
@@ -162,7 +162,7 @@ internal sealed class SiteService(
     {
         if (parts.StateCache.State?.Site is not { IsActive: true } site)
             return new RequestError(RefusalReason.Conflict, $"site {Name} is not active");
-        // What it said last may be from before it followed: its next answer counts.
+        // Its last report may predate its becoming a standby, so wait for the next one.
         var asked = parts.Clock.Now;
         if (
             !await Until(
@@ -238,7 +238,7 @@ internal sealed class SiteService(
         : !(level >= ProtocolLevel.Minimum.Value) ? $"the requesting site is below protocol level {ProtocolLevel.Minimum}: upgrade it"
         : null;
 
-    /// <summary>Asks this node's replica for its log. Another node's is asked there.</summary>
+    /// <summary>Sends a request to this node's replica. It is never forwarded to another node.</summary>
     public async Task<RequestOutcome> Ask(PartitionId partition, Func<RequestToken, ReplicaInput.SiteRequest> make) =>
         parts.Replica(partition) is { } replica
             ? (await replica.Ask<Response>(new SiteRequestMessage(make), parts.ReplicaTimeout)).Outcome

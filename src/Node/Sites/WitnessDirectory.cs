@@ -4,15 +4,15 @@ using Failover.Core.Sites;
 namespace Failover.Node.Sites;
 
 /// <summary>
-/// The witness as a directory that both sites reach. Each record is a symbolic link whose name is its number and whose
-/// target is <c>TERM:SITE</c>: it comes into being whole, and only once, even if others try at the same time. <c>ls -l</c> shows who reigns.
-/// The link <c>NUMBER.holds</c>, made before its record, lists the holds as <c>NUMBER:MILLISECONDS</c>, and the link <c>id</c> names
-/// the witness. Older releases ignore both.
+/// A witness in a directory that both sites can reach. Each record is a symbolic link named by its number, with the target
+/// <c>TERM:SITE</c>. Creating a link is atomic, and only one concurrent attempt succeeds. <c>ls -l</c> shows the active site. The link
+/// <c>NUMBER.holds</c>, created before its record, lists the leases as <c>NUMBER:MILLISECONDS</c>, and the link <c>id</c> identifies the
+/// witness.
 /// </summary>
-/// <remarks>Neither the dates of the links nor any clock matter. Any number of processes may use it.</remarks>
+/// <remarks>It depends on neither timestamps nor clocks. Any number of processes may use it.</remarks>
 internal sealed class WitnessDirectory(string path)
 {
-    /// <summary>A server may show an old list for a minute. The newest record that it has shown must still be there, or a number would be given out twice.</summary>
+    /// <summary>A listing may be stale for a minute. Its newest record must still exist, or a number would be reused.</summary>
     private const int RecordsKept = 1_000;
 
     /// <exception cref="IOException">The directory cannot be reached.</exception>
@@ -48,7 +48,7 @@ internal sealed class WitnessDirectory(string path)
             File.Delete(NameOf(old));
         }
 
-        // A node that was away for long finds its next number free again, because that record has been deleted.
+        // After a long absence, a node finds its next number free again, because that record has been deleted.
         return numbers.Any(n => n > record.Number)
             ? (Read(), false)
             : (record with { Holds = ReadHolds(record.Number) }, true);

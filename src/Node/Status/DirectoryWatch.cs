@@ -4,10 +4,10 @@ using Failover.Node.Membership;
 namespace Failover.Node.Status;
 
 /// <summary>
-/// Opens a file in the data directory now and then, as the node itself does only when it votes or its log has grown. While that is refused,
-/// the node says why. When the directory is gone, the node ends: its open files still take what is written, and nothing would find that again.
+/// Periodically opens a file in the data directory, which the node otherwise does only when it votes or its log grows. While that fails,
+/// the node reports why. If the directory is gone, the node stops: writes to its open files would still succeed, but be lost.
 /// </summary>
-/// <remarks>Any thread may read what it has found: a disk that hangs holds up nobody else.</remarks>
+/// <remarks>Any thread may read the result, and a hung disk blocks no reader.</remarks>
 internal sealed partial class DirectoryWatch(
     NodeSettings settings,
     IServiceProvider services,
@@ -23,7 +23,7 @@ internal sealed partial class DirectoryWatch(
     /// <summary>Null if all is well.</summary>
     public string? Problem => _problem;
 
-    /// <summary>Whether this process can do no work any more.</summary>
+    /// <summary>The data directory is gone, so the node must stop.</summary>
     public bool IsGone => _isGone;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -41,13 +41,13 @@ internal sealed partial class DirectoryWatch(
     {
         try
         {
-            // The node writes it when it begins.
+            // The node writes this file at start-up.
             File.OpenHandle(Path.Combine(settings.DataDirectory, "pid")).Dispose();
             _problem = null;
         }
         catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
         {
-            // That file alone may have fallen victim to somebody who tidies up.
+            // A cleanup job may have deleted only that file.
             _isGone = IsEmptyOrMissing(settings.DataDirectory);
             _problem = _isGone ? $"the data directory {settings.DataDirectory} is gone: stopping the node" : null;
         }

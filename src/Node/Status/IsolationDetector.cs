@@ -3,7 +3,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Node.Status;
 
-/// <summary>Decides when a node without a majority sends its clients away.</summary>
+/// <summary>Decides when a node without a majority rejects its clients.</summary>
 /// <remarks>
 /// The node cannot tell whether it is cut off or the others are down. It assumes the former, because clients lose nothing by looking
 /// elsewhere. Reads no clock. One thread drives an instance, and any thread reads the results.

@@ -4,11 +4,11 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
 
-/// <summary>Why a partition does not serve until a person decides: the nodes that held its data have come back without it.</summary>
+/// <summary>Explains why a partition needs an operator: the nodes that held its data have restarted without it.</summary>
 internal static class LostData
 {
-    /// <param name="reportOf">The report of a living node on its replica of the partition; null: it does not live, or has none.</param>
-    /// <returns>One sentence with the way out; null while a copy may still take over by itself.</returns>
+    /// <param name="reportOf">A node's report on its replica of the partition; null if the node is down or has no replica.</param>
+    /// <returns>One sentence with the remedy; null while a replica may still take over automatically.</returns>
     public static string? Describe(PartitionId partition, View view, Func<NodeId, ReplicaReport?> reportOf) =>
         Diagnose(view, reportOf) is { } lost ? HealthMessages.Line([partition], lost) : null;
 

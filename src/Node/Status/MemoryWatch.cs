@@ -33,7 +33,7 @@ internal static class MemoryWatch
         return groups;
     }
 
-    /// <returns>The alarm about copies that no node has room for. Only the first live data node raises it.</returns>
+    /// <returns>The alarm about replicas for which no node has enough memory. Only the first live data node raises it.</returns>
     public static string? Shortage(NodeContext parts) =>
         parts.StateCache.State is { } state
         && !PlacementPlan.IsEmptyFor(state)

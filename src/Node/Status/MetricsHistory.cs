@@ -2,11 +2,11 @@ using Failover.Core.Voting;
 
 namespace Failover.Node.Status;
 
-/// <summary>How the formation fared within the last hour, as this node saw it.</summary>
-/// <remarks>One thread looks, any thread reads. It begins anew with the process.</remarks>
+/// <summary>The formation's metrics for the last hour, as this node saw them.</summary>
+/// <remarks>One thread samples; any thread may read. The history resets when the node restarts.</remarks>
 internal sealed class MetricsHistory
 {
-    /// <summary>How often to look. A failover that takes less time is in the history, not here.</summary>
+    /// <summary>A failover that is shorter than this appears in the formation's history, but not here.</summary>
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(10);
@@ -20,14 +20,14 @@ internal sealed class MetricsHistory
     private DateTimeOffset? _missingSince;
     private DateTimeOffset? _sampledAt;
 
-    /// <param name="Writes">Acknowledged a second.</param>
-    /// <param name="WriteTime">How long one of them took on average; null: there was none.</param>
-    /// <param name="Memory">The share of the memory for data that is in use on the fullest node; null: nobody told.</param>
-    /// <param name="Lag">Entries that the slowest replica was behind; null: none was heard.</param>
+    /// <param name="Writes">Acknowledged writes per second.</param>
+    /// <param name="WriteTime">Mean write latency; null if there were no writes.</param>
+    /// <param name="Memory">The used fraction of the data memory on the fullest node; null if no node reported it.</param>
+    /// <param name="Lag">Replication lag of the slowest replica, in entries; null if unknown.</param>
     internal sealed record Sample(DateTimeOffset At, double Writes, TimeSpan? WriteTime, double? Memory, long? Lag);
 
-    /// <summary>A time in which some partition had no primary that served.</summary>
-    /// <param name="To">Null: it goes on.</param>
+    /// <summary>A period in which some partition had no serving primary.</summary>
+    /// <param name="To">Null while the gap is ongoing.</param>
     internal sealed record Gap(DateTimeOffset From, DateTimeOffset? To);
 
     public (ImmutableArray<Sample> Samples, ImmutableArray<Gap> Gaps) Read()
@@ -38,7 +38,7 @@ internal sealed class MetricsHistory
 
     /// <param name="allAnswer">Whether every partition has a primary that answers.</param>
     /// <param name="snapshot">Called only when a sample is due.</param>
-    /// <param name="follows">Another site is the active one: here nobody has to serve.</param>
+    /// <param name="follows">This is a standby site, so no partition is expected to serve.</param>
     public void Look(bool allAnswer, Func<NodeSnapshot> snapshot, bool follows, DateTimeOffset at)
     {
         lock (_gate)
@@ -53,7 +53,7 @@ internal sealed class MetricsHistory
         }
     }
 
-    /// <summary>One look may fall into a renewal that comes late. Two in a row that find nobody are a gap.</summary>
+    /// <summary>One poll may coincide with a late lease renewal, so a gap takes two consecutive polls without a primary.</summary>
     private void NoteGap(bool isMissing, DateTimeOffset at)
     {
         var isOpen = _gaps is [.., { To: null }];
@@ -74,7 +74,7 @@ internal sealed class MetricsHistory
                 continue;
             if (_before.TryGetValue(node.Node, out var before))
             {
-                // A node that was restarted counts from the beginning.
+                // A restart resets the node's counters.
                 var isNewRun = figures.Writes < before.Writes;
                 writes += figures.Writes - (isNewRun ? 0 : before.Writes);
                 time += figures.WriteTime - (isNewRun ? TimeSpan.Zero : before.WriteTime);
@@ -85,7 +85,7 @@ internal sealed class MetricsHistory
                 memory = Math.Max(memory ?? 0, (double)figures.Data / figures.MaxData);
         }
 
-        // The time before the first look has no known length.
+        // The first sample has no interval to compute rates from.
         if (_sampledAt is { } last && at > last)
             _samples.Enqueue(
                 new Sample(

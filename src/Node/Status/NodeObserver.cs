@@ -5,7 +5,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
 
-/// <summary>The listeners to this node's events. Any thread subscribes; the observer actor notifies.</summary>
+/// <summary>The subscribers to this node's events. Any thread may subscribe; the observer actor notifies them.</summary>
 internal sealed class NodeObserver(NodeId self, TimeProvider time)
 {
     private ImmutableList<Action<NodeEvent>> _subscribers = [];
@@ -32,7 +32,7 @@ internal sealed class NodeObserver(NodeId self, TimeProvider time)
     }
 }
 
-/// <summary>Hears what happens on the node, and keeps its knowledge of the formation.</summary>
+/// <summary>Publishes the node's events, and updates its cached formation state.</summary>
 internal sealed class ObserverActor : ReceiveActor
 {
     private const int MaxViewsListed = 4;
@@ -79,7 +79,7 @@ internal sealed class ObserverActor : ReceiveActor
         }
     }
 
-    /// <summary>Counts the promotions that this node has heard of as they happened; their recovery once it was measured.</summary>
+    /// <summary>Counts the promotions since the previous state, and records each one's recovery time once it is measured.</summary>
     private void Count(FormationState before, FormationState after)
     {
         foreach (var entry in after.History)

@@ -3,7 +3,7 @@ using Failover.Node.Http;
 
 namespace Failover.Node.Status;
 
-/// <summary>Something that happened, for people who watch.</summary>
+/// <summary>An event for operators.</summary>
 /// <param name="Kind"><c>view</c>, <c>membership</c>, <c>decision</c>, <c>heartbeat</c> or <c>role</c>.</param>
 internal sealed record NodeEvent(string Kind, DateTimeOffset At, NodeId Node, string Message);
 
@@ -20,34 +20,34 @@ internal sealed record NodeSnapshot(
     ImmutableArray<string> Problems
 )
 {
-    /// <summary>The voters before the change of voters that is under way; empty when there is none.</summary>
+    /// <summary>The previous voters during a voter change; otherwise empty.</summary>
     public ImmutableArray<NodeId> PreviousVoters { get; init; } = [];
 
-    /// <summary>0: one on every data node.</summary>
+    /// <summary>Replicas per partition; 0 means one on every data node.</summary>
     public int Copies { get; init; }
 
-    /// <summary>The protocol level that all members speak.</summary>
+    /// <summary>The protocol level that all members support.</summary>
     public int Level { get; init; }
 
-    /// <summary>Members that speak no newer level, or do not answer; empty if the level is this release's newest.</summary>
+    /// <summary>Members that support no newer level, or are unreachable; empty if the level is this release's newest.</summary>
     public ImmutableArray<NodeId> LevelHeldBy { get; init; } = [];
 
-    /// <summary>The address of the cluster's leader (the member that lets others in), not of any partition's primary.</summary>
+    /// <summary>The address of the Akka.NET cluster's leader, which admits members. Unrelated to the partitions' primaries.</summary>
     public string? Leader { get; init; }
 
-    /// <summary>What deserves a person's attention though nothing is broken now. Not a problem: it makes no node unhealthy.</summary>
+    /// <summary>Conditions that need an operator's attention, but make no node unhealthy.</summary>
     public ImmutableArray<string> Alarms { get; init; } = [];
 
     /// <summary>Why requests through this node fail, the worst first. <see cref="Problems"/> are about the node itself.</summary>
     public IReadOnlyList<Outage> Outages { get; init; } = [];
 
-    /// <summary>Worth knowing, and no fault. Computed when enumerated, because most readers of a snapshot do not need it.</summary>
+    /// <summary>Informational messages. Computed when enumerated, because most readers of a snapshot do not need them.</summary>
     public IEnumerable<string> Notices { get; init; } = [];
 
     /// <summary>Shown with <see cref="Notices"/>, but not counted as differences of settings.</summary>
     public IEnumerable<string> DiskNotices { get; init; } = [];
 
-    /// <summary>The state of the application that this node's handler puts into its role: <c>primary</c>, <c>standby</c>, <c>changing</c>; null without a handler.</summary>
+    /// <summary>The application's role: <c>primary</c>, <c>standby</c> or <c>changing</c>; null without a handler.</summary>
     public string? Application { get; init; }
 
     public static NodeSnapshot Unknown { get; } = new(null, 0, false, null, [], [], [], [], ["starting"]);
@@ -71,10 +71,10 @@ internal sealed record NodeView(
     ImmutableArray<ReplicaDocument> Replicas
 )
 {
-    /// <summary>Where it serves clients of Redis; null if nowhere.</summary>
+    /// <summary>Its Redis address; null if it serves no Redis clients.</summary>
     public Uri? Redis { get; init; }
 
-    /// <summary>It ended, or is about to, because it was asked to.</summary>
+    /// <summary>It has shut down gracefully, or is doing so.</summary>
     public bool IsStopped { get; init; }
 
     public string? Zone { get; init; }

@@ -9,7 +9,7 @@ using Failover.Node.Routing;
 
 namespace Failover.Node.Status;
 
-/// <summary>Puts together what this node knows of the formation, from what its actors have published.</summary>
+/// <summary>Builds this node's snapshot of the formation from what its actors have published.</summary>
 internal sealed class NodeSnapshotBuilder
 {
     private readonly NodeContext _parts;
@@ -34,7 +34,7 @@ internal sealed class NodeSnapshotBuilder
         return parts.StateCache.State?.Views.All(v => snapshotBuilder.Partition(v.Key, v.Value).Answers) ?? true;
     }
 
-    /// <summary>The members' abilities, as this node sees them.</summary>
+    /// <summary>The capabilities that all members share, as this node sees them.</summary>
     public static CommonCapabilities CapabilitiesOf(NodeContext parts, FormationState state)
     {
         var live = parts.PeerStatuses.Peers.Where(peer => peer.Value.Verdict == Verdict.Alive).ToDictionary();
@@ -126,7 +126,7 @@ internal sealed class NodeSnapshotBuilder
             string.IsNullOrEmpty(info?.Http) ? null : info.Http,
             status,
             Reachability(peerStatus, clusterReachable),
-            // The picture was taken a moment after `_now`, perhaps.
+            // The peer's status may be slightly newer than `_now`.
             peerStatus?.LastHeartbeat
                 is { } last
                 ? (_now > last ? _now - last : TimeSpan.Zero)
@@ -195,7 +195,7 @@ internal sealed class NodeSnapshotBuilder
             );
         }
 
-        // A data node that was never heard still has its place in the view.
+        // A data node that has never sent a heartbeat still has replicas in the views.
         if (views.Count == 0 && state is not null && info is not { HasData: false })
             views.AddRange(Unheard(state, node));
         return views.ToImmutable();
@@ -238,7 +238,7 @@ internal sealed class NodeSnapshotBuilder
         if (view is null)
             return null;
         var primary = ReportOf(view.Primary.Node, report.Partition);
-        // Heartbeats of two nodes are of two instants: a replica may seem ahead for one of them.
+        // The two heartbeats were sent at different times, so a standby may appear to be ahead of its primary.
         return primary is null ? null : Math.Max(0, primary.Last.Sequence - report.Last.Sequence);
     }
 
@@ -316,7 +316,7 @@ internal sealed class NodeSnapshotBuilder
             _ => kind.ToString().ToLowerInvariant(),
         };
 
-    /// <summary>What other nodes say of themselves; this one's own troubles are its problems.</summary>
+    /// <summary>The faults that peers report. This node's own faults are listed as its problems.</summary>
     private IEnumerable<string> Faults() =>
         from peer in _parts.PeerStatuses.Peers
         orderby peer.Key
@@ -324,7 +324,7 @@ internal sealed class NodeSnapshotBuilder
         from fault in peer.Value.Report!.Replicas.Select(r => r.Fault).OfType<string>().Distinct()
         select $"{peer.Key}: {fault}";
 
-    /// <summary>A refusal is this node's problem while it keeps it from the others. Else somebody else is mistaken.</summary>
+    /// <summary>A rejection counts as this node's problem only while it has no peers or is not admitted.</summary>
     private bool IsKeptOut() => !_parts.Directory.Standing.IsAdmitted || _parts.Directory.Nodes.Count <= 1;
 
     private ImmutableArray<string> Problems(FormationState? state, ImmutableArray<PartitionView> partitions)

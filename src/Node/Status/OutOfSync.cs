@@ -3,13 +3,13 @@ using Failover.Core.Consensus;
 
 namespace Failover.Node.Status;
 
-/// <summary>Nodes that live, and have been out of a partition's in-sync set for a while: writes go on without them, and one death more may stop them.</summary>
+/// <summary>Live nodes that have long been out of an in-sync set. Writes continue, but one more failure may stop them.</summary>
 internal static class OutOfSync
 {
-    /// <summary>A node that comes back by itself within that time is no alarm.</summary>
+    /// <summary>A node that catches up within this time raises no alarm.</summary>
     private static readonly TimeSpan Tolerated = TimeSpan.FromSeconds(10);
 
-    /// <param name="lives">Whether a node is heard now.</param>
+    /// <param name="lives">Whether a node is alive.</param>
     public static IEnumerable<string> Of(FormationState state, Func<NodeId, bool> lives, WallTime now) =>
         from left in state.History
         where left is { Kind: DecisionKind.InSyncRemoved, Partition: not null, From: not null }

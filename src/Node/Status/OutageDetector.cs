@@ -5,7 +5,7 @@ namespace Failover.Node.Status;
 
 /// <summary>Turns faults into outages once they have lasted longer than a failover takes.</summary>
 /// <remarks>Reads no clock. One thread drives an instance.</remarks>
-/// <param name="configuredPartitions">Counts until the formation's state is known.</param>
+/// <param name="configuredPartitions">Used until the formation's state is known.</param>
 internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions)
 {
     public static readonly TimeSpan StepEvery = TimeSpan.FromMilliseconds(200);
@@ -20,7 +20,7 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
     private FormationState? _state;
     private Instant _steppedAt;
 
-    /// <summary>Stands still while this process is paused: a read that it slept through says nothing about the primary.</summary>
+    /// <summary>Does not advance while this process is paused, because a read delayed by the pause says nothing about the primary.</summary>
     private Instant _now;
 
     /// <param name="ReportedSince">Null during the grace period.</param>
@@ -107,7 +107,7 @@ internal sealed class OutageDetector(ReadProbes probes, int configuredPartitions
         }
 
         var since = before?.Since ?? unanswered ?? _now;
-        // No failover explains an obstacle to writes alone: they are refused at once, or have waited already.
+        // A fault that blocks only writes is not a failover, so it gets no grace: the writes fail at once, or have already waited.
         var isDue = _now - since >= grace || !diagnosis.BlocksReads;
         var began = new WallTime(wallNow.UnixMilliseconds - (long)(_now - since).TotalMilliseconds);
         return new Fault(diagnosis, since, before?.ReportedSince ?? (isDue ? began : null));

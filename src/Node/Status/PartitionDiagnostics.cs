@@ -6,7 +6,7 @@ using static Failover.Node.Status.HealthMessages;
 
 namespace Failover.Node.Status;
 
-/// <summary>What one node knows at one instant, and what that says about each partition.</summary>
+/// <summary>Diagnoses each partition from what one node knows at one instant.</summary>
 /// <param name="State">Null until the node has read it from a majority.</param>
 /// <param name="VoterConfiguration">The state's, or else the configured voters.</param>
 /// <param name="PeerStatuses">Every node, this one included.</param>
@@ -17,13 +17,13 @@ internal sealed record PartitionDiagnostics(
     IReadOnlyDictionary<NodeId, PeerStatus> PeerStatuses
 )
 {
-    /// <summary>False while one of two sites may not acknowledge anything.</summary>
+    /// <summary>False while this site, one of two, may not acknowledge writes.</summary>
     public bool HoldsSiteLease { get; init; } = true;
 
     /// <summary>This node's <c>failover.monitor.recovery-wait</c>.</summary>
     public TimeSpan RecoveryTimeout { get; init; }
 
-    /// <returns>The root cause if there are several; null if no report shows an obstacle.</returns>
+    /// <returns>The root cause if there are several; null if no report shows a fault.</returns>
     public Diagnosis? Diagnose(PartitionId partition)
     {
         var view = State?.ViewOf(partition);
@@ -37,7 +37,7 @@ internal sealed record PartitionDiagnostics(
             : OfSite() ?? OfPrimary(view, primary!);
     }
 
-    /// <summary>For a read that gets no reply although <see cref="Diagnose"/> finds nothing in its way.</summary>
+    /// <summary>For a read that gets no reply although <see cref="Diagnose"/> finds no fault.</summary>
     public Diagnosis NoReply(NodeId primary) =>
         primary == Self
             ? new(

@@ -2,8 +2,8 @@ namespace Failover.Node.Status;
 
 /// <summary>Reads from the partitions as a client would, to find the faults that no heartbeat reports.</summary>
 /// <remarks>
-/// Each step sends one new read to each primary, whose partitions take turns, so the cost does not grow with their number.
-/// A primary that answers none of its reads counts as silent for all its partitions. One thread drives an instance.
+/// Each step sends one new read to each primary, rotating through its partitions, so the cost does not grow with their number. A primary
+/// that replies to none of its reads counts as silent for all its partitions. One thread drives an instance.
 /// </remarks>
 /// <param name="read">Completes with whether the partition answered. It never completes if this node's router hangs.</param>
 internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
@@ -67,7 +67,7 @@ internal sealed class ReadProbes(Func<PartitionId, Task<bool>> read)
                 continue;
             }
 
-            // The router takes the read along to a new primary.
+            // The router retries the read on the new primary.
             if (primary != probe.Primary)
                 _silentSince.Remove(probe.Primary);
             _inFlight[partition] = new(primary, probe.Since, probe.Reply.IsCompleted ? read(partition) : probe.Reply);

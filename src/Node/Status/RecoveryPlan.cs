@@ -6,8 +6,8 @@ namespace Failover.Node.Status;
 /// <summary>The data that a recovery from this node would keep and lose.</summary>
 /// <param name="State">The newest state that this node knows.</param>
 /// <param name="InSync">The partitions in which it was in sync in that state.</param>
-/// <param name="Behind">Those of which it has a copy that was not.</param>
-/// <param name="Missing">Those of which it has no copy.</param>
+/// <param name="Behind">The partitions of which it has a replica that was not in sync.</param>
+/// <param name="Missing">The partitions of which it has no replica.</param>
 /// <param name="Reachable">The other live nodes, each with the number of partitions in which it was in sync.</param>
 internal sealed record RecoveryPlan(
     FormationState State,

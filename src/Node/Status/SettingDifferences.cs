@@ -5,7 +5,7 @@ namespace Failover.Node.Status;
 /// <summary>Settings on which nodes disagree. That is safe, and normal during a rolling change.</summary>
 internal static class SettingDifferences
 {
-    /// <summary>One line for each setting. A node that does not report a setting has no opinion on it.</summary>
+    /// <summary>One line for each setting. Nodes that do not report a setting are ignored for it.</summary>
     public static IEnumerable<string> Of(IEnumerable<NodeReport> reports) =>
         reports
             .OrderBy(report => report.Node)

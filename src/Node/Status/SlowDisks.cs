@@ -12,7 +12,7 @@ internal sealed class SlowDisks(IReadOnlyDictionary<NodeId, PeerStatus> peerStat
 
     public IEnumerable<string> Notices => Description is { } slow ? [$"{slow}, which delays writes and failovers"] : [];
 
-    /// <returns>Nobody if a majority has fast disks, because decisions do not wait for the others.</returns>
+    /// <returns>Empty if a majority has fast disks, because decisions do not wait for the others.</returns>
     public IEnumerable<NodeId> DelayingDecisions(VoterConfiguration voterConfiguration) =>
         SyncTimes.OfMajority(voterConfiguration, SyncTimeOf) >= SyncTimes.Slow ? voterConfiguration.All : [];
 
