@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Failover.Client;
 
-/// <summary>Everything a command takes from the process it runs in, so that a test can be that process.</summary>
+/// <summary>A command's dependencies on its process, so that tests can replace them.</summary>
 internal sealed class CommandEnvironment
 {
     /// <summary>Standard output: a terminal, a file or a pipe.</summary>
@@ -15,25 +15,25 @@ internal sealed class CommandEnvironment
 
     public required Func<string, string?> Variable { get; init; }
 
-    /// <summary>Whether a person types the input.</summary>
+    /// <summary>Whether the session is interactive.</summary>
     public bool HasKeyboard { get; init; }
 
     /// <summary>Reads the reply to a question.</summary>
     public Func<string?> ReadLine { get; init; } = System.Console.ReadLine;
 
-    /// <summary>Blocks until the reader of the output has gone, and returns false if it is cancelled or cannot tell.</summary>
+    /// <summary>Blocks until the output's reader has closed it. Returns false if cancelled, or if that cannot be detected.</summary>
     public Func<CancellationToken, bool> WaitForClosedOutput { get; init; } = _ => false;
 
     public ShutdownSignal Interruption { get; } = new();
 
-    /// <summary>In the interactive console: how its data commands reach the cluster. Null: over HTTP, as outside of it.</summary>
+    /// <summary>The interactive console's gateway client for data commands. Null: they use HTTP, as outside the console.</summary>
     public IMapClient? Desk { get; set; }
 
     public TextWriter Out => Console.Profile.Out.Writer;
 
     public bool IsTerminal => Console.Profile.Out.IsTerminal;
 
-    /// <summary>Runs a command that prints until it is cancelled, and ends it normally when its reader has gone, as after <c>| head</c>.</summary>
+    /// <summary>Runs a streaming command until it is cancelled. A closed output, as after <c>| head</c>, ends it normally.</summary>
     public async Task StreamAsync(Func<CancellationToken, Task> print, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -53,7 +53,7 @@ internal sealed class CommandEnvironment
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            // The reader has what it wanted.
+            // The reader closed the output, which is not an error.
         }
         finally
         {
@@ -64,7 +64,7 @@ internal sealed class CommandEnvironment
 
     public static CommandEnvironment OfThisProcess()
     {
-        // What is written to a file or a pipe is not wrapped.
+        // Avoids wrapping output to a file or a pipe.
         if (!AnsiConsole.Profile.Out.IsTerminal)
             AnsiConsole.Profile.Width = 400;
         return new CommandEnvironment

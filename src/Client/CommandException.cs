@@ -1,12 +1,12 @@
 namespace Failover.Client;
 
-/// <summary>A command ends unsuccessfully; the message is the one line the user reads on stderr.</summary>
+/// <summary>A command failed. The message is printed as one line on stderr.</summary>
 internal class CommandException(string message, int exitCode = ExitCode.Failed) : Exception(message)
 {
     public int ExitCode { get; } = exitCode;
 }
 
-/// <summary>What scripts may rely on.</summary>
+/// <summary>Exit codes that scripts may rely on.</summary>
 internal static class ExitCode
 {
     public const int Done = 0;

@@ -1,6 +1,6 @@
 namespace Failover.Client;
 
-/// <summary>The user's wish to end: the first time in good order, the second time at once.</summary>
+/// <summary>Shutdown requests: the first signal asks for a graceful stop, the second for an immediate one.</summary>
 internal sealed class ShutdownSignal : IDisposable
 {
     private CancellationTokenSource _requested = new();
@@ -12,7 +12,7 @@ internal sealed class ShutdownSignal : IDisposable
 
     public void Signal() => (_requested.IsCancellationRequested ? _insisted : _requested).Cancel();
 
-    /// <summary>Begins anew, for the next command of the console.</summary>
+    /// <summary>Clears both requests for the console's next command.</summary>
     public void Reset()
     {
         Dispose();

@@ -7,21 +7,21 @@ using Polly.Retry;
 
 namespace Failover.Logs;
 
-/// <summary>The way by which events reach a source or a store. After three failures in a row nobody waits there in vain for a moment.</summary>
+/// <summary>Guards calls to a source or a store. After three consecutive failures, calls fail fast for a moment.</summary>
 /// <remarks>
-/// Any thread may use it. Polly's own breaker counts failures by the time in which they happen: calls that wait seconds for each
-/// do not have enough of them, and after a busy minute it takes many.
+/// Thread-safe. Polly's breaker counts failures within a time window: calls that each take seconds to fail never reach its threshold, and
+/// after a busy minute it needs many failures to open.
 /// </remarks>
-/// <param name="broken">The work that is not possible while it fails, for people.</param>
+/// <param name="broken">Describes what is impossible while calls fail, for messages.</param>
 internal sealed partial class CircuitBreaker(string broken, TimeProvider time, ILogger log)
 {
     private const int Tolerated = 2;
     private static readonly TimeSpan Break = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>A restart, or a standby that takes over, is done by then.</summary>
+    /// <summary>Shorter outages are transient: a restart or a failover completes within this time.</summary>
     private static readonly TimeSpan Passing = TimeSpan.FromSeconds(3);
 
-    /// <summary>Nobody knows how a way is that has not been tried for so long.</summary>
+    /// <summary>A failure is no longer reported if no call has been attempted for this long.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(1);
 
     private readonly ResiliencePipeline _untilDone = new ResiliencePipelineBuilder { TimeProvider = time }
@@ -44,7 +44,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
     private string _words = "";
     private string? _told;
 
-    /// <summary><c>closed</c>: all is well; <c>open</c>; <c>half-open</c>: the next one tries.</summary>
+    /// <summary><c>closed</c> (healthy), <c>open</c> (failing fast) or <c>half-open</c> (the next call is attempted).</summary>
     public string State
     {
         get
@@ -56,7 +56,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         }
     }
 
-    /// <summary>The failure that has lasted for a while; null if there is none.</summary>
+    /// <summary>The current persistent failure; null if there is none.</summary>
     public PersistentError? Fault
     {
         get
@@ -70,7 +70,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
 
     private bool Lasts => time.GetUtcNow() - _since >= Passing;
 
-    /// <exception cref="BrokenCircuitException">It is open.</exception>
+    /// <exception cref="BrokenCircuitException">The circuit is open.</exception>
     public async Task<T> Try<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellation)
     {
         if (State == "open")
@@ -88,7 +88,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         }
     }
 
-    /// <summary>Tries again until it succeeds, with growing pauses.</summary>
+    /// <summary>Retries with exponential backoff until the call succeeds.</summary>
     public async Task<T> Insist<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellation)
     {
         try
@@ -97,14 +97,14 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         }
         catch (OperationCanceledException)
         {
-            // It is another node's turn: failures happen there.
+            // The consumer is moving to another node, which reports any further failures.
             lock (_gate)
                 (_failures, _told) = (0, null);
             throw;
         }
     }
 
-    /// <summary>An attempt has succeeded.</summary>
+    /// <summary>Records a success.</summary>
     public void Works()
     {
         lock (_gate)
@@ -122,7 +122,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
             if (_failures++ == 0)
                 _since = time.GetUtcNow();
             (_failedAt, _words) = (time.GetTimestamp(), WordsOf(failure));
-            // It is tried every second, and always says the same.
+            // The call is retried every second, so log only a persistent error, and only when it changes.
             if (!Lasts || _told == _words)
                 return;
             _told = _words;
@@ -130,7 +130,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         }
     }
 
-    /// <summary>The other side's words, in one line.</summary>
+    /// <summary>The error and its root cause, in one line.</summary>
     private static string WordsOf(Exception failure)
     {
         var cause = failure.GetBaseException();
@@ -139,7 +139,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         static string FirstLine(Exception said) => said.Message.Split('\n', 2)[0].TrimEnd();
     }
 
-    /// <summary>That something is full, too large or fenced off is an answer.</summary>
+    /// <summary>Rejections such as full, too large or fenced are valid responses, not outages.</summary>
     private static bool IsFailure(Exception failure) =>
         failure
             is not (
@@ -158,9 +158,9 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
     private partial void LogWorks(string broken);
 }
 
-/// <summary>Something that has failed each time for a while.</summary>
-/// <param name="What">Is not possible.</param>
-/// <param name="Reason">In the other side's words.</param>
+/// <summary>An operation that has been failing for a while.</summary>
+/// <param name="What">What is impossible as a result.</param>
+/// <param name="Reason">The underlying error message.</param>
 internal sealed record PersistentError(string What, DateTimeOffset Since, string Reason)
 {
     public static string Time(DateTimeOffset time) =>
@@ -169,9 +169,9 @@ internal sealed record PersistentError(string What, DateTimeOffset Since, string
     public override string ToString() => $"{What} since {Time(Since)}: {Reason}";
 }
 
-/// <param name="Source">Passed by what the gateway writes.</param>
-/// <param name="Reading">Passed by what the consumer reads from there.</param>
-/// <param name="Store">Passed by what the consumer writes. A node that only reads there does not know whether writing works.</param>
+/// <param name="Source">Guards the gateway's writes to the source.</param>
+/// <param name="Reading">Guards the consumer's reads from the source.</param>
+/// <param name="Store">Guards the consumer's writes. Queries bypass it, because a successful read does not show that writes work.</param>
 internal sealed record CircuitBreakers(CircuitBreaker Source, CircuitBreaker Reading, CircuitBreaker Store)
 {
     public static CircuitBreakers Create(TimeProvider time, ILogger<CircuitBreakers> log) =>

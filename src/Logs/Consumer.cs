@@ -4,7 +4,7 @@ using Failover.Node;
 
 namespace Failover.Logs;
 
-/// <summary>Runs on the primary only: brings what waits in the source into the store, from where the consumer before has stopped.</summary>
+/// <summary>Runs only on the primary. Copies events from the source to the store, resuming where the previous consumer stopped.</summary>
 internal sealed partial class Consumer(
     ISource source,
     Store store,
@@ -23,10 +23,10 @@ internal sealed partial class Consumer(
     /// <summary>The positions that the store has confirmed.</summary>
     private volatile ImmutableDictionary<string, long> _stored = [];
 
-    /// <summary>When the consumer before has stored something; null once this one has.</summary>
+    /// <summary>When the previous consumer last stored events; null once this one has.</summary>
     private DateTimeOffset? _before;
 
-    /// <exception cref="FencedException">There is a newer one.</exception>
+    /// <exception cref="FencedException">A newer consumer has started.</exception>
     public async Task RunAsync(PrimaryTerm term)
     {
         var reached = await Begin(term);
@@ -44,13 +44,13 @@ internal sealed partial class Consumer(
                 LogRolledBack(string.Join(", ", behind));
             }
 
-            // A store that has lost everything is not a new one: what the source has deleted is missing.
+            // A store that lost everything is not a new one: read from 0, so that events deleted from the source count as lost.
             if (reached.Positions.Count == 0)
                 origins = origins.SetItems(_stored.Select(each => KeyValuePair.Create(each.Key, 0L)));
         }
     }
 
-    /// <summary>A superseded consumer soon loses its term. A refusal that lasts is a failure, which the circuit reports.</summary>
+    /// <summary>A superseded consumer soon loses its term. If the fencing persists, it is a failure, which the breaker reports.</summary>
     private Task<Progress> Begin(PrimaryTerm term) =>
         circuits.Store.Insist(
             async cancellation =>
@@ -100,7 +100,7 @@ internal sealed partial class Consumer(
             }
             catch (Exception) when (!cancellation.IsCancellationRequested)
             {
-                // The status and the next write report this. The circuit stays out: a successful read would close it.
+                // The status and the next write report this. The breaker is bypassed, because a successful read would close it.
             }
         }
     }
@@ -160,7 +160,7 @@ internal sealed partial class Consumer(
         }
     }
 
-    /// <summary>Before the position behind the loss is stored, so that a crash cannot hide it.</summary>
+    /// <summary>Call it before storing the position after the loss, so that a crash cannot hide the loss.</summary>
     private async Task Report(Loss loss, CancellationToken cancellation)
     {
         if (!await circuits.Store.Insist(_ => Task.FromResult(losses.Add(loss)), cancellation))
@@ -169,7 +169,7 @@ internal sealed partial class Consumer(
         LogLoss(loss.Reason, losses.Path);
     }
 
-    /// <summary>Before the position behind them is stored: after a crash they may be there twice, but never be missing.</summary>
+    /// <summary>Call it before storing the position after these records: a crash may then duplicate them, but not lose them.</summary>
     private async Task SetAside(IReadOnlyList<Refused> refused, CancellationToken cancellation)
     {
         if (refused.Count == 0)
@@ -188,7 +188,7 @@ internal sealed partial class Consumer(
             LogSetAside(aside.Path, refused[0].Reason);
     }
 
-    /// <summary>How long nothing was stored although there was something: since the last transaction, or since the first event after it.</summary>
+    /// <summary>How long events waited with nothing stored: since the last transaction, or since the first event after it.</summary>
     private static TimeSpan? Gap(DateTimeOffset? before, DateTimeOffset? waitedSince, DateTimeOffset now) =>
         before is null ? null
         : waitedSince > before && waitedSince < now ? now - waitedSince

@@ -4,13 +4,13 @@ using System.Text.Unicode;
 
 namespace Failover.Logs;
 
-/// <summary>Something that can never be stored, and why.</summary>
-/// <param name="Event">Null if it is none.</param>
-/// <param name="Record">The record that was read instead.</param>
-/// <param name="Place">Where that was.</param>
+/// <summary>An event or record that can never be stored, and the reason.</summary>
+/// <param name="Event">Null if the record is not a valid event.</param>
+/// <param name="Record">The raw record in that case.</param>
+/// <param name="Place">The record's location in the source.</param>
 internal sealed record Refused(string Reason, LogEvent? Event, byte[]? Record = null, string? Place = null);
 
-/// <summary>Keeps what can never be stored, so that nothing behind it waits: a document a line.</summary>
+/// <summary>Keeps records that can never be stored, one JSON document per line, so that they do not block later events.</summary>
 /// <remarks>One writer at a time; any thread may count.</remarks>
 internal sealed class DeadLetterFile(string path, TimeProvider time)
 {
@@ -18,7 +18,7 @@ internal sealed class DeadLetterFile(string path, TimeProvider time)
 
     public string Path => path;
 
-    /// <summary>How many there are: none once somebody has taken the file away.</summary>
+    /// <summary>The number of records; 0 once the file has been removed.</summary>
     public int Count
     {
         get
@@ -50,8 +50,8 @@ internal sealed class DeadLetterFile(string path, TimeProvider time)
     private sealed record Counted(long Length, int Lines);
 }
 
-/// <summary>One line of the file. Of the last three there is one.</summary>
-/// <param name="Bytes">In base64: it is no text.</param>
+/// <summary>One line of the file. Exactly one of the event, the text and the bytes is set.</summary>
+/// <param name="Bytes">A non-UTF-8 record, in base64.</param>
 internal sealed record SetAsideDocument(
     DateTimeOffset At,
     string Reason,

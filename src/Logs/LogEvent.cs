@@ -5,10 +5,10 @@ using System.Text.Unicode;
 
 namespace Failover.Logs;
 
-/// <summary>One line of somebody's log, as it is posted, waits, and is stored.</summary>
+/// <summary>A log event, as it is posted, queued and stored.</summary>
 internal sealed record LogEvent
 {
-    /// <summary>More would not fit into an index of PostgreSQL.</summary>
+    /// <summary>Longer values would not fit into a PostgreSQL index.</summary>
     private const int MaxName = 200;
 
     public required string Level { get; init; }
@@ -17,14 +17,14 @@ internal sealed record LogEvent
 
     public required string Message { get; init; }
 
-    /// <summary>When it happened; the gateway's time if the sender does not say.</summary>
+    /// <summary>When it happened. Defaults to the gateway's time.</summary>
     [JsonConverter(typeof(TimestampConverter))]
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>Two events with the same id are one. The gateway gives one if the sender does not.</summary>
+    /// <summary>The deduplication key. The gateway assigns one if the sender does not.</summary>
     public string? Id { get; init; }
 
-    /// <summary>The sender's further fields. The store has no columns for them, so they are appended to the message.</summary>
+    /// <summary>The sender's additional fields. The store has no columns for them, so they are appended to the message.</summary>
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? Extra { get; set; }
 
@@ -38,8 +38,8 @@ internal sealed record LogEvent
             ? "the event contains a NUL character (U+0000), which PostgreSQL cannot store"
         : null;
 
-    /// <param name="now">When it came.</param>
-    /// <param name="id">If it has none.</param>
+    /// <param name="now">The default timestamp.</param>
+    /// <param name="id">The default id.</param>
     public LogEvent Completed(DateTimeOffset now, string? id = null) =>
         this with
         {
@@ -49,17 +49,17 @@ internal sealed record LogEvent
                 : $"{Message} {JsonSerializer.Serialize(Extra, LogDocuments.Relaxed.DictionaryStringJsonElement)}",
             Extra = null,
             Timestamp = (Timestamp ?? now).ToUniversalTime(),
-            // Ids that grow with time are cheap to store: the index of ids grows at its end only.
+            // Time-ordered ids are cheap to store, because the index grows only at its end.
             Id = Id ?? id ?? Guid.CreateVersion7(now).ToString("N"),
         };
 
-    /// <summary>Reads what waits in a source. Text that is no event, such as another program's message in a topic of Kafka, becomes one.</summary>
-    /// <param name="json">The text that was written.</param>
-    /// <param name="partition">Where it was written.</param>
-    /// <param name="position">And at which place: the same each time it is read.</param>
-    /// <param name="written">When that was, as far as is known.</param>
-    /// <param name="refused">Gets what has no text to store.</param>
-    /// <returns>Null if there is none.</returns>
+    /// <summary>Parses a source record. Other text, such as another program's message in a Kafka topic, is wrapped in an event.</summary>
+    /// <param name="json">The record's bytes.</param>
+    /// <param name="partition">The record's partition.</param>
+    /// <param name="position">Identifies the record in its partition, and is the same on every read.</param>
+    /// <param name="written">When the record was written, as far as is known.</param>
+    /// <param name="refused">Receives a record that has no storable text.</param>
+    /// <returns>Null if the record was refused.</returns>
     public static LogEvent? Read(
         ReadOnlySpan<byte> json,
         string partition,
@@ -75,7 +75,7 @@ internal sealed record LogEvent
         }
         catch (Exception broken) when (broken is JsonException or InvalidOperationException)
         {
-            // No gateway has written it.
+            // The record was not written by a gateway.
         }
 
         if (known is not null && known.Problem() is null)

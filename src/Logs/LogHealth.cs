@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Failover.Logs;
 
-/// <summary>Fails while this node cannot accept, read or store events, and says since when and why.</summary>
+/// <summary>Fails while this node cannot accept, read or store events, and reports the start time and the cause.</summary>
 internal sealed class LogHealth(CircuitBreakers circuits) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>

@@ -3,10 +3,10 @@ using Prometheus;
 
 namespace Failover.Logs;
 
-/// <summary>The numbers of events that this node has accepted and stored, on the same page as the node's own figures.</summary>
+/// <summary>The log pipeline's metrics on this node, exported together with the node's own.</summary>
 internal sealed class LogMetrics(MetricFactory metrics)
 {
-    // The node counts the commands of its map there.
+    // Shared with the node, which counts the map's commands in it.
     private readonly Counter _processed = metrics.CreateCounter("messages_processed_total", "");
     private readonly Counter _accepted = metrics.CreateCounter(
         "failover_logs_accepted_total",
@@ -59,7 +59,7 @@ internal sealed class LogMetrics(MetricFactory metrics)
 
     public void Losses(int unacknowledged) => _losses.Set(unacknowledged);
 
-    /// <param name="events">Null: nobody knows.</param>
+    /// <param name="events">Null if unknown.</param>
     public void Waiting(long? events)
     {
         if (events is { } known)
@@ -68,13 +68,13 @@ internal sealed class LogMetrics(MetricFactory metrics)
             _waiting.Unpublish();
     }
 
-    /// <param name="circuit">Its name.</param>
-    /// <param name="time">Zero: it works.</param>
+    /// <param name="circuit">The circuit breaker's name.</param>
+    /// <param name="time">Zero while it is healthy.</param>
     public void Failing(string circuit, TimeSpan time) => _failing.WithLabels(circuit).Set(time.TotalSeconds);
 }
 
-/// <summary>Looks every few seconds how many events wait, so that Prometheus knows it also when nobody stores them.</summary>
-/// <param name="services">Used late: what the pipeline consists of needs a node that has started.</param>
+/// <summary>Polls the backlog every few seconds, so that Prometheus sees it even when no consumer is running.</summary>
+/// <param name="services">Resolved lazily, because the pipeline's services need a started node.</param>
 internal sealed class WaitingEvents(IServiceProvider services, CircuitBreakers circuits, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);

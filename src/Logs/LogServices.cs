@@ -10,7 +10,7 @@ using Failover.Node.Status;
 
 namespace Failover.Logs;
 
-/// <summary>Puts the pipeline together: gateway, source, consumer, store.</summary>
+/// <summary>Registers the pipeline's services: gateway, source, consumer, store.</summary>
 internal static class LogServices
 {
     public static WebApplicationBuilder AddLogs(this WebApplicationBuilder builder)
@@ -29,7 +29,7 @@ internal static class LogServices
         services.AddSingleton(provider =>
             CircuitBreakers.Create(TimeProvider.System, provider.GetRequiredService<ILogger<CircuitBreakers>>())
         );
-        // GET /health counts the checks with this tag.
+        // GET /health includes the checks with this tag.
         services
             .AddHealthChecks()
             .AddCheck<LogHealth>("logs", tags: ["failover"])

@@ -5,9 +5,9 @@ using Npgsql;
 
 namespace Failover.Logs;
 
-/// <summary>The settings of <c>failover.logs</c>. <c>hocon/reference.conf</c> says what each means.</summary>
+/// <summary>The settings of <c>failover.logs</c>, documented in <c>hocon/reference.conf</c>.</summary>
 /// <param name="Node">This node's name.</param>
-/// <param name="Directory">Where the inbox and the file of SQLite are, unless they are told another place.</param>
+/// <param name="Directory">The directory of the inbox and the SQLite database.</param>
 internal sealed record LogSettings(
     string Node,
     string Source,
@@ -21,7 +21,7 @@ internal sealed record LogSettings(
     Config Config
 )
 {
-    /// <exception cref="SettingsException">A setting cannot be used.</exception>
+    /// <exception cref="SettingsException">A setting is invalid.</exception>
     public static LogSettings From(Config failover)
     {
         var logs = failover.GetConfig("logs");
@@ -33,7 +33,7 @@ internal sealed record LogSettings(
             OneOf("store", "sqlite", "postgresql"),
             logs.GetString("directory") is { Length: > 0 } given ? given : Path.Combine(beside, "logs"),
             data,
-            // A file leaves the backlog when the next one is read: more than one must fit.
+            // A segment leaves the backlog only when the next one is read, so more than one must fit.
             Size("limits.inbox", atLeast: 2 * InboxWriter.SegmentBytes),
             Size("limits.replay", atLeast: 0),
             (int)Math.Min(Size("limits.requests", atLeast: 1), int.MaxValue),
@@ -56,7 +56,7 @@ internal sealed record LogSettings(
                 );
     }
 
-    /// <exception cref="SettingsException">It is empty.</exception>
+    /// <exception cref="SettingsException">The setting is empty.</exception>
     public string Required(string key) =>
         Config.GetString(key) is { Length: > 0 } value
             ? value
@@ -67,7 +67,7 @@ internal sealed record LogSettings(
     {
         try
         {
-            // An address that does not answer is given up soon, and tried again.
+            // A short timeout, so that an unresponsive address is retried soon.
             var connection = new NpgsqlConnectionStringBuilder($"Timeout=5;{Required("postgresql.connection")}");
             if (Config.GetString("postgresql.password") is { Length: > 0 } password)
                 connection.Password = password;
@@ -79,7 +79,7 @@ internal sealed record LogSettings(
         }
     }
 
-    /// <summary>What librdkafka is told.</summary>
+    /// <summary>The librdkafka configuration.</summary>
     public Dictionary<string, string> KafkaClient()
     {
         var client = Config

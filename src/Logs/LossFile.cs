@@ -36,7 +36,7 @@ internal sealed class LossFile(string path, TimeProvider time)
             : null;
 
     /// <summary>Returns when the record is on disk.</summary>
-    /// <returns>False if it is there already: a consumer that stops before it has stored its position finds the loss again.</returns>
+    /// <returns>False if it is already recorded: a consumer that stops before storing its position finds the loss again.</returns>
     public bool Add(Loss loss)
     {
         if (All.Any(each => each.Loss == loss))
@@ -53,7 +53,7 @@ internal sealed class LossFile(string path, TimeProvider time)
         }
         catch (JsonException)
         {
-            // The write failed, and was repeated on the next line.
+            // The write failed, and was retried on the next line.
             return null;
         }
     }

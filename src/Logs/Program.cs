@@ -6,8 +6,8 @@ using Failover.Node.Configuration;
 using Failover.Node.Hosting;
 using Failover.Transport.Loop;
 
-// Started as a node is: --config FILE [--set KEY=VALUE]…
-// Exit codes: 0 stopped as asked · 1 could not run · 2 bad usage or settings.
+// Takes a node's arguments: --config FILE [--set KEY=VALUE]…
+// Exit codes: 0 stopped on request · 1 could not run · 2 bad usage or settings.
 var given = args.Chunk(2).ToLookup(pair => pair[0], pair => pair.ElementAtOrDefault(1) ?? "");
 if (given.FirstOrDefault(option => option.Key is not ("--config" or "--set")) is { Key: var unknown })
 {
@@ -23,14 +23,14 @@ try
     );
     builder.AddFailover(given["--config"].LastOrDefault(), given["--set"]).AddLogs();
     builder.AddNodeLogging();
-    // It repeats at each request for the node's health what the log has said once.
+    // This category would log an already reported failure again on every health request.
     builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
     await using var app = builder.Build();
     using var traces = app.StartTraceExport();
     app.MapFailover();
     app.MapLogs();
     await app.StartAsync();
-    // A wrong setting shows now, not when the first event comes.
+    // Fail on invalid settings now, not at the first event.
     app.Services.GetRequiredService<ISource>();
     await app.WaitForShutdownAsync();
     return 0;

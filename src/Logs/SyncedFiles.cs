@@ -10,7 +10,7 @@ internal static class SyncedFiles
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
-    /// <summary>Makes a file private if it exists and everybody can read it, as earlier releases created it.</summary>
+    /// <summary>Makes an existing file private if it is world-accessible, as earlier releases created it.</summary>
     public static void Restrict(string path)
     {
         try
@@ -68,7 +68,7 @@ internal static class SyncedFiles
     {
         CreateDirectory(Path.GetDirectoryName(path)!);
         using var lines = new MemoryStream();
-        // Ends a line that a crash or a failed write has cut off.
+        // Terminates a line that a crash or a failed write has truncated.
         lines.WriteByte((byte)'\n');
         foreach (var document in documents)
         {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Failover.Messages;
 
-/// <summary>Where each actor of a node is found below <c>/user</c>. The same on every node, so that peers need no look-up.</summary>
+/// <summary>The names of a node's actors under <c>/user</c>. They are the same on every node, so peers need no lookup.</summary>
 internal static class ActorNames
 {
     /// <summary>The actor system's name: part of every address.</summary>
@@ -18,13 +18,13 @@ internal static class ActorNames
 
     public const string StandIn = "stand-in";
 
-    /// <summary>Where clients ask; registered with the cluster's receptionist.</summary>
+    /// <summary>The gateway for client requests, registered with the cluster receptionist.</summary>
     public const string Desk = "desk";
 
-    /// <summary>On data nodes: what follows the primary of partition 0.</summary>
+    /// <summary>On data nodes: the actor that tracks the primary of partition 0 for the application.</summary>
     public const string Application = "application";
 
-    /// <summary>On data nodes: what follows this partition's primary.</summary>
+    /// <summary>On data nodes: the actor that tracks this partition's primary.</summary>
     public static string Following(PartitionId partition) =>
         partition.Value == 0
             ? Application
@@ -33,6 +33,6 @@ internal static class ActorNames
     public static string Data(PartitionId partition) =>
         string.Create(CultureInfo.InvariantCulture, $"data-{partition.Value}");
 
-    /// <summary>On every node: the way to an actor of the program's that runs on the primary.</summary>
+    /// <summary>On every node: the proxy for an application actor that runs on the primary.</summary>
     public static string Proxy(string name) => $"primary-{name}";
 }

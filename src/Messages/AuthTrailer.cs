@@ -4,19 +4,19 @@ using Failover.Core.Membership;
 namespace Failover.Messages;
 
 /// <summary>
-/// The end of every message between nodes: which process sent it, of which formation, to whom, and the signature if there is a
-/// secret.
+/// Ends every message between nodes. It identifies the sending process, its formation and the recipient, and has a signature if a secret
+/// is configured.
 /// </summary>
 /// <remarks>
-/// It is a protobuf field with a number that no message has: releases that know no seals skip it. Text can never look like one,
-/// because its first two bytes are not UTF-8.
+/// It is a protobuf field whose number no message uses, so parsers skip it. Text cannot be mistaken for a trailer, because its first two
+/// bytes are not valid UTF-8.
 /// <code>
 /// C2 3E  length  kind  to (8)  from (8)  formation (16)  [signature (16)]
 /// </code>
 /// </remarks>
-/// <param name="Kind">The kind of message: bytes that were signed as one kind are no other.</param>
-/// <param name="To">The process that it is meant for; zero if any may read it.</param>
-/// <param name="IsSigned">There is a signature, right or wrong.</param>
+/// <param name="Kind">The message kind, so that a signed message cannot be replayed as another kind.</param>
+/// <param name="To">The intended recipient; zero for any.</param>
+/// <param name="IsSigned">A signature is present. It may be invalid.</param>
 internal readonly record struct AuthTrailer(byte Kind, ProcessId To, Sender From, bool IsSigned)
 {
     private const int HeadBytes = 3;
@@ -27,7 +27,7 @@ internal readonly record struct AuthTrailer(byte Kind, ProcessId To, Sender From
     public static int SizeWith(Secrets secrets) =>
         HeadBytes + BodyBytes + (secrets.IsEmpty ? 0 : Secrets.SignatureBytes);
 
-    /// <summary>Fills the last bytes of a message.</summary>
+    /// <summary>Writes the trailer into the last bytes of a message.</summary>
     public static void Write(Span<byte> message, byte kind, ProcessId to, Sender from, Secrets secrets)
     {
         var sign = message[^SizeWith(secrets)..];
@@ -42,7 +42,7 @@ internal readonly record struct AuthTrailer(byte Kind, ProcessId To, Sender From
             secrets.Sign(message);
     }
 
-    /// <returns>Null: the message ends without one.</returns>
+    /// <returns>Null if the message has no trailer.</returns>
     public static AuthTrailer? Read(ReadOnlySpan<byte> message) =>
         Read(message, BodyBytes, isSigned: false) ?? Read(message, BodyBytes + Secrets.SignatureBytes, isSigned: true);
 

@@ -5,19 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Failover.Messages;
 
-/// <summary>Whether the certificate that the other side of a connection shows is accepted; if not, the reason in plain words.</summary>
-/// <remarks>Any thread may use it. Nothing is asked over the network: neither lists of revoked certificates nor missing ones.</remarks>
+/// <summary>Validates a peer's certificate, and explains a rejection.</summary>
+/// <remarks>Thread-safe. It makes no network requests, neither for revocation lists nor for missing certificates.</remarks>
 /// <param name="authorities">The trust anchors: roots, intermediate CAs, or the expected certificates themselves.</param>
-/// <param name="alone">Whether the authorities that the machine trusts count for nothing.</param>
+/// <param name="alone">Whether to ignore the system trust store.</param>
 internal sealed class CertificateCheck(X509Certificate2Collection authorities, bool alone)
 {
-    /// <summary>The environment variable that names the file with the authorities of servers.</summary>
+    /// <summary>The environment variable that names the CA file for verifying servers.</summary>
     public const string VariableName = "FAILOVER_CA";
 
     private const X509ChainStatusFlags UnknownIssuer =
         X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
-    /// <param name="file">Certificates in PEM, which are trusted alone. Null or empty: those that the machine trusts.</param>
+    /// <param name="file">A PEM file with the only certificates to trust. Null or empty: the system trust store.</param>
     /// <exception cref="IOException">The file cannot be read, or has no certificate.</exception>
     public static CertificateCheck Of(string? file)
     {
@@ -38,7 +38,7 @@ internal sealed class CertificateCheck(X509Certificate2Collection authorities, b
             : throw new IOException($"{file} contains no PEM certificate");
     }
 
-    /// <summary>The check for clients of HTTP. A certificate that is refused ends the connection with an <see cref="AuthenticationException"/>.</summary>
+    /// <summary>TLS options for HTTP clients. A rejected certificate causes an <see cref="AuthenticationException"/>.</summary>
     public SslClientAuthenticationOptions ForClient() =>
         new()
         {
@@ -49,11 +49,10 @@ internal sealed class CertificateCheck(X509Certificate2Collection authorities, b
                     : true,
         };
 
-    /// <summary>How a chain is put together.</summary>
     public static X509ChainPolicy Policy() =>
         new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
 
-    /// <param name="errors">What .NET found, with the machine's authorities.</param>
+    /// <param name="errors">The result of .NET's validation against the system trust store.</param>
     /// <param name="host">The name that the certificate must have; null: any.</param>
     /// <returns>Null if the certificate is accepted.</returns>
     public string? Refusal(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string? host)

@@ -5,10 +5,10 @@ using Failover.Core.Voting;
 namespace Failover.Messages;
 
 /// <summary>
-/// The last heartbeat and the last lease answers in one direction of a probe connection. The next frame carries only what differs,
-/// so an idle partition adds nothing to it. Sender and receiver each keep one.
+/// The last heartbeat and lease responses in one direction of a heartbeat connection. The next frame carries only the changes, so an idle
+/// partition adds nothing to it. Sender and receiver each keep one.
 /// </summary>
-/// <remarks>A frame names its base, so a dropped or replayed frame ends the connection instead of changing a later frame's meaning.</remarks>
+/// <remarks>A frame names its baseline, so a dropped or replayed frame closes the connection instead of corrupting later ones.</remarks>
 internal sealed class DeltaBaseline
 {
     public Heartbeat? Heartbeat { get; private set; }
@@ -24,7 +24,7 @@ internal sealed class DeltaBaseline
             Votes = responses;
     }
 
-    /// <returns>Null if the two lists are of different partitions.</returns>
+    /// <returns>Null if the two lists cover different partitions.</returns>
     public static ImmutableArray<ReplicaReport>? Changes(
         ImmutableArray<ReplicaReport> before,
         ImmutableArray<ReplicaReport> after
@@ -47,15 +47,15 @@ internal sealed class DeltaBaseline
         return changed.ToImmutable();
     }
 
-    /// <summary>The report of a heartbeat that carries none.</summary>
-    /// <exception cref="InvalidDataException">That was not the last heartbeat.</exception>
+    /// <summary>The previous report, for a heartbeat that carries none.</summary>
+    /// <exception cref="InvalidDataException">The baseline is not the last heartbeat.</exception>
     public NodeReport Repeat(Incarnation sender, Instant baseSentAt) =>
         Heartbeat?.SentAt == baseSentAt && Heartbeat.Report.Incarnation == sender
             ? Heartbeat.Report
             : throw new InvalidDataException("the heartbeat repeats an earlier one that was not received");
 
-    /// <param name="report">It lists only the replicas that have changed, and the settings and memory shares only if they have.</param>
-    /// <exception cref="InvalidDataException">It does not follow the last heartbeat.</exception>
+    /// <param name="report">A delta: the replicas, settings and memory shares are present only if they have changed.</param>
+    /// <exception cref="InvalidDataException">The delta does not apply to the last heartbeat.</exception>
     public NodeReport Complete(NodeReport report, Instant baseSentAt)
     {
         if (
@@ -87,7 +87,7 @@ internal sealed class DeltaBaseline
         };
     }
 
-    /// <exception cref="InvalidDataException">These were not the last answers.</exception>
+    /// <exception cref="InvalidDataException">The baseline is not the last lease responses.</exception>
     public IReadOnlyList<LeaseAnswer> AnswersOf(ProcessId voter, Instant baseSentAt) =>
         Votes is { } known && ProcessId.Of(known.Voter, known.Run) == voter && known.SentAt == baseSentAt
             ? known.Answers

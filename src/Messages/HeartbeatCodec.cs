@@ -11,12 +11,12 @@ using Google.Protobuf;
 
 namespace Failover.Messages;
 
-/// <summary>Frames on a probe connection: a 4-byte big-endian length, then that many bytes of protobuf.</summary>
+/// <summary>Frames on a heartbeat connection: a 4-byte big-endian length, then that many bytes of protobuf.</summary>
 internal static class HeartbeatCodec
 {
     public const int HeaderBytes = 4;
 
-    /// <summary>No heartbeat comes near this; a longer frame is not of this protocol. A message between two voters may be longer.</summary>
+    /// <summary>Far above any heartbeat, so a longer frame is invalid. A message between two voters may exceed it.</summary>
     public const int MaxFrameBytes = 1 << 20;
 
     private static readonly MemoryUse[] MemoryUses = Enum.GetValues<MemoryUse>();
@@ -24,7 +24,7 @@ internal static class HeartbeatCodec
     /// <summary>Skips the authentication trailer, which is an unknown field.</summary>
     private static readonly MessageParser<ProbeFramePb> Parser = ProbeFramePb.Parser.WithDiscardUnknownFields(true);
 
-    /// <summary>The frame with its length in front, ready to be sent.</summary>
+    /// <summary>Encodes a length-prefixed frame.</summary>
     public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
 
     /// <param name="known">The receiver's <see cref="DeltaBaseline"/>; null to send everything.</param>
@@ -74,10 +74,10 @@ internal static class HeartbeatCodec
     public static byte[] Encode(RegisterEnvelope envelope) =>
         Encode(new ProbeFramePb { Register = RegisterCodec.ToWire(envelope) });
 
-    /// <summary>What marks a frame's seal.</summary>
+    /// <summary>The message kind in a frame's authentication trailer.</summary>
     private const byte Kind = (byte)'P';
 
-    /// <summary>The frame with a seal for one receiver.</summary>
+    /// <summary>Appends an authentication trailer for one receiver.</summary>
     public static byte[] Sign(byte[] frame, MessageAuthenticator authenticator, ProcessId to)
     {
         var sealedFrame = authenticator.Sign(Kind, frame.AsSpan(HeaderBytes), to, HeaderBytes);
@@ -85,10 +85,10 @@ internal static class HeartbeatCodec
         return sealedFrame;
     }
 
-    /// <summary>Whether somebody who must sign has signed the frame, for this receiver.</summary>
+    /// <summary>Whether the frame has a valid signature for this receiver, or needs none.</summary>
     public static bool IsTrusted(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) => authenticator.Trusts(body, Kind);
 
-    /// <summary>Whether the frame comes from a process that this node has met, as votes on the formation's state must.</summary>
+    /// <summary>Whether the frame comes from an admitted peer, which votes on the formation state require.</summary>
     public static bool IsHeard(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) => authenticator.Accepts(body, Kind);
 
     /// <returns>A <see cref="Heartbeat"/>, <see cref="LeaseResponses"/> or a <see cref="RegisterEnvelope"/>.</returns>
@@ -136,7 +136,7 @@ internal static class HeartbeatCodec
         catch (Exception malformed)
             when (malformed is InvalidProtocolBufferException or ArgumentException or NullReferenceException)
         {
-            // Absent parts of a message that must be there surface as null.
+            // A missing required field surfaces as null.
             throw new InvalidDataException($"malformed probe frame: {malformed.Message}", malformed);
         }
     }

@@ -4,52 +4,52 @@ using Failover.Core.Voting;
 
 namespace Failover.Messages;
 
-// What the actors of one node say to each other. These never leave the process.
+// Messages between the actors of one node. They never leave the process.
 
-/// <summary>Asks the voter for a change. Its end comes back as <see cref="ChangeEnded"/>.</summary>
-/// <param name="Timeout">How long to try for a majority.</param>
+/// <summary>Asks the voter to propose a change. The reply is <see cref="ChangeEnded"/>.</summary>
+/// <param name="Timeout">How long to keep trying to reach a majority.</param>
 internal sealed record ProposeChange(Change Change, TimeSpan Timeout);
 
 internal sealed record ChangeEnded(Change Change, ProposalOutcome Outcome);
 
-/// <summary>Asks the voter for <see cref="FormationRead"/>, as soon as a majority has told it.</summary>
+/// <summary>Asks the voter for <see cref="FormationRead"/>, which it sends once it has read the state from a majority.</summary>
 internal sealed record ReadFormation
 {
     public static readonly ReadFormation Instance = new();
 }
 
-/// <summary>A majority told the state for the first time since this process started; null: no formation exists.</summary>
+/// <summary>The first state that this process read from a majority; null if no formation exists.</summary>
 internal sealed record FormationRead(FormationState? State);
 
-/// <summary>A state newer than all before is committed. Published on the node's event stream.</summary>
+/// <summary>A newer state was committed. Published on the node's event stream.</summary>
 internal sealed record StateLearned(FormationState State);
 
-/// <summary>A node was met, or met anew. Published on the node's event stream.</summary>
+/// <summary>A peer was admitted or readmitted. Published on the node's event stream.</summary>
 internal sealed record PeerAdmitted(NodeInfo Node);
 
 /// <summary>A removed node's process is gone. Published on the node's event stream.</summary>
 internal sealed record PeerRemoved(NodeInfo Node);
 
-/// <summary>The receiver tells the sender every <see cref="VoterEffect.Observed"/> from now on.</summary>
+/// <summary>Subscribes the sender to every <see cref="VoterEffect.Observed"/>.</summary>
 internal sealed record ObserveNodes
 {
     public static readonly ObserveNodes Instance = new();
 }
 
-/// <summary>The sender runs a decider: from now on the voter tells it each <see cref="PolicyInput"/>.</summary>
+/// <summary>Registers the sender's failover policy, to which the voter then sends each <see cref="PolicyInput"/>.</summary>
 internal sealed record AddPolicy(PolicyDriver Policy);
 
-/// <summary>An operator forces a failover; answered with <see cref="FailoverForced"/>.</summary>
+/// <summary>An operator forces a failover. The reply is <see cref="FailoverForced"/>.</summary>
 internal sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
 {
     /// <summary>The operator, for the history.</summary>
     internal string? By { get; init; }
 }
 
-/// <summary>An operator forces the bootstrap; answered with <see cref="FailoverForced"/>.</summary>
+/// <summary>An operator forces the bootstrap. The reply is <see cref="FailoverForced"/>.</summary>
 internal sealed record ForceBootstrap(string? By);
 
-/// <summary>How a forced failover or bootstrap ended.</summary>
+/// <summary>The outcome of a forced failover or bootstrap.</summary>
 internal abstract record FailoverForced
 {
     private FailoverForced() { }
@@ -58,10 +58,10 @@ internal abstract record FailoverForced
 
     public sealed record Refused(string Reason) : FailoverForced;
 
-    /// <summary>The primary is well: it should hand over itself.</summary>
+    /// <summary>The primary is healthy, so it should perform a switchover instead.</summary>
     public sealed record Healthy(NodeId Primary) : FailoverForced;
 }
 
-/// <summary>Something for an operator to read. Published on the node's event stream.</summary>
+/// <summary>A notification for operators. Published on the node's event stream.</summary>
 /// <param name="Kind"><c>view</c>, <c>membership</c>, <c>decision</c>, <c>heartbeat</c>, <c>report</c>, <c>role</c>, <c>health</c> or <c>application</c>.</param>
 internal sealed record OperatorEvent(string Kind, string Message);

@@ -6,10 +6,10 @@ using Google.Protobuf;
 namespace Failover.Messages;
 
 /// <summary>
-/// This node's identity and the processes that it listens to, for everything that writes or reads messages. A process that is no node, such as a
-/// console, has none: it seals nothing and listens to everybody.
+/// Signs and verifies messages with this node's identity, secrets and admitted peers. A process that is not a node, such as a console,
+/// has no credentials: it adds no trailer and accepts every sender.
 /// </summary>
-/// <remarks>One actor renews it, any thread uses it.</remarks>
+/// <remarks>One actor updates the credentials; any thread may sign and verify.</remarks>
 internal sealed class MessageAuthenticator : IExtension
 {
     private volatile Credentials? _credentials;
@@ -46,7 +46,7 @@ internal sealed class MessageAuthenticator : IExtension
 
     public void Renew(ProcessId self, AdmittedPeers peers, Secrets secrets) => _credentials = new Credentials(self, peers, secrets);
 
-    /// <summary>The message with its seal.</summary>
+    /// <summary>Serializes the message with its authentication trailer.</summary>
     public byte[] Sign(byte kind, IMessage message)
     {
         var credentials = _credentials;
@@ -57,7 +57,7 @@ internal sealed class MessageAuthenticator : IExtension
         return bytes;
     }
 
-    /// <summary>Appends the message with its seal.</summary>
+    /// <summary>Appends the message and its authentication trailer to the buffer.</summary>
     internal void Sign(byte kind, IMessage message, IBufferWriter<byte> buffer)
     {
         var (credentials, size) = (_credentials, message.CalculateSize());
@@ -68,8 +68,8 @@ internal sealed class MessageAuthenticator : IExtension
         buffer.Advance(length);
     }
 
-    /// <param name="to">The only process that may read it.</param>
-    /// <param name="head">How many bytes to leave free in front of it.</param>
+    /// <param name="to">The only process that may accept the message.</param>
+    /// <param name="head">The number of bytes to reserve before the message.</param>
     public byte[] Sign(byte kind, ReadOnlySpan<byte> message, ProcessId to, int head)
     {
         var credentials = _credentials;
@@ -79,11 +79,11 @@ internal sealed class MessageAuthenticator : IExtension
         return bytes;
     }
 
-    /// <summary>Whether the sender knows the secret, or need not.</summary>
+    /// <summary>Whether the message has a valid signature, or needs none.</summary>
     public bool Trusts(ReadOnlySpan<byte> message, byte kind) =>
         _credentials is not { } credentials || credentials.Trusts(message, kind, Messages.AuthTrailer.Read(message));
 
-    /// <summary>Whether the message comes from a process that this node has met, and is signed if it must be.</summary>
+    /// <summary>Whether the message comes from an admitted peer, and is signed if required.</summary>
     public bool Accepts(ReadOnlySpan<byte> message, byte kind)
     {
         if (_credentials is not { } credentials)

@@ -4,10 +4,10 @@ using Akka.Event;
 namespace Failover.Messages;
 
 /// <summary>
-/// A node's log lines and events about single partitions. When the same thing happens to many, the first few get a line
-/// each, and one more line counts the rest.
+/// Rate-limits a node's per-partition log lines and events. When the same event affects many partitions, the first few get a line each,
+/// and one more line counts the rest.
 /// </summary>
-/// <remarks>Any thread may use it.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class PartitionLog(ActorSystem system) : IExtension
 {
     private const int MaxLines = 4;
@@ -25,7 +25,7 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
 
     public static PartitionLog Of(ActorSystem system) => system.WithExtension<PartitionLog, Provider>();
 
-    /// <summary>Logs the line and publishes it as a <see cref="OperatorEvent"/>, or only counts it.</summary>
+    /// <summary>Logs the line and publishes it as an <see cref="OperatorEvent"/>, or only counts it.</summary>
     /// <param name="summary">The event, to be followed by "200 more partitions". Lines with equal summaries are counted together.</param>
     public void Announce(ILoggingAdapter log, string kind, PartitionId partition, string summary, string line) =>
         Write(partition, summary, line, message =>
@@ -60,7 +60,7 @@ internal sealed class PartitionLog(ActorSystem system) : IExtension
         write(line);
     }
 
-    /// <summary>A burst lasts until a whole window adds nothing to count.</summary>
+    /// <summary>A burst ends after a whole window without a suppressed line.</summary>
     private void Summarize(string summary, Action<string> write)
     {
         int count;

@@ -87,7 +87,7 @@ internal static class RegisterCodec
         {
             Partition = lease.Partition.Value,
             Epoch = lease.Epoch.Value,
-            Holder = lease.Holder.Value ?? "", // A voter that has just started may not know whose lease binds it.
+            Holder = lease.Holder.Value ?? "", // A newly started voter may not know who holds the lease that it granted.
             RemainingTicks = lease.Remaining.Ticks,
             MayOverlap = lease.MayOverlap,
         };

@@ -49,7 +49,7 @@ internal static class ReplicaCodec
                     From = CommandCodec.ToWire(m.From),
                     Epochs = { CommandCodec.ToWire(m.Epochs) },
                     Last = CommandCodec.ToWire(m.Last),
-                    // Release 0.4.0 needs these flags, and the one of a placed entry.
+                    // Release 0.4.0 requires these flags, and Delta in a Placed message.
                     TakesParts = true,
                     TakesSessionParts = true,
                     Run = m.Run.Value,
@@ -121,7 +121,7 @@ internal static class ReplicaCodec
             ReplicaEnvelopePb.MessageOneofCase.Replicate => new ReplicaMessage.Replicate(
                 epoch,
                 CommandCodec.FromWire(wire.Replicate.Previous),
-                // A node of 0.4.0 sends entries until it has learned the level.
+                // A 0.4.0 node sends Entries instead of Records until it has learned the protocol level.
                 wire.Replicate.Records.IsEmpty
                     ? [.. wire.Replicate.Entries.Select(CommandCodec.FromWire)]
                     : EntryCodec.TakeAll(wire.Replicate.Records.Memory),

@@ -135,7 +135,7 @@ internal static class RequestCodec
                 (wire.Run, wire.NowTicks) = (m.Run.Value, m.Now.SinceStart.Ticks);
                 break;
             default:
-                // A whole map travels in parts.
+                // A whole map is sent as MapPart messages instead.
                 throw new ArgumentException($"Unhandled outcome: {answer.Outcome}", nameof(answer));
         }
 

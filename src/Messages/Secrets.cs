@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Failover.Messages;
 
-/// <summary>The secrets that the nodes of a formation share: the first one signs, all are accepted. Immutable.</summary>
+/// <summary>The shared secrets of a formation. The first one signs, and any of them verifies. Immutable.</summary>
 internal sealed class Secrets
 {
-    /// <summary>Of each signature so many bytes travel.</summary>
+    /// <summary>Signatures are truncated to this length.</summary>
     public const int SignatureBytes = 16;
 
     /// <summary>Setting up a key costs more than signing a small message.</summary>
@@ -17,22 +17,22 @@ internal sealed class Secrets
 
     private Secrets(byte[][] keys) => _keys = keys;
 
-    /// <summary>Every process that reaches the ports is trusted.</summary>
+    /// <summary>No authentication: every process that can reach the ports is trusted.</summary>
     public static Secrets None { get; } = new([]);
 
     public bool IsEmpty => _keys.Length == 0;
 
-    /// <param name="text">One or several, with white space between them.</param>
+    /// <param name="text">One or more secrets, separated by whitespace.</param>
     public static Secrets Parse(string text) =>
         new([
             .. text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
                 .Select(secret => SHA256.HashData(Encoding.UTF8.GetBytes(secret))),
         ]);
 
-    /// <param name="message">Its last bytes become the signature of all others.</param>
+    /// <param name="message">Its last bytes are overwritten with the signature of the rest.</param>
     public void Sign(Span<byte> message) => Sign(_keys[0], message[..^SignatureBytes], message[^SignatureBytes..]);
 
-    /// <param name="message">With its signature at the end.</param>
+    /// <param name="message">Ends with its signature.</param>
     public bool HaveSigned(ReadOnlySpan<byte> message)
     {
         var bytes = message[..^SignatureBytes];

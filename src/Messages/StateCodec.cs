@@ -5,10 +5,9 @@ using Google.Protobuf;
 
 namespace Failover.Messages;
 
-/// <summary>The formation state, and what an acceptor keeps of it on its disk.</summary>
+/// <summary>Encodes the formation state, and an acceptor's persistent state.</summary>
 internal static class StateCodec
 {
-    /// <summary>An acceptor's memory as bytes for its file.</summary>
     public static byte[] Encode(AcceptorState state)
     {
         var wire = new AcceptorStatePb
@@ -40,7 +39,7 @@ internal static class StateCodec
         catch (Exception malformed)
             when (malformed is InvalidProtocolBufferException or ArgumentException or NullReferenceException)
         {
-            // Absent parts of a message that must be there surface as null.
+            // A missing required field surfaces as null.
             throw new InvalidDataException($"malformed acceptor state: {malformed.Message}", malformed);
         }
     }
@@ -54,7 +53,7 @@ internal static class StateCodec
         };
 
     internal static Ballot FromWire(BallotPb ballot) =>
-        // The ballot below all others names nobody.
+        // The lowest ballot has no proposer.
         ballot is { Round: 0, Proposer: "" }
             ? Ballot.None
             : new(ballot.Round, new(ballot.Proposer), new(ballot.Incarnation));

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Failover.Messages;
 
-/// <summary>For the value in a backup's line: a stored document may repeat a member, although the line around it may not.</summary>
+/// <summary>For the value in a backup line: a stored document may have duplicate properties, although the line itself may not.</summary>
 internal sealed class VerbatimJsonConverter : JsonConverter<JsonElement>
 {
     public override JsonElement Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

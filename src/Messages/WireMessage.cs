@@ -10,21 +10,21 @@ namespace Failover.Messages;
 /// <summary>A message that may leave the process: bound to <see cref="WireSerializer"/> in the configuration.</summary>
 internal interface IWireMessage;
 
-/// <summary>One replica to another, both of <paramref name="Partition"/>.</summary>
+/// <summary>A message between two replicas of <paramref name="Partition"/>.</summary>
 internal sealed record ReplicaEnvelope(PartitionId Partition, NodeId From, ReplicaMessage Message) : IWireMessage;
 
-/// <summary>One voter to another.</summary>
+/// <summary>A message between two voters.</summary>
 internal sealed record RegisterEnvelope(NodeId From, RegisterMessage Message) : IWireMessage
 {
     /// <inheritdoc cref="Request.Token"/>
     internal string Token { get; init; } = "";
 }
 
-/// <summary>A node tells who it is and where.</summary>
-/// <param name="Handshake">The answers to the receiver's doorkeeper. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
+/// <summary>Announces a node's identity and addresses.</summary>
+/// <param name="Handshake">The input to peer admission. Its name, incarnation and address are those of <paramref name="Node"/>.</param>
 internal sealed record HandshakeMessage(NodeInfo Node, Handshake Handshake) : IWireMessage;
 
-/// <summary>A message from a process that this node does not listen to, or that nobody signed. Only the desk takes it, which serves clients.</summary>
+/// <summary>A message whose sender is not admitted, or that lacks a valid signature. Only the client gateway accepts it.</summary>
 internal sealed record UnauthenticatedMessage(IWireMessage Message);
 
 /// <summary>The identity of a process, and its addresses.</summary>
@@ -41,10 +41,10 @@ internal sealed record NodeInfo(
     string Version
 )
 {
-    /// <summary>By which its cluster tells this process from another one at the same address.</summary>
+    /// <summary>The Akka.Cluster UID, which distinguishes processes at the same address.</summary>
     public int Uid { get; init; }
 
-    /// <summary>Where it serves clients of Redis, as a URL; empty if nowhere.</summary>
+    /// <summary>The URL for Redis clients; empty if there is none.</summary>
     public string Redis { get; init; } = "";
 
     /// <summary>It is configured as part of one of two sites.</summary>
@@ -57,10 +57,10 @@ internal sealed record NodeInfo(
     public bool HasData => Roles.Contains(DataRole);
 }
 
-/// <summary>A client's request on its way to the primary. Answered to its sender with the same id.</summary>
+/// <summary>A client request for the primary. The response goes to the sender, with the same id.</summary>
 internal abstract record Request(long Id, PartitionId Partition) : IWireMessage
 {
-    /// <summary>The access token of a client of the gateway. Nodes send none.</summary>
+    /// <summary>A gateway client's access token. Nodes send none.</summary>
     internal string Token { get; init; } = "";
 
     /// <param name="Term">See <see cref="ReplicaInput.Write"/>.</param>
@@ -83,19 +83,19 @@ internal abstract record Request(long Id, PartitionId Partition) : IWireMessage
     {
         /// <summary>A node's own health check, which request metrics leave out.</summary>
         /// <remarks>
-        /// It and its answer go through Akka.Remote, so that they cross both connections between two nodes. Small requests
-        /// and their answers share one connection, but large values and watches need the other one too.
+        /// It and its response go through Akka.Remote, so that they cross both connections between two nodes. Small requests and their
+        /// responses share one connection, but large values and watches need the other one too.
         /// </remarks>
         public bool IsProbe { get; init; }
     }
 
-    /// <summary>One key as the receiving replica has it, which may be behind.</summary>
+    /// <summary>Reads one key from the receiving replica, which may be stale.</summary>
     public sealed record Peek(long Id, PartitionId Partition, Bytes Key) : Request(Id, Partition);
 
-    /// <summary>The whole map, linearizably; answered with <see cref="MapPart"/>s.</summary>
+    /// <summary>Reads the whole map linearizably. The response is a series of <see cref="MapPart"/>s.</summary>
     public sealed record ReadMap(long Id, PartitionId Partition) : Request(Id, Partition);
 
-    /// <summary>The whole map as the receiving replica has it; answered with <see cref="MapPart"/>s.</summary>
+    /// <summary>Reads the receiving replica's copy of the map. The response is a series of <see cref="MapPart"/>s.</summary>
     public sealed record CopyMap(long Id, PartitionId Partition) : Request(Id, Partition)
     {
         /// <summary>From a client: <c>standby</c>, or the node whose copy it wants.</summary>
@@ -122,13 +122,13 @@ internal sealed record MapPart(long Id, ImmutableArray<KeyValuePair<Bytes, Store
 }
 
 /// <summary>Part of a large request; the next one is sent when <see cref="NextPart"/> asks for it.</summary>
-/// <param name="Length">Of the whole.</param>
+/// <param name="Length">The length of the whole request.</param>
 internal sealed record RequestPart(long Id, int Length, ReadOnlyMemory<byte> Content) : IWireMessage
 {
-    /// <summary>The bytes that the parts make up.</summary>
+    /// <summary>The serialized request, to be split into parts.</summary>
     public static byte[] Whole(Request request) => RequestCodec.ToWire(request).ToByteArray();
 
-    /// <exception cref="InvalidProtocolBufferException">It is no request.</exception>
+    /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid request.</exception>
     public static Request Joined(byte[] whole) => RequestCodec.FromWire(Wire.RequestPb.Parser.ParseFrom(whole));
 
     public bool Equals(RequestPart? other) =>
@@ -154,19 +154,19 @@ internal enum WatchStep
     /// <summary>A reply with a slice of a large batch.</summary>
     Part,
 
-    /// <summary>Ends a session. As a reply: it has ended.</summary>
+    /// <summary>Closes a session. As a reply, reports that it is closed.</summary>
     Close,
 }
 
-/// <summary>The sender wants to make its application primary in this epoch, once the receiver's is none.</summary>
+/// <summary>Asks the receiver to demote its application, so that the sender can promote its own in this epoch.</summary>
 internal sealed record Demote(NodeId From, Epoch Epoch) : IWireMessage;
 
-/// <summary>The sender's application is no primary, and becomes none in this epoch or an older one.</summary>
+/// <summary>The sender's application is not primary, and will not be promoted in this epoch or an older one.</summary>
 internal sealed record Demoted(NodeId From, Epoch Epoch) : IWireMessage;
 
-/// <summary>A message of the program's own, to an actor that runs on the primary.</summary>
-/// <param name="Epoch">The newest one that the sender knows: its primary has the actor, or another one of a later epoch.</param>
-/// <param name="Serializer">Akka.NET's number of the serializer that wrote it.</param>
-/// <param name="Manifest">What that serializer calls the type.</param>
-/// <param name="Content">Read only once the seal has shown that the sender is one of the formation.</param>
+/// <summary>An application message for an actor that runs on the primary.</summary>
+/// <param name="Epoch">The newest epoch that the sender knows. The actor runs on the primary of this epoch or a later one.</param>
+/// <param name="Serializer">The Akka.NET serializer's identifier.</param>
+/// <param name="Manifest">That serializer's name for the type.</param>
+/// <param name="Content">Deserialized only after the trailer has authenticated the sender as a member of the formation.</param>
 internal sealed record ActorMessage(Epoch Epoch, int Serializer, string Manifest, Bytes Content) : IWireMessage;

@@ -10,7 +10,7 @@ namespace Failover.Messages;
 /// <summary>Turns <see cref="IWireMessage"/>s into protobuf and back. The manifest chooses the parser; no type is ever loaded by name.</summary>
 internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Of a <see cref="ReplicaEnvelope"/>.</summary>
+    /// <summary>The manifest of a <see cref="ReplicaEnvelope"/>.</summary>
     public const string ReplicaManifest = "R";
 
     private const string RegisterManifest = "V";
@@ -90,8 +90,8 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             _ => throw new SerializationException($"{obj.GetType()} is not a wire message"),
         };
 
-    /// <returns>The message; as <see cref="UnauthenticatedMessage"/> if this node does not listen to its sender.</returns>
-    /// <exception cref="SerializationException">The manifest or the bytes are not of this protocol.</exception>
+    /// <returns>The message, wrapped in <see cref="UnauthenticatedMessage"/> if its sender is not accepted.</returns>
+    /// <exception cref="SerializationException">The manifest is unknown, or the bytes are malformed.</exception>
     public override object FromBinary(byte[] bytes, string manifest) => Read(bytes, manifest);
 
     /// <inheritdoc cref="FromBinary(byte[], string)"/>
@@ -135,7 +135,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
                         or NullReferenceException
             )
         {
-            // Absent parts of a message that must be there surface as null; a peer can only send them by mistake or malice.
+            // A missing required field surfaces as null. Only a faulty or malicious peer sends such a message.
             throw new SerializationException($"malformed message '{manifest}': {malformed.Message}", malformed);
         }
     }

@@ -14,7 +14,7 @@ internal sealed class BackupCheck
 
     public long HighestVersion { get; private set; }
 
-    /// <summary>A tail file holds writes of this very formation: importing it is not a restore.</summary>
+    /// <summary>A tail file holds this formation's own writes, so importing it is not a restore.</summary>
     public bool IsTail => _last?.PartedAt is not null;
 
     /// <summary>Why the file is not a whole backup; null if it is, or if that cannot be known.</summary>
@@ -30,7 +30,7 @@ internal sealed class BackupCheck
             _ => null,
         };
 
-    /// <summary>Only the end is known to be missing from a backup without checksums, and a filter may be the reason.</summary>
+    /// <summary>The last line links to a missing key. In a backup without checksums, a filter may be the cause.</summary>
     public bool LacksEnd => _last?.Next is not null;
 
     /// <summary>The key in whose value the file ends; null if its last value is complete.</summary>

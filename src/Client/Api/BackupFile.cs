@@ -72,7 +72,7 @@ internal static class BackupFile
         return new FileInfo(file).LinkTarget is { } target ? FollowLinks(Path.Combine(directory, target)) : file;
     }
 
-    /// <param name="unavailable">Errors that mean a sync is not offered, as on some network file systems.</param>
+    /// <param name="unavailable">Errors that mean sync is unsupported, as on some network file systems.</param>
     private static void Sync(Action sync, params int[] unavailable)
     {
         try

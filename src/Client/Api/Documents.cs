@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Failover.Client.Api;
 
-/// <summary>The part of <c>GET /cluster</c> that this program reads; what it does not know it leaves alone.</summary>
+/// <summary>The fields of <c>GET /cluster</c> that this program reads; unknown fields are ignored.</summary>
 internal sealed record ClusterDocument(
     string? Formation,
     long Version,
@@ -23,8 +23,8 @@ internal sealed record ClusterDocument(
     IReadOnlyList<string>? Notices = null
 );
 
-/// <summary>One of two sites, as it tells of itself.</summary>
-/// <param name="Following">The site that it copies; null if it is active, or has not heard of the other one yet.</param>
+/// <summary>The status that one of two sites reports.</summary>
+/// <param name="Following">The site that it replicates from; null if it is active, or has had no contact with the other yet.</param>
 internal sealed record SiteDocument(
     string Site,
     string? Active,
@@ -36,7 +36,7 @@ internal sealed record SiteDocument(
     IReadOnlyList<string> Tails
 );
 
-/// <summary>A node's answer to <c>GET /primary</c> while it is primary; to <c>GET /readiness</c> without the epoch.</summary>
+/// <summary>A primary's response to <c>GET /primary</c>. <c>GET /readiness</c> returns the same without the epoch.</summary>
 internal sealed record PrimaryDocument(string Node, long Epoch, long Partition = 0);
 
 internal sealed record NodeDocument(
@@ -119,7 +119,7 @@ internal sealed record DecisionDocument(
     PhasesDocument? PhasesMs
 );
 
-/// <summary>How long each step took, in milliseconds, from the end of the one before.</summary>
+/// <summary>The duration of each phase in milliseconds, from the end of the previous one.</summary>
 internal sealed record PhasesDocument(double? Drained, double? Detected, double? Decided, double? Promoted);
 
 internal sealed record WrittenDocument(long Version, long Epoch, long? Updated = null);
@@ -177,7 +177,7 @@ internal sealed record LogPartitionDocument(string Partition, long Offset, long 
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
 internal sealed partial class DocumentsContext : JsonSerializerContext
 {
-    /// <summary>For a terminal or a file, not for a web page: "+" stays "+".</summary>
+    /// <summary>Relaxed escaping, for a terminal or a file rather than HTML: "+" stays "+".</summary>
     public static DocumentsContext Indented { get; } =
         new(
             new(JsonSerializerDefaults.Web)

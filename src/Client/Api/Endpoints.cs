@@ -3,7 +3,7 @@ using Failover.Messages;
 
 namespace Failover.Client.Api;
 
-/// <summary>Where the nodes are: as told, as the environment says, as <c>up</c> wrote it down, or on this machine.</summary>
+/// <summary>Finds the nodes: from the options, the environment, the formation that <c>up</c> started, or the installed node.</summary>
 internal static class Endpoints
 {
     public const string VariableName = "FAILOVER_ENDPOINTS";

@@ -6,16 +6,16 @@ using System.Text.Json;
 
 namespace Failover.Client.Api;
 
-/// <summary>Everything that the nodes tell as it happens. One that goes away is asked again until it is back.</summary>
+/// <summary>Streams the events of all nodes, and reconnects to any node that disconnects.</summary>
 internal static class EventStream
 {
     private static readonly TimeSpan ReconnectAfter = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Returns when it is cancelled.</summary>
     /// <param name="tell">Called with a line for each event, from one thread at a time.</param>
-    /// <param name="only">The kind of events that are wanted; null: all.</param>
+    /// <param name="only">The kind of events to report; null for all.</param>
     /// <exception cref="IOException"><paramref name="tell"/> could not write a line.</exception>
-    /// <exception cref="CommandException">Every node that is reachable refuses the token.</exception>
+    /// <exception cref="CommandException">Every reachable node rejects the token.</exception>
     public static async Task FollowAsync(
         FormationClient client,
         Action<string> tell,

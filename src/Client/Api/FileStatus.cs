@@ -39,8 +39,8 @@ internal sealed partial record FileStatus(bool IsRegular, UnixFileMode Mode, (ui
         };
     }
 
-    /// <summary>Gives a file these permissions, and this owner and group as far as the user may.</summary>
-    /// <remarks>Access for everybody comes from a umask rather than a decision, so only the owner's part of it is copied.</remarks>
+    /// <summary>Applies these permissions to a file, and this owner and group if the user is allowed to.</summary>
+    /// <remarks>World access comes from a umask rather than a decision, so only the owner's bits of such a mode are copied.</remarks>
     public void CopyAccessTo(SafeFileHandle file)
     {
         if (OperatingSystem.IsWindows())

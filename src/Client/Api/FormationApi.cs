@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Failover.Client.Api;
 
-/// <summary>The HTTP interface as methods: documents in and out, refusals as <see cref="CommandException"/>.</summary>
+/// <summary>A typed client for the HTTP API. Error responses throw <see cref="CommandException"/>.</summary>
 internal sealed class FormationApi(FormationClient client) : IMapClient, IDisposable
 {
     private static readonly DocumentsContext Documents = DocumentsContext.Default;
@@ -25,8 +25,8 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
     public async Task<ApiResponse> GetAsync(string path, CancellationToken cancel) =>
         Accepted(await client.SendAsync(new(HttpMethod.Get, path), cancel));
 
-    /// <summary>An operator's command.</summary>
-    /// <returns>What to tell the user.</returns>
+    /// <summary>Sends an administrative command.</summary>
+    /// <returns>The message for the user.</returns>
     public async Task<string> OperateAsync(HttpMethod method, string path, string? json, CancellationToken cancel)
     {
         var answer = Accepted(await client.SendAsync(new(method, path, json), cancel));
@@ -85,8 +85,8 @@ internal sealed class FormationApi(FormationClient client) : IMapClient, IDispos
         return Parse(Accepted(await client.SendAsync(read, cancel)), Documents.JsonElement);
     }
 
-    /// <summary>Hands events to the log pipeline.</summary>
-    /// <param name="events">One a line, each with an id: a repeated request then changes nothing.</param>
+    /// <summary>Posts events to the log pipeline.</summary>
+    /// <param name="events">One per line, each with an id, which makes the request idempotent.</param>
     public async Task PostLogsAsync(string events, CancellationToken cancel) =>
         Accepted(await client.SendAsync(new(HttpMethod.Post, "/api/logs", events) { IsIdempotent = true }, cancel));
 

@@ -2,31 +2,31 @@ using System.Text.Json;
 
 namespace Failover.Client.Api;
 
-/// <summary>Open while one node is primary, or its site active.</summary>
-/// <param name="check">The path that the node answers with 200 for as long.</param>
+/// <summary>Open while the given node is primary, or while its site is active.</summary>
+/// <param name="check">The path that returns 200 while that is true.</param>
 /// <param name="error">Receives each distinct reason why the node is unreachable, once per outage.</param>
 /// <remarks>
-/// What runs behind the former primary's gate goes on for a while: that gate closes <see cref="LostAfter"/> after the node was last primary,
-/// and then there is a grace. So this one waits as long, unless it knows better: see <see cref="GateRecord"/>.
+/// The previous primary's command keeps running for a while: its gate closes <see cref="LostAfter"/> after the node was last primary,
+/// and a grace period follows. This gate waits as long, unless a <see cref="GateRecord"/> shows that the command has exited.
 /// </remarks>
 internal sealed class Gate(FormationClient client, Uri node, string check, TextWriter error)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>The clocks of two machines differ by less.</summary>
+    /// <summary>The maximum clock skew assumed between two machines.</summary>
     private static readonly TimeSpan ClocksDiffer = TimeSpan.FromMinutes(1);
 
-    /// <summary>A first answer may be late because this program is still being compiled.</summary>
+    /// <summary>The first response may be late because this program is still being JIT-compiled.</summary>
     private const int SilencesTold = 3;
 
     private readonly HashSet<string> _reported = [];
     private int _silences;
 
-    /// <summary>A shorter lapse is none: a busy machine delays heartbeats, and answers.</summary>
+    /// <summary>Shorter interruptions are ignored, because a busy machine delays heartbeats and responses.</summary>
     public static TimeSpan LostAfter { get; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Waits until the node has been primary for so long, in one epoch.</summary>
-    /// <param name="isVacant">Whether it is known that nothing of an earlier epoch runs: then there is no need to wait.</param>
+    /// <summary>Waits until the node has been primary for the given time, within one epoch.</summary>
+    /// <param name="isVacant">Whether all commands of earlier epochs are known to have exited, which skips the wait.</param>
     public async Task<PrimaryDocument> OpenAsync(
         TimeSpan settled,
         Func<long, CancellationToken, Task<bool>> isVacant,
@@ -47,7 +47,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
         }
     }
 
-    /// <summary>Waits until the node is not primary in this epoch any more, or the caller leaves.</summary>
+    /// <summary>Waits until the node is no longer primary in this epoch, or the caller cancels.</summary>
     public Task ClosedAsync(long epoch, CancellationToken cancel) =>
         ClosesWithinAsync(Timeout.InfiniteTimeSpan, epoch, (_, _) => Task.FromResult(false), cancel);
 
@@ -75,7 +75,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
         return false;
     }
 
-    /// <returns>No role while it is not primary, or does not say so. A standby has lost it for certain, and not for a moment.</returns>
+    /// <returns>No role unless the node confirms that it is primary. A standby has definitely lost the role, not just briefly.</returns>
     private async Task<(PrimaryDocument? Role, bool IsStandby)> LookAsync(CancellationToken cancel)
     {
         var (answer, failure) = await client.CheckAsync(node, check, LostAfter / 2, cancel);
@@ -98,7 +98,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
         return (null, answer is { Status: 503 } && Text(answer, "role") is "standby" or "joining");
     }
 
-    /// <summary>Whether the formation's history says so. Only for a gate that comes later: one that saw the change has a better clock.</summary>
+    /// <summary>Checks the formation's history. Only for a gate that starts later: one that saw the change can time it better.</summary>
     private async Task<bool> HasLedForLongAsync(PrimaryDocument role, TimeSpan settled, CancellationToken cancel) =>
         await client.AskAsync(node, "/history", LostAfter / 2, cancel) is { IsSuccess: true } answer
         && FormationApi

@@ -5,28 +5,28 @@ using System.Text.Json;
 namespace Failover.Client.Api;
 
 /// <summary>
-/// The word between the gates before one command, through the map: up to which epoch nothing of it runs any more. It is never needed, and
-/// saves the next gate its wait.
+/// A key through which the gates of one command share the epoch up to which all its instances have exited. It is only an optimization
+/// that saves the next gate its wait.
 /// </summary>
 internal sealed class GateRecord(FormationApi api, Uri node, string? lease, string[] command)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Not the command itself: there may be a password in it.</summary>
+    /// <summary>A hash, because the command may contain a password.</summary>
     private readonly string _key =
         "gate-"
         + Convert.ToHexStringLower(
             SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', lease is null ? command : [lease, .. command])))
         )[..16];
 
-    /// <summary>Whether nothing runs that was started before this epoch.</summary>
+    /// <summary>Whether every instance started before this epoch has exited.</summary>
     public async Task<bool> IsVacantAsync(long epoch, CancellationToken cancel) =>
         epoch > 0
         && await api.Client.AskAsync(node, FormationApi.KeyPath(_key), Gate.LostAfter / 2, cancel)
             is { IsSuccess: true } answer
         && EpochIn(FormationApi.Parse(answer, DocumentsContext.Default.JsonElement)) >= epoch - 1;
 
-    /// <summary>Notes the same as soon as the gate is open. So the way there is known, and other nodes too, when the command has ended.</summary>
+    /// <summary>Records that earlier epochs are vacant. Also opens a connection and discovers the nodes, for when the command exits.</summary>
     public Task BeganAsync(long epoch) =>
         TryAsync(async cancel =>
         {
@@ -34,7 +34,7 @@ internal sealed class GateRecord(FormationApi api, Uri node, string? lease, stri
             await NoteAsync(epoch - 1, cancel);
         });
 
-    /// <summary>Notes that nothing runs that was started in this epoch or before, if that stays so: until a newer one has begun, the command may start again.</summary>
+    /// <summary>Records that this epoch is vacant too, but only if a newer one has begun: until then the command may start again.</summary>
     public Task EndedAsync(PrimaryDocument role) =>
         TryAsync(async cancel =>
         {
@@ -46,7 +46,7 @@ internal sealed class GateRecord(FormationApi api, Uri node, string? lease, stri
                 await NoteAsync(role.Epoch, cancel);
         });
 
-    // A late one that replaces a newer one only makes somebody wait.
+    // A delayed write that overwrites a newer epoch only makes a gate wait.
     private Task<ApiResponse> NoteAsync(long epoch, CancellationToken cancel) =>
         api.Client.SendAsync(
             new ApiRequest(HttpMethod.Put, FormationApi.KeyPath(_key), $$"""{"value":{{epoch}}}""")
@@ -65,7 +65,7 @@ internal sealed class GateRecord(FormationApi api, Uri node, string? lease, stri
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
-            // Then the next gate waits.
+            // Without the record, the next gate just waits.
         }
     }
 

@@ -2,16 +2,16 @@ using System.Text.Json;
 
 namespace Failover.Client.Api;
 
-/// <summary>The replicated map as its commands use it: over HTTP, or by messages from the interactive console.</summary>
-/// <remarks>A refusal, and a request that nobody answers, is a <see cref="CommandException"/>.</remarks>
+/// <summary>Access to the replicated map: over HTTP, or by actor messages from the interactive console.</summary>
+/// <remarks>Rejected requests and timeouts throw <see cref="CommandException"/>.</remarks>
 internal interface IMapClient
 {
     /// <param name="json">The value.</param>
-    /// <param name="ifVersion">Compare and set: the version the key must have; 0: only if it is absent.</param>
-    /// <param name="ttl">After how many seconds it is deleted; null: it stays.</param>
+    /// <param name="ifVersion">For compare-and-set: the version that the key must have; 0 if it must not exist.</param>
+    /// <param name="ttl">In seconds; null for no expiry.</param>
     Task<WrittenDocument> PutAsync(string key, string json, long? ifVersion, long? ttl, CancellationToken cancel);
 
-    /// <summary>Sets all entries at once, or none.</summary>
+    /// <summary>Sets all entries atomically.</summary>
     Task<WrittenDocument> UpdateAsync(IReadOnlyDictionary<string, string> entries, CancellationToken cancel);
 
     /// <returns><c>{"key","value","version"}</c>, or null when there is no such key.</returns>
@@ -24,6 +24,6 @@ internal interface IMapClient
     /// <returns>The whole map as one object.</returns>
     Task<JsonElement> StateAsync(string replica, CancellationToken cancel);
 
-    /// <returns>What to tell the user.</returns>
+    /// <returns>The message for the user.</returns>
     Task<string> SwitchoverAsync(string? to, CancellationToken cancel);
 }

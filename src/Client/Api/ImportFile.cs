@@ -5,8 +5,8 @@ using Failover.Storage.Disk;
 namespace Failover.Client.Api;
 
 /// <summary>
-/// The input of an import, which is read twice: to validate it, and to apply it. It is opened only once, because a pipe
-/// has no second reading and a scheduled export may replace a file meanwhile.
+/// The input of an import, which is read twice: to validate it, and to apply it. It is opened only once, because a pipe cannot be read
+/// again and a scheduled export may replace a file meanwhile.
 /// </summary>
 internal sealed class ImportFile : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class ImportFile : IDisposable
         {
             // The open file stays usable, and a killed import leaves no data behind.
             File.Delete(path);
-            // A read from a silent pipe ignores the token.
+            // A read from an idle pipe ignores the cancellation token.
             await input.CopyToAsync(copy, cancel).WaitAsync(cancel);
             await input.DisposeAsync();
             return new(copy, name);

@@ -6,7 +6,7 @@ internal sealed class InstalledNode(string directory = "/etc/failover")
 {
     public bool Exists => File.Exists(Path.Combine(directory, "node.conf"));
 
-    /// <summary>The variables that reach the node: the <c>NAME=value</c> lines of <c>client.env</c>, and a default endpoint.</summary>
+    /// <summary>The connection variables: the <c>NAME=value</c> lines of <c>client.env</c>, and a default endpoint.</summary>
     /// <exception cref="CommandException">The file exists, but is unreadable or malformed.</exception>
     public Dictionary<string, string> Variables()
     {

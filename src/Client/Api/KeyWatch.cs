@@ -6,7 +6,7 @@ namespace Failover.Client.Api;
 /// <summary>Prints a watch as JSON lines.</summary>
 internal static class KeyWatch
 {
-    /// <returns>Null if the options ask for no watch of keys.</returns>
+    /// <returns>Null if the options do not request a key watch.</returns>
     public static WatchTarget? TargetOf(string? key, string? prefix, string? after) =>
         (key, prefix) switch
         {
@@ -30,7 +30,7 @@ internal static class KeyWatch
         {
             await foreach (var next in new Watch(client, target, TimeProvider.System, after).ReadAsync(cancel))
             {
-                // A heartbeat matters only as the end of an outage, and a key on an older node may be polled.
+                // A heartbeat matters only as the end of an outage, and a polled key may repeat its value.
                 var isRepeat =
                     next.Kind == MapChangeKind.Progress
                         ? last?.Kind != MapChangeKind.Unavailable

@@ -2,8 +2,8 @@ using System.Text.Json;
 
 namespace Failover.Client.Api;
 
-/// <summary>Hands events to the log pipeline. Those that it refuses are named, and do not hold up the others.</summary>
-/// <param name="error">Where they are named.</param>
+/// <summary>Posts events to the log pipeline. Rejected events are reported, and do not block the others.</summary>
+/// <param name="error">Receives those reports.</param>
 /// <param name="keepsTrying">Whether to wait through an outage once an event has been accepted.</param>
 internal sealed class LogSender(FormationClient client, TextWriter error, bool keepsTrying)
 {
@@ -13,14 +13,14 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
 
     public int Refused { get; private set; }
 
-    /// <param name="events">With the lines from which they come.</param>
-    /// <exception cref="CommandException">They were not accepted.</exception>
+    /// <param name="events">The events with their input line numbers.</param>
+    /// <exception cref="CommandException">The request failed for a reason other than an invalid event.</exception>
     public async Task SendAsync(IReadOnlyList<(int Line, NewLogEvent Event)> events, CancellationToken cancel)
     {
         if (events.Count == 0)
             return;
         var lines = events.Select(each => JsonSerializer.Serialize(each.Event, DocumentsContext.Compact.NewLogEvent));
-        // Each has an id: a repeated request changes nothing.
+        // Each event has an id, so a retry is safe.
         var request = new ApiRequest(HttpMethod.Post, "/api/logs", string.Join('\n', lines)) { IsIdempotent = true };
         var answer = await AskAsync(request, cancel);
         if (answer.IsSuccess)
@@ -37,7 +37,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
         }
         else
         {
-            // Something in it is no event, or too large. All others can be accepted.
+            // Some event is invalid or too large. Bisect the batch, so that all others are accepted.
             var half = events.Count / 2;
             await SendAsync([.. events.Take(half)], cancel);
             await SendAsync([.. events.Skip(half)], cancel);

@@ -8,8 +8,8 @@ namespace Failover.Client.Api;
 /// <summary>Reads the whole map as lines that <see cref="MapLine"/> understands.</summary>
 internal static class MapExport
 {
-    /// <param name="replica">A node whose own copies are read instead of the primaries; no majority is needed then.</param>
-    /// <returns>How many keys there are, without the formation's own.</returns>
+    /// <param name="replica">A node whose replicas are read instead of the primaries, which needs no majority.</param>
+    /// <returns>The number of keys, excluding reserved ones.</returns>
     /// <exception cref="CommandException">The file does not hold the whole map.</exception>
     public static async Task<long> WriteAsync(
         FormationApi api,
@@ -18,7 +18,7 @@ internal static class MapExport
         CancellationToken cancel
     )
     {
-        // Afterwards the first endpoint is one that answers.
+        // Moves a responding node to the front of the endpoints.
         await api.ClusterAsync(cancel);
         var node = api.Client.Endpoints[0];
         var source = replica is null ? "" : $"&replica={Uri.EscapeDataString(replica)}";
@@ -44,7 +44,7 @@ internal static class MapExport
         }
     }
 
-    /// <summary>Parses only the lines that may not. The formation's own keys survive a flush, and must not hide an empty store.</summary>
+    /// <summary>Parses only possible continuation lines. Reserved keys survive a flush, so counting them would hide an empty store.</summary>
     private static bool BeginsKey(string line)
     {
         const string Start = "{\"key\":\"";

@@ -9,17 +9,17 @@ namespace Failover.Client.Api;
 /// <param name="partitions">Only keys of one partition can be written together.</param>
 internal sealed class MapImport(FormationApi api, int partitions)
 {
-    /// <summary>The most that a node takes in one request, unless it is configured otherwise.</summary>
+    /// <summary>A node's default limit for one request.</summary>
     private const int MaxKeys = 1_000;
 
-    /// <summary>With six bytes for each, which is the longest escape, they fit into a body of 8 MiB.</summary>
+    /// <summary>Fits into a body of 8 MiB even at six bytes per character, the longest escape.</summary>
     private const int MaxCharacters = 1 << 20;
 
     private const int RequestsAtOnce = 32;
 
     private readonly ConcurrentDictionary<PartitionId, ClientSession> _sessions = [];
 
-    /// <summary>The further parts of these keys are skipped.</summary>
+    /// <summary>The remaining parts of these keys are skipped.</summary>
     private readonly ConcurrentDictionary<string, bool> _refused = [];
     private long _expired;
     private long _skipped;
@@ -33,7 +33,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
     /// <summary>Keys that were not restored, because their deadline had passed.</summary>
     public long Expired => _expired;
 
-    /// <summary>A formation at protocol level 4 could not hold back the parts of a large value until it was complete.</summary>
+    /// <summary>The formation is at protocol level 4, so it could not stage the parts of a large value until it was complete.</summary>
     public bool WroteInPlace { get; private set; }
 
     /// <summary>Raises the formation's epochs and versions above those of the formation that the backup is from.</summary>
@@ -50,7 +50,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
             );
     }
 
-    /// <summary>Later lines count over earlier ones with the same key.</summary>
+    /// <summary>If a key occurs more than once, the last line wins.</summary>
     /// <returns>How many keys were written.</returns>
     public async Task<long> WriteAsync(IAsyncEnumerable<MapLine> lines, CancellationToken cancel)
     {
@@ -90,7 +90,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         }
     }
 
-    /// <summary>Keys with a time to live go one by one: an update of several has none.</summary>
+    /// <summary>Keys with a TTL are written one by one, because a multi-key update cannot set TTLs.</summary>
     private Task WriteAsync(IReadOnlyCollection<MapLine> batch, CancellationToken cancel) =>
         Parallel.ForEachAsync(
             batch
@@ -108,7 +108,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         var isRefused = Refuse is not null && (answer.Status is 400 or 413 or 414);
         if ((answer.Status == 413 || isRefused) && lines.Length > 1)
         {
-            // The node's limits are lower than usual, or one of the lines is at fault.
+            // The node's limits are below the defaults, or one of the lines is invalid.
             await WriteAsync(lines[..(lines.Length / 2)], cancel);
             await WriteAsync(lines[(lines.Length / 2)..], cancel);
         }
@@ -143,7 +143,7 @@ internal sealed class MapImport(FormationApi api, int partitions)
         }
     }
 
-    /// <summary>A collection that was written in place must not pass for the whole one.</summary>
+    /// <summary>Deletes a collection that was partly written in place, so that it is not mistaken for a complete one.</summary>
     private async Task SkipAsync(MapLine line, string why, CancellationToken cancel)
     {
         _refused[line.Key] = true;

@@ -11,9 +11,9 @@ using Failover.Storage;
 namespace Failover.Client.Api;
 
 /// <summary>One key of an exported map, as a line of its file.</summary>
-/// <param name="Ttl">After how many seconds it is deleted.</param>
-/// <param name="Version">Its version then; a key that is written again gets another one.</param>
-/// <param name="PartedAt">In the files that a lost site leaves behind.</param>
+/// <param name="Ttl">In seconds.</param>
+/// <param name="Version">The version at export. The imported key gets a new one.</param>
+/// <param name="PartedAt">Set only in tail files, which hold a site's diverged writes.</param>
 /// <param name="First">The line begins a backup with <see cref="Messages.BackupLinks"/>.</param>
 /// <param name="Next">The link to the next key.</param>
 /// <param name="Rest">The group that all later keys belong to.</param>
@@ -39,7 +39,7 @@ internal sealed record MapLine(
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? UnknownFields { get; set; }
 
-    /// <summary>The value is incomplete without a further part. It is not a field of the file.</summary>
+    /// <summary>Another part of the value follows. This is not a field of the file.</summary>
     internal bool HasMore { get; init; }
 
     /// <summary>The formation's own state, which an import skips.</summary>
@@ -61,14 +61,14 @@ internal sealed record MapLine(
             : "}"
         );
 
-    /// <summary>The value, or with a time to live both, as the interface takes them.</summary>
+    /// <summary>The JSON for the HTTP API: the value, wrapped together with its TTL if it has one.</summary>
     public string Body =>
         Ttl is { } ttl
             ? string.Create(CultureInfo.InvariantCulture, $$"""{"value":{{Value.GetRawText()}},"ttl":{{ttl}}}""")
             : Value.GetRawText();
 
-    /// <summary>Reads a file line by line; blank lines do not count.</summary>
-    /// <exception cref="CommandException">A line is no such document; the message names it.</exception>
+    /// <summary>Reads a file line by line, skipping blank lines.</summary>
+    /// <exception cref="CommandException">A line is malformed; the message has its number.</exception>
     public static async IAsyncEnumerable<MapLine> ReadAsync(
         PipeReader input,
         string name,
@@ -105,14 +105,14 @@ internal sealed record MapLine(
     }
 
     /// <param name="fault">Why the line is malformed.</param>
-    /// <returns>Null if it is.</returns>
+    /// <returns>Null if the line is malformed.</returns>
     public static MapLine? Parse(string line, out string? fault)
     {
         try
         {
             var read = JsonSerializer.Deserialize(line, MapLineContext.Default.MapLine);
 
-            // Backups of ae7d4e1, and plain exports, mark a hash by whitespace.
+            // Early backups and plain exports mark a hash by whitespace.
             if (
                 read is { Type: null, Value.ValueKind: JsonValueKind.Object }
                 && JsonMarshal.GetRawUtf8Value(read.Value).StartsWith("{ \t \""u8)

@@ -2,10 +2,10 @@ using System.IO.Pipelines;
 
 namespace Failover.Client.Api;
 
-/// <summary>Standard input that ends when the command is told to end, after the line that it is reading.</summary>
+/// <summary>Standard input that ends on cancellation, after completing the current line.</summary>
 internal sealed class StandardInput
 {
-    /// <summary>A writer that has paused in the middle of a line is not waited for any longer.</summary>
+    /// <summary>How long to wait for a writer that has paused in the middle of a line.</summary>
     private static readonly TimeSpan RestOfLineWithin = TimeSpan.FromSeconds(1);
 
     private readonly Pipe _pipe = new();
@@ -27,7 +27,7 @@ internal sealed class StandardInput
         try
         {
             var result = await read(new StandardInput(ended.Token).Reader.AsStream());
-            // A cancellation ends the input early, and a part of it must not be applied.
+            // Cancellation truncates the input, and partial input must not be applied.
             cancel.ThrowIfCancellationRequested();
             return result;
         }

@@ -11,7 +11,7 @@ internal static partial class StandardStreams
     private const short Closed = 0x8 | 0x10; // POLLERR | POLLHUP
     private const int PollTimeoutMs = 100;
 
-    /// <summary>Blocks until a read of standard input would not.</summary>
+    /// <summary>Blocks until standard input is readable.</summary>
     /// <returns>False if the wait was cancelled.</returns>
     public static bool WaitForInput(CancellationToken cancel) =>
         OperatingSystem.IsWindows() ? !cancel.IsCancellationRequested : Wait(Input, Readable, cancel) != 0;

@@ -6,12 +6,12 @@ using System.Text;
 namespace Failover.Client.Api;
 
 /// <param name="Number">Counted from 1.</param>
-/// <param name="Problem">Why it cannot be read; null if it can.</param>
+/// <param name="Problem">Why the line cannot be decoded; null if it can.</param>
 internal sealed record TextLine(int Number, string Text, string? Problem = null);
 
 /// <summary>
-/// Decodes text as people, editors and spreadsheets save it: UTF-8, or UTF-16 with a byte-order mark. Another encoding is
-/// named, not guessed: a guess would put wrong characters into the data. A line ends with LF or CRLF; a bare CR is content.
+/// Decodes text as editors and spreadsheets save it: UTF-8, or UTF-16 with a byte-order mark. Other encodings are rejected, because a
+/// wrong guess would corrupt the data. A line ends with LF or CRLF; a bare CR is content.
 /// </summary>
 internal static class TextLines
 {
@@ -22,7 +22,7 @@ internal static class TextLines
 
     private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
-    /// <summary>Each line as soon as it is there, while the input is still being written.</summary>
+    /// <summary>Yields each line as soon as it is complete, without waiting for the end of the input.</summary>
     public static async IAsyncEnumerable<TextLine> ReadAsync(
         PipeReader input,
         [EnumeratorCancellation] CancellationToken cancel = default
@@ -30,9 +30,9 @@ internal static class TextLines
     {
         var begin = (await input.ReadAsync(cancel)).Buffer;
         var utf16 = Utf16Of(begin.FirstSpan);
-        // It is read again, from its first byte.
+        // Consumes nothing, so decoding starts at the first byte.
         input.AdvanceTo(begin.Start);
-        // Lines are decoded one by one, so a wrong byte spoils only its own line.
+        // Lines are decoded one by one, so an invalid byte affects only its own line.
         var lines = utf16 is null
             ? input
             : PipeReader.Create(Encoding.CreateTranscodingStream(input.AsStream(), utf16, Encoding.UTF8));
@@ -75,7 +75,7 @@ internal static class TextLines
         }
     }
 
-    /// <returns>Null if there is no byte-order mark of UTF-16.</returns>
+    /// <returns>Null if there is no UTF-16 byte-order mark.</returns>
     private static Encoding? Utf16Of(ReadOnlySpan<byte> begin) =>
         begin is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
             ? Encoding.GetEncoding(
@@ -89,7 +89,7 @@ internal static class TextLines
     {
         if (number == 1 && line.StartsWith(Encoding.UTF8.Preamble))
             line = line[Encoding.UTF8.Preamble.Length..];
-        // A file that was converted twice has two.
+        // A file whose line endings were converted twice has two CRs.
         line = line.TrimEnd((byte)'\r');
         if (line.Contains((byte)0))
             return new(number, "", "found a NUL character (U+0000); if the file is UTF-16, save it as UTF-8");
@@ -104,6 +104,6 @@ internal static class TextLines
         }
     }
 
-    /// <summary>As much of a line as a message needs.</summary>
+    /// <summary>Truncates a line for an error message.</summary>
     public static string Shorten(string line) => line.Length <= 40 ? line : line[..40] + "…";
 }

@@ -2,11 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace Failover.Client.Api;
 
-/// <summary>The entries of an update, a <c>key=value</c> each.</summary>
+/// <summary>Parses the <c>key=value</c> entries of an update.</summary>
 internal static partial class UpdateFile
 {
     /// <param name="input">It is closed afterwards.</param>
-    /// <param name="file">The user's name for it.</param>
+    /// <param name="file">The file's name in messages.</param>
     /// <param name="warn">See <see cref="Parse"/>.</param>
     public static async Task<IReadOnlyDictionary<string, string>> ReadAsync(
         Stream input,
@@ -22,12 +22,12 @@ internal static partial class UpdateFile
         return Parse(lines, file, warn);
     }
 
-    /// <param name="lines">What to read.</param>
+    /// <param name="lines">The lines to parse.</param>
     /// <param name="file">
-    /// Whose lines they are: then there may be blank lines, <c>#</c> comments and a shell's <c>export</c>. Null: the user typed them.
+    /// The source file, which may have blank lines, <c>#</c> comments and a shell's <c>export</c>. Null for command-line arguments.
     /// </param>
     /// <param name="warn">Receives the first line of each kind that a .env, INI or properties parser would read differently.</param>
-    /// <returns>All entries; never a part of them.</returns>
+    /// <returns>All entries. One invalid line fails the whole input.</returns>
     public static IReadOnlyDictionary<string, string> Parse(
         IReadOnlyList<string> lines,
         string? file,
@@ -38,7 +38,7 @@ internal static partial class UpdateFile
         var doubts = new OrderedDictionary<string, int>();
         foreach (var (index, line) in lines.Index())
         {
-            // A value keeps its spaces at the end.
+            // Trailing spaces are part of the value.
             var text = line.TrimStart().TrimEnd('\r');
             // In a file with CR line endings, one value or comment would swallow all other entries.
             if (file is not null && lines.Count == 1 && text.Contains('\r'))

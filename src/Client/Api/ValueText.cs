@@ -5,10 +5,10 @@ using Failover.Core.Store;
 
 namespace Failover.Client.Api;
 
-/// <summary>Values between what a person types or reads and JSON.</summary>
+/// <summary>Converts values between command-line text and JSON.</summary>
 internal static class ValueText
 {
-    /// <summary>The JSON to send for a typed value: itself if it is an object, array, number, boolean or null, else a string.</summary>
+    /// <summary>Converts input to JSON: an object, array, number, boolean or null as it is, anything else as a string.</summary>
     public static string ToJson(string typed)
     {
         Typed(typed);
@@ -27,10 +27,10 @@ internal static class ValueText
     }
 
     /// <summary>
-    /// Passes on what was typed, unless the terminal has another encoding than UTF-8: then a character is lost already, and U+FFFD
-    /// would be stored in its place.
+    /// Returns the input unchanged, unless the terminal's encoding is not UTF-8 and a character was lost: U+FFFD would be stored in its
+    /// place.
     /// </summary>
-    /// <exception cref="CommandException">A character is lost.</exception>
+    /// <exception cref="CommandException">A character was lost.</exception>
     public static string Typed(string text)
     {
         const string commandLine = "/proc/self/cmdline";

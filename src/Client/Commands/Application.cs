@@ -6,12 +6,12 @@ using Failover.Client.Interactive;
 
 namespace Failover.Client.Commands;
 
-/// <summary>The program without its process: arguments in, exit code out.</summary>
+/// <summary>The CLI, independent of its process: arguments in, exit code out.</summary>
 internal static class Application
 {
     /// <summary>
-    /// Stands for the program in the parser, which wants every name once, and `failover` is also one of the commands.
-    /// So it is a name that nobody types; what is printed has the real one.
+    /// The root command's name in the parser, which requires unique names, and `failover` is also a subcommand. Nobody types this
+    /// placeholder, and the output replaces it with the real name.
     /// </summary>
     private const string RootName = "failover:";
 
@@ -53,7 +53,7 @@ internal static class Application
             {
                 Output = environment.Out,
                 EnableDefaultExceptionHandler = false,
-                // Signals are ours: `up` needs longer than a moment to stop its nodes.
+                // We handle signals ourselves: `up` needs more time to stop its nodes.
                 ProcessTerminationTimeout = null,
             };
             return await parsed.InvokeAsync(invocation, environment.Interruption.Requested);
@@ -64,7 +64,7 @@ internal static class Application
             {
                 CommandException or IOException or UnauthorizedAccessException => e.Message,
                 OperationCanceledException => "interrupted",
-                // A fault of this program; its user still gets a line, not a stack trace.
+                // A bug in this program. The user still gets one line, not a stack trace.
                 _ => $"{e.Message.ReplaceLineEndings(" ")} ({e.GetType().Name})",
             };
             environment.Error.WriteLine($"failover: {message}");
@@ -72,7 +72,7 @@ internal static class Application
         }
     }
 
-    /// <summary>All commands, as the table of the command line in the documentation lists them.</summary>
+    /// <summary>All commands, in the order of the manual's command table.</summary>
     public static Command Commands(CommandEnvironment environment)
     {
         var connection = new ConnectionOptions(environment);
@@ -100,7 +100,7 @@ internal static class Application
         );
     }
 
-    /// <summary>One line about a command line that could not be understood.</summary>
+    /// <summary>Describes a parse error in one line.</summary>
     private static string WhatIsWrong(ParseResult parsed)
     {
         if (parsed.UnmatchedTokens is not [var word, ..])
@@ -111,13 +111,13 @@ internal static class Application
         if (!word.StartsWith('-') && parsed.CommandResult.Command.Subcommands.Count == 0)
             return $"unexpected argument '{word}'";
         ((ParseErrorAction)parsed.Action!).ShowHelp = false;
-        // The library knows what is spelled alike; it prints it below a question of its own, up to the next empty line.
+        // The library prints its spelling suggestions below a heading, up to the next empty line.
         var guesses = Print(parsed)
             .Split('\n')
             .SkipWhile(line => !line.StartsWith($"'{word}' was not matched", StringComparison.Ordinal))
             .Skip(1)
             .TakeWhile(line => line.Length > 0 && line[0] != '\'')
-            // Short words are all alike; but hardly anybody gets the first letter wrong.
+            // Short words all look similar, but the first letter is rarely mistyped.
             .Where(guess => guess[0] == word[0])
             .ToArray();
         if (guesses.Contains(word))

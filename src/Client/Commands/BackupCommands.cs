@@ -5,7 +5,7 @@ using static Failover.Client.Api.Backup;
 
 namespace Failover.Client.Commands;
 
-/// <summary>The whole map to a file and back.</summary>
+/// <summary>Exports the whole map to a file, and imports it.</summary>
 internal static class BackupCommands
 {
     private const string Stream = "-";

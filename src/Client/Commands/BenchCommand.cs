@@ -6,7 +6,7 @@ using JsonMember = System.Collections.Generic.KeyValuePair<string, System.Text.J
 
 namespace Failover.Client.Commands;
 
-/// <summary>Load with live progress; kill the primary meanwhile, and the longest write gap says what it cost.</summary>
+/// <summary>A load test with live progress. If the primary is killed meanwhile, the longest write gap shows the downtime.</summary>
 internal static class BenchCommand
 {
     public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
@@ -52,7 +52,7 @@ internal static class BenchCommand
         CancellationToken cancel
     )
     {
-        // The run must survive the death of the node it was pointed at, and should not measure the way through another node.
+        // Discover all nodes, so that the run survives the loss of one, and prefer the primary, to avoid measuring an extra hop.
         var cluster = await api.ClusterAsync(cancel);
         if (
             cluster.Partitions is [var only]

@@ -4,10 +4,10 @@ using Failover.Client.Api;
 
 namespace Failover.Client.Commands;
 
-/// <summary>The <c>cluster</c> palette of Petabridge.Cmd, in its own output format, so that scripts written for it go on working.</summary>
+/// <summary>Petabridge.Cmd's <c>cluster</c> commands, in its output format, so that existing scripts keep working.</summary>
 internal static class ClusterCommands
 {
-    /// <summary>The same below the name of Petabridge's own program, which is told first where to connect.</summary>
+    /// <summary>The same commands under <c>pbm</c>, which takes the address as its first argument.</summary>
     public static Command Pbm(CommandEnvironment environment)
     {
         var address = new Argument<string?>("HOST:PORT")
@@ -99,7 +99,7 @@ internal static class ClusterCommands
             $"Count: {cluster.Nodes.Count} {(cluster.Nodes.Count == 1 ? "node" : "nodes")}",
         ];
 
-    /// <summary>The first member by address that can be reached.</summary>
+    /// <summary>The reachable member with the lowest address.</summary>
     private static string? Leader(ClusterDocument cluster) =>
         cluster.Nodes.Where(node => node is { Status: "up" or "leaving", IsReachable: true }).Min(node => node.Address);
 

@@ -4,12 +4,12 @@ using Failover.Client.Interactive;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Tells a shell what may follow, as its <c>complete -C</c> asks for it.</summary>
+/// <summary>Shell completion for <c>complete -C</c>.</summary>
 internal static class CompletionCommand
 {
     public static Command Create(CommandEnvironment environment)
     {
-        // The program, the word that is begun and the one before it: the line says more.
+        // The shell passes the program, the current word and the previous one. They are ignored in favor of COMP_LINE.
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore, Hidden = true };
         var command = OptionFactory.Command(
             "completion",
@@ -21,7 +21,7 @@ internal static class CompletionCommand
             var line = environment.Variable("COMP_LINE") ?? "";
             if (int.TryParse(environment.Variable("COMP_POINT"), CultureInfo.InvariantCulture, out var caret))
                 line = line[..Math.Clamp(caret, 0, line.Length)];
-            // These two are words of the console.
+            // These two exist only in the interactive console.
             var offered = new Completion(environment).Of(line[(line.IndexOf(' ') + 1)..]).Except(["exit", "help"]);
             foreach (var word in offered)
                 environment.Out.WriteLine(word);

@@ -8,7 +8,7 @@ using Failover.Messages;
 
 namespace Failover.Client.Commands;
 
-/// <summary>The options that commands share which talk to nodes, and what follows from them.</summary>
+/// <summary>The options shared by commands that connect to nodes, and factories for such commands.</summary>
 internal sealed class ConnectionOptions
 {
     private readonly CommandEnvironment _environment;
@@ -37,7 +37,7 @@ internal sealed class ConnectionOptions
             DefaultValueFactory = _ => [],
         };
 
-    /// <summary>For a formation with an authority of its own.</summary>
+    /// <summary>For a formation with a private CA.</summary>
     public Option<string?> Authorities { get; } =
         new("--ca")
         {
@@ -83,7 +83,7 @@ internal sealed class ConnectionOptions
         return command;
     }
 
-    /// <summary>A command that uses the map, or hands it over: in the console by message, unless the user names the nodes.</summary>
+    /// <summary>A data or switchover command. In the console it uses the gateway, unless the user specifies the nodes.</summary>
     public Command MapCommand(
         string name,
         string description,
@@ -101,7 +101,7 @@ internal sealed class ConnectionOptions
             symbols
         );
 
-    /// <summary>A command that shows one of the interface's documents, or prints it as it came.</summary>
+    /// <summary>A command that formats an API response, or prints it as JSON.</summary>
     public Command View<T>(
         string name,
         string description,
@@ -137,7 +137,7 @@ internal sealed class ConnectionOptions
 
     public LocalFormation Local(ParseResult parsed) => LocalFormation.In(parsed.GetValue(Directory), _environment);
 
-    /// <summary>The formation that <c>up</c> started, if the command is addressed to that one.</summary>
+    /// <summary>The formation that <c>up</c> started, if the command targets it.</summary>
     public LocalFormation? LocalIfAddressed(ParseResult parsed) =>
         parsed.GetValue(Endpoint) is not { Length: > 0 }
         && (
@@ -149,7 +149,7 @@ internal sealed class ConnectionOptions
             ? local
             : null;
 
-    /// <summary>Talks to these nodes alone, with the command's token and certificates.</summary>
+    /// <summary>Connects only to these nodes, with the command's token and certificates.</summary>
     public FormationApi Connect(ParseResult parsed, IEnumerable<string> endpoints) =>
         new(
             Endpoints.Connect(
@@ -171,7 +171,7 @@ internal sealed class ConnectionOptions
         return argument;
     }
 
-    /// <summary>For completion: what the formation file knows, without asking the network while someone types.</summary>
+    /// <summary>For completion: reads the formation file, so that typing never waits for the network.</summary>
     public IEnumerable<string> NodeNames() =>
         LocalFormation.In(null, _environment).TryRead()?.Nodes.Select(node => node.Name) ?? [];
 }

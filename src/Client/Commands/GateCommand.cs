@@ -5,7 +5,7 @@ using Failover.Node.Application;
 
 namespace Failover.Client.Commands;
 
-/// <summary><c>gate</c>: for a program that must wait, or run, for as long as one node is primary.</summary>
+/// <summary><c>gate</c>: waits until a node is primary, and optionally runs a program while it is.</summary>
 internal static class GateCommand
 {
     public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
@@ -59,7 +59,7 @@ internal static class GateCommand
                 var record = new GateRecord(api, node, name, words);
                 var role = await gate.OpenAsync(Gate.LostAfter * 2 + timeout, record.IsVacantAsync, cancel);
                 using var running = Start(words, role, environment);
-                // The site's gates are open on all of its nodes at once: they have nothing to tell each other.
+                // A site gate is open on all of the site's nodes at once, so it needs no record.
                 var noted = role.Epoch > 0 ? record.BeganAsync(role.Epoch) : Task.CompletedTask;
                 var exitCode = await EndedAsync(running, words[0], role, gate, timeout, environment, cancel);
                 await noted;
@@ -86,7 +86,7 @@ internal static class GateCommand
         var closed = gate.ClosedAsync(role.Epoch, ended.Token);
         if (await Task.WhenAny(exit, closed) == closed && !cancel.IsCancellationRequested)
             environment.Error.WriteLine($"failover: {role.Node} has lost the role: stopping {name}");
-        // Also what a command has left behind that ended by itself.
+        // Also stops the processes left behind by a command that exited by itself.
         await program.EndAsync(grace);
         await exit;
         await ended.CancelAsync();
@@ -105,7 +105,7 @@ internal static class GateCommand
         return SupervisedProcess.Start(start);
     }
 
-    /// <summary>Searches the current directory and then PATH. As in a shell, a file that is not executable hides no program.</summary>
+    /// <summary>Searches the current directory and then PATH. As in a shell, a non-executable file does not shadow a program.</summary>
     private static string? Find(string program, CommandEnvironment environment)
     {
         var folders = Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];

@@ -44,7 +44,7 @@ internal static class LocalCommands
                     var cluster = await api.ClusterAsync(cancel);
                     if (cluster.Site?.Following is not null)
                     {
-                        // Of two sites, only the active one's primary says that it is one. It is asked from then on.
+                        // With two sites, only the active site's primary returns 200. The client then keeps using that node.
                         await api.GetAsync($"/primary?partition={number}", cancel);
                         cluster = await api.ClusterAsync(cancel);
                     }

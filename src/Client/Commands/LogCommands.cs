@@ -7,7 +7,7 @@ using Failover.Client.Load;
 
 namespace Failover.Client.Commands;
 
-/// <summary><c>failover logs</c>: events into the log pipeline, and what has become of them.</summary>
+/// <summary><c>failover logs</c>: posts events to the log pipeline, and queries it.</summary>
 internal static class LogCommands
 {
     private const int LinesAtATime = 1000;
@@ -37,7 +37,7 @@ internal static class LogCommands
             "Submit events and wait until they are on disk",
             async (api, parsed, cancel) =>
             {
-                // What has been read is still handed in when somebody ends the command; the second time it ends at once.
+                // After the first interrupt, lines already read are still posted. The second one aborts.
                 var insisted = environment.Interruption.Insisted;
                 var input = parsed.GetValue(message) is null ? new StandardInput(cancel) : null;
                 var isLimited = parsed.GetResult("--timeout") is OptionResult { Implicit: false };
@@ -163,7 +163,7 @@ internal static class LogCommands
         yield return new(1, message);
     }
 
-    /// <summary>Whatever lines are there, and never waits for more while there is one.</summary>
+    /// <summary>Batches the available lines, and never holds one back to wait for more.</summary>
     private static async IAsyncEnumerable<IReadOnlyList<TextLine>> AsTheyComeAsync(
         IAsyncEnumerable<TextLine> lines,
         [EnumeratorCancellation] CancellationToken cancel

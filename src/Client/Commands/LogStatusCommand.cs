@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Failover.Client.Commands;
 
-/// <summary><c>failover logs status</c>: the node that stores tells how far it is, and each node what it fails at.</summary>
+/// <summary><c>failover logs status</c>: the consumer's progress, and each node's errors.</summary>
 internal static class LogStatusCommand
 {
     private const string Path = "/api/logs/status";
@@ -20,7 +20,7 @@ internal static class LogStatusCommand
             {
                 var cluster = await api.ClusterAsync(cancel);
                 var nodes = cluster.Nodes.Where(node => node.Http is not null).ToDictionary(node => node.Node);
-                // Only the node that stores knows what hinders it.
+                // Only the consumer's node knows why it cannot store events.
                 if (cluster.Partitions is [{ Primary: { } primary }, ..] && nodes.TryGetValue(primary, out var storing))
                     api.Client.Prefer(new Uri(storing.Http!));
                 var answer = await api.GetAsync(Path, cancel);
@@ -49,7 +49,7 @@ internal static class LogStatusCommand
             ", ",
             status.Circuits.Where(each => each.Value != "closed").Select(each => $"{each.Key} {each.Value}")
         );
-        // Without partitions nobody could count.
+        // No partitions means that the lag could not be measured.
         var waiting = status.Partitions.Count > 0 ? $"{status.Lag}" : "unknown";
         environment.Out.WriteLine(
             $"consumer {status.Consumer ?? "none yet"} (epoch {status.Epoch}) · {status.Processed} stored · {waiting} waiting · {status.Duplicates} duplicates dropped"
@@ -77,7 +77,7 @@ internal static class LogStatusCommand
     }
 }
 
-/// <summary>A node's report on itself in the same document.</summary>
+/// <summary>The node-specific fields of the status response.</summary>
 internal sealed record LogNodeDocument(
     string Node,
     IReadOnlyList<LogTroubleDocument>? Troubles,

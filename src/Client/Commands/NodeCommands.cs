@@ -7,12 +7,12 @@ using Spectre.Console;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Adds, removes and replaces nodes. The formation does the work, so these commands only ask and then show the progress.</summary>
+/// <summary>Adds, removes and replaces nodes. These commands only request the change from the formation, and show its progress.</summary>
 internal sealed partial class NodeCommands(CommandEnvironment environment, ConnectionOptions connection)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A node that has just been started needs a moment to be heard by every member.</summary>
+    /// <summary>A newly started node needs a moment to become reachable from every member.</summary>
     private const int LooksForNewNode = 50;
 
     private readonly Option<bool> _yes = OptionFactory.Flag(
@@ -110,7 +110,7 @@ internal sealed partial class NodeCommands(CommandEnvironment environment, Conne
         using var api = local is null
             ? connection.Connect(parsed)
             : connection.Connect(parsed, SiteOf(local.Read(), add ?? remove!));
-        // The node that answers may be the one that is removed, so the others' addresses are learned first.
+        // The responding node may be the one to remove, so discover the other addresses first.
         await api.ClusterAsync(cancel);
         var asked = await AskAsync(api, add, remove, parsed.GetValue(_yes), cancel);
         environment.Out.WriteLine(asked.Message);
@@ -272,7 +272,7 @@ internal sealed partial class NodeCommands(CommandEnvironment environment, Conne
             environment.Out.WriteLine($"warning: {warning}");
     }
 
-    /// <summary>A formation within one zone is not meant to survive its loss.</summary>
+    /// <summary>Warns if one zone holds a majority of the voters, unless the whole formation is in one zone.</summary>
     internal static string? ZoneWarning(IReadOnlyList<MemberDocument> nodes)
     {
         var members = nodes.Where(node => node.Stage is "active" or "joining").ToArray();

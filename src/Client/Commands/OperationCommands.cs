@@ -4,7 +4,7 @@ using Failover.Client.Api;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Commands that change who does what.</summary>
+/// <summary>Commands for failover, switchover, maintenance and voters.</summary>
 internal static class OperationCommands
 {
     public static IEnumerable<Command> All(CommandEnvironment environment, ConnectionOptions connection)

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Short ways to say what a command line consists of.</summary>
+/// <summary>Shorthands for defining commands, arguments and options.</summary>
 internal static class OptionFactory
 {
     public static Command Command(string name, string description, params IEnumerable<Symbol> symbols)
@@ -29,7 +29,7 @@ internal static class OptionFactory
     public static Option<T> Option<T>(string name, string value, string description) =>
         new(name) { Description = description, HelpName = value };
 
-    /// <summary>A whole number between two bounds.</summary>
+    /// <summary>An integer option with inclusive bounds.</summary>
     public static Option<long?> Number(string name, string description, long least, long max, long? otherwise = null)
     {
         var option = new Option<long?>(name) { Description = description, HelpName = "N" };

@@ -5,7 +5,7 @@ using Failover.Client.Output;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Two sites: which one is active, and changing that.</summary>
+/// <summary>Shows or changes which of two sites is active.</summary>
 internal static class SiteCommands
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -94,7 +94,7 @@ internal static class SiteCommands
             ? found
             : throw new CommandException(otherwise);
 
-    /// <summary>One answer of each site among the known nodes, from the node that knows most.</summary>
+    /// <summary>One status per site, from the known node with the most complete information.</summary>
     private static async Task<IReadOnlyList<(SiteDocument Document, Uri Node)>> SitesAsync(
         FormationApi api,
         CancellationToken cancel

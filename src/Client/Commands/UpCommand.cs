@@ -6,7 +6,7 @@ using Failover.Client.Output;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Starts a local formation, shows it, and stops it again when the user leaves.</summary>
+/// <summary>Starts a local formation, shows its status, and stops it on Ctrl+C.</summary>
 internal sealed class UpCommand(CommandEnvironment environment, LocalFormation local)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -129,7 +129,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
             using var client = Endpoints.Connect([], local.Directory, TimeSpan.FromSeconds(30), environment);
             var api = new FormationApi(client);
             var clusters = await ReadyAsync();
-            // Others may hold more than can be looked through here.
+            // Only a new formation is checked, because an existing one may hold too much data to read here.
             if (isNew && !empty && await SeedAsync(api, clusters[0].Partitions.Count, cancel))
                 clusters = await ReadyAsync();
             if (formation.Garnet is not null)
@@ -159,7 +159,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
         }
         finally
         {
-            // Before anything is printed: the terminal may be gone, and printing to it fails.
+            // Stop the nodes before printing: that fails if the terminal was closed.
             if (!isDetached && await local.EndAllAsync(environment.Interruption.Insisted) is [_, ..] stopped)
                 environment.Out.WriteLine($"stopped {string.Join(", ", stopped)}");
         }
@@ -173,7 +173,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
             .Nodes.SelectMany(node => node.Replicas)
             .All(replica => replica.Reported == replica.Assigned && replica.Assigned is "primary" or "standby");
 
-    /// <summary>Shows what is decided until the user leaves, or until the last node was stopped from elsewhere.</summary>
+    /// <summary>Prints decisions until Ctrl+C, or until another command has stopped the last node.</summary>
     private async Task FollowAsync(FormationApi api, bool verbose, CancellationToken cancel)
     {
         var events = verbose ? EventStream.FollowAsync(api.Client, environment.Out.WriteLine, cancel) : null;
@@ -190,7 +190,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
             }
             catch (Exception e) when (e is CommandException or OperationCanceledException)
             {
-                // No node answers now, or the user leaves.
+                // No node is responding, or the user pressed Ctrl+C.
             }
 
             await Task.Delay(PollInterval, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -207,7 +207,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
             typeof(UpCommand).Assembly.GetManifestResourceStream("customer.properties")!
         );
         var entries = UpdateFile.Parse((await sample.ReadToEndAsync(cancel)).Split('\n'), "customer.properties");
-        // An update is atomic within one partition; over several, the record's entries go one by one.
+        // An update must stay within one partition, so with several the entries are written one by one.
         if (partitions == 1)
             await api.UpdateAsync(entries, cancel);
         else

@@ -7,7 +7,7 @@ using Spectre.Console;
 
 namespace Failover.Client.Commands;
 
-/// <summary>Commands that only look: status, watch, history.</summary>
+/// <summary>Read-only commands: status, watch, history.</summary>
 internal static class ViewCommands
 {
     private static readonly TimeSpan RedrawEvery = TimeSpan.FromMilliseconds(500);
@@ -105,7 +105,7 @@ internal static class ViewCommands
         }
     }
 
-    /// <summary>Keeps the members that this release does not know.</summary>
+    /// <summary>Preserves JSON fields that this release does not know.</summary>
     private static JsonElement LastEvents(JsonElement history, int count)
     {
         if (
@@ -123,7 +123,7 @@ internal static class ViewCommands
             .Live(new Text(""))
             .StartAsync(async live =>
             {
-                // So impatient that an outage shows in the next picture instead of freezing this one.
+                // A short timeout, so that an outage shows in the next refresh instead of freezing the display.
                 using var api = connect();
                 while (!cancel.IsCancellationRequested)
                 {

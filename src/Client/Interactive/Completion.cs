@@ -6,27 +6,27 @@ using PrettyPrompt.Documents;
 
 namespace Failover.Client.Interactive;
 
-/// <summary>The words that may stand where the cursor is, from the same definition that parses the line.</summary>
+/// <summary>Completions at the cursor, from the same command definitions that parse the line.</summary>
 internal sealed class Completion(CommandEnvironment environment) : PromptCallbacks
 {
     public IEnumerable<string> Of(string line)
     {
         var begun = line[StartOfWord(line, line.Length)..];
         var parsed = Application.Commands(environment).Parse(line);
-        // After a word that is not understood, nothing sensible can follow.
+        // Nothing valid can follow an unrecognized word.
         if (parsed.UnmatchedTokens.Any(token => token != begun))
             return [];
         return parsed
             .GetCompletions(line.Length)
             .Select(item => item.Label)
             .Concat(line == begun ? ["exit", "help"] : [])
-            // The prompt itself would also offer `kill-primary` for "pri". Options are for those who begin to type one.
+            // The prompt itself would also offer `kill-primary` for "pri". Options are offered only after a hyphen.
             .Where(word =>
                 word.StartsWith(begun, StringComparison.Ordinal) && word.StartsWith('-') == begun.StartsWith('-')
             );
     }
 
-    /// <summary>Ctrl+D leaves, as in a shell.</summary>
+    /// <summary>Ctrl+D exits, as in a shell.</summary>
     protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
         [
             (new(ConsoleModifiers.Control, ConsoleKey.D), (text, _, _) =>

@@ -9,14 +9,14 @@ using Failover.Messages;
 namespace Failover.Client.Interactive;
 
 /// <summary>
-/// The console as a client of the cluster. It sends one <see cref="Request"/> at a time to any node's desk, returns the
-/// <see cref="RequestOutcome"/> to the sender, and hears of every new state of the formation.
+/// The console's cluster client. It sends one <see cref="Request"/> at a time to any node's gateway, returns the
+/// <see cref="RequestOutcome"/> to the sender, and subscribes to changes of the formation state.
 /// </summary>
 internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 {
     private const string Desk = "/user/" + ActorNames.Desk;
 
-    /// <summary>Both how soon a request is sent again that was lost with a node, and how often the desk is told that we still listen.</summary>
+    /// <summary>The interval for retrying a request that was lost with a node, and for renewing the subscription.</summary>
     private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly IActorRef _cluster;
@@ -60,7 +60,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     {
         (_request, _replyTo) = (request with { Token = _token }, Sender);
         _map = StoredMap.Empty;
-        // A switchover is never repeated, so it must not be dropped while the client looks for another node.
+        // A switchover is never retried, so it must not be dropped while the client looks for another node.
         _awaitsConnection = request is Request.Switchover;
         Send(_awaitsConnection ? StateWanted : _request);
     }
@@ -75,7 +75,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     private void OnAgain()
     {
         Send(StateWanted);
-        // A second switchover would switch back. A write that is sent again says that it may be of any age.
+        // A second switchover would switch back. A retried write is marked as being of unknown age.
         if (_request is Request.Write { Session: { } session } write)
             _request = write with { Session = session with { Since = Position.Zero } };
         if (_request is not null and not Request.Switchover && _map.Count == 0)
@@ -102,7 +102,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     private void Send(IWireMessage message) =>
         _cluster.Tell(new ClusterClient.Send(Desk, message, localAffinity: true));
 
-    /// <summary>The caller has given up. A write that was sent again afterwards could overwrite newer data.</summary>
+    /// <summary>The caller has given up. Retrying a write afterwards could overwrite newer data.</summary>
     public sealed record Abandon(long Id);
 
     private sealed record Again;

@@ -9,10 +9,10 @@ using PrettyPrompt;
 
 namespace Failover.Client.Interactive;
 
-/// <summary>The interactive console: the same commands, one after the other, and what is decided meanwhile.</summary>
+/// <summary>The interactive console: runs the CLI's commands, and prints the formation's decisions as they happen.</summary>
 /// <remarks>
-/// Data commands and decisions go by message once a node's gateway has answered, and over HTTP until then. A formation with a
-/// secret or mutual TLS admits only nodes to its remoting port, so there the console stays on HTTP.
+/// Data commands and decisions use actor messages once a node's gateway has responded, and HTTP until then. A formation with a secret or
+/// mutual TLS admits only nodes to its remoting port, so there the console stays on HTTP.
 /// </remarks>
 internal sealed partial class ConsoleSession(CommandEnvironment environment) : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
         await using var prompt = new Prompt(
             callbacks: new Completion(environment),
             console: new Keyboard(),
-            // Enter runs what is typed, and not what is offered.
+            // Enter runs the typed text instead of accepting a completion.
             configuration: new PromptConfiguration(
                 new KeyBindings(commitCompletion: new([new(ConsoleKey.Tab)])),
                 prompt: "failover> "
@@ -56,13 +56,13 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
         }
         catch (OperationCanceledException)
         {
-            // The terminal was closed, or the process was asked to end.
+            // The terminal was closed, or the process received a termination signal.
             return ExitCode.Done;
         }
     }
 
     /// <param name="text">Each line is a command: several may have been pasted.</param>
-    /// <returns>False when the user leaves.</returns>
+    /// <returns>False when the user exits.</returns>
     public async Task<bool> ExecuteAsync(string text)
     {
         foreach (var line in Line().Matches(text).Select(line => line.Value))
@@ -116,7 +116,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             await _desk.DisposeAsync();
     }
 
-    /// <summary>Finds the cluster, or finds it elsewhere: the last command may have started another one.</summary>
+    /// <summary>Connects or reconnects to the cluster: the last command may have started a different one.</summary>
     private async Task ConnectAsync()
     {
         try
@@ -136,7 +136,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
         }
         catch (CommandException)
         {
-            // Nothing runs yet, or nobody answers now. The user will read it when a command fails.
+            // No node is running or responding. The next command that needs one reports it.
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             }
             catch (CommandException)
             {
-                // No node answers now. The history keeps the decisions for the next poll.
+                // No node is responding. The history keeps the decisions for the next poll.
             }
         }
     }
@@ -180,7 +180,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
         if (!_isTyping)
             _update.Enqueue(line);
         else
-            // Make room below, return, remember the place, insert a line there, and go back to the place, one line further down.
+            // Make room below, move up, save the cursor, insert a line, then restore the cursor one line further down.
             environment.Out.Write($"\eD\e[A\e7\r\e[L{line[..Math.Min(line.Length, Console.WindowWidth)]}\e8\e[B");
     }
 
@@ -198,7 +198,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             one.Phases is { } phases ? new(phases.Drained, phases.Detected, phases.Decided, phases.Promoted) : null
         );
 
-    /// <summary>Quoted text may go over several lines.</summary>
+    /// <summary>Quoted text may span several lines.</summary>
     [GeneratedRegex("""(?:(?<!\S)(?:'[^']*'|"[^"]*")|[^\r\n])+""")]
     private static partial Regex Line();
 

@@ -13,7 +13,7 @@ using Failover.Messages;
 
 namespace Failover.Client.Interactive;
 
-/// <summary>The map by message, in an actor system of its own that is no member of the cluster.</summary>
+/// <summary>Accesses the map by actor messages, from a separate actor system that is not a cluster member.</summary>
 internal sealed class GatewayClient : IMapClient, IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -39,7 +39,7 @@ internal sealed class GatewayClient : IMapClient, IAsyncDisposable
             """
         )
         .WithFallback(ClusterClientReceptionist.DefaultConfig())
-        // For the message that wraps a request. Without this both would go as JSON, which knows no bytes.
+        // Registers the serializer of a request's wrapper. Otherwise both are sent as JSON, which cannot carry bytes.
         .WithFallback(DistributedPubSub.DefaultConfig());
 
     private readonly string _id = Guid.NewGuid().ToString("N");

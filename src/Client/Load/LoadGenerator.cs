@@ -11,12 +11,12 @@ internal enum LoadMode
     Mixed,
 }
 
-/// <param name="Clients">How many callers send at the same time, each one request after the other.</param>
+/// <param name="Clients">The number of concurrent clients, each with one request in flight.</param>
 /// <param name="Size">Bytes of each written value.</param>
-/// <param name="Keys">How many different ones are read and written.</param>
+/// <param name="Keys">The number of distinct keys.</param>
 internal sealed record LoadOptions(int Clients, TimeSpan Duration, int Size, LoadMode Mode, int Keys = 100);
 
-/// <summary>Sends reads and writes from many clients at once and measures what they see, failovers included.</summary>
+/// <summary>Sends concurrent reads and writes, and measures them from the client's side, including failovers.</summary>
 internal sealed class LoadGenerator(FormationClient client, LoadOptions options, TimeProvider time)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(50);
@@ -32,18 +32,18 @@ internal sealed class LoadGenerator(FormationClient client, LoadOptions options,
 
     public long Reads => Volatile.Read(ref _reads);
 
-    /// <summary>What went wrong, and how often.</summary>
+    /// <summary>Counts by error message.</summary>
     public ConcurrentDictionary<string, int> Errors { get; } = [];
 
     /// <summary>In microseconds.</summary>
     public LongConcurrentHistogram Latency { get; } = new(1, TimeStamp.Hours(1) / 1_000, 3);
 
-    /// <summary>The longest time in which no write at all was acknowledged: what a failover costs the clients.</summary>
+    /// <summary>The longest time without an acknowledged write: the downtime that clients see in a failover.</summary>
     public TimeSpan MaxWriteGap { get; private set; }
 
     public TimeSpan Elapsed => time.GetElapsedTime(_start);
 
-    /// <param name="cancel">Ends the run early; what was measured until then counts.</param>
+    /// <param name="cancel">Ends the run early, and keeps the measurements so far.</param>
     public async Task RunAsync(CancellationToken cancel)
     {
         if (options.Mode != LoadMode.Write)
@@ -82,7 +82,7 @@ internal sealed class LoadGenerator(FormationClient client, LoadOptions options,
             }
             catch (OperationCanceledException)
             {
-                // The end of the run: the request under way is no measurement.
+                // The run has ended. The request in flight is not measured.
             }
             catch (CommandException e)
             {

@@ -7,14 +7,14 @@ using HdrHistogram;
 
 namespace Failover.Client.Load;
 
-/// <summary>Posts numbered events to the log pipeline, and looks for each of them in the store.</summary>
+/// <summary>Posts numbered events to the log pipeline, and verifies that each is stored.</summary>
 internal sealed class LogLoad(FormationApi api, TimeProvider time)
 {
     private const int Senders = 4;
     private const int LargeBatch = 1000;
     private const int Page = 10_000;
 
-    /// <summary>If nothing comes for so long, the rest counts as lost. Longer than any failover.</summary>
+    /// <summary>After this long without a new event, the rest count as lost. Longer than any failover.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
@@ -28,11 +28,11 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
     private int _refused;
     private long _after;
 
-    /// <summary>Whether an accepted event is missing, or one is there twice.</summary>
+    /// <summary>Whether an accepted event is missing or stored twice.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>The same number of events each second: what a failover costs them.</summary>
-    /// <param name="rate">Events a second, each in a request of its own.</param>
+    /// <summary>Posts at a constant rate, to measure how long a failover delays events.</summary>
+    /// <param name="rate">Events per second, one per request.</param>
     public async Task<JsonObject> SteadyAsync(int rate, TimeSpan duration, CancellationToken cancel)
     {
         var before = await StatusAsync();
@@ -67,7 +67,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
         }
     }
 
-    /// <summary>As many events as possible: the throughput from the first request until all are stored.</summary>
+    /// <summary>Posts as fast as possible, to measure throughput from the first request until all events are stored.</summary>
     public async Task<JsonObject> FastestAsync(TimeSpan duration, CancellationToken cancel)
     {
         var start = time.GetTimestamp();
@@ -133,7 +133,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
 
     private string Id(int batch, int number) => $"{_source}-{batch:D7}-{number:D3}";
 
-    /// <summary>Reads what is stored until nothing is missing, or nothing more comes.</summary>
+    /// <summary>Polls the store until all accepted events are found, or no more arrive.</summary>
     private async Task LookForAsync(int size, Task sending)
     {
         var last = time.GetTimestamp();

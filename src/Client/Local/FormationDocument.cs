@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 
 namespace Failover.Client.Local;
 
-/// <summary>What <c>formation.json</c> holds: the local formation and which of its processes run.</summary>
-/// <param name="Settings">The user's own <c>--set</c> values, given to every node last.</param>
+/// <summary>The contents of <c>formation.json</c>: the local formation and its running processes.</summary>
+/// <param name="Settings">The user's <c>--set</c> values, applied last on every node.</param>
 /// <param name="Logs">Whether its nodes run the log pipeline.</param>
 /// <param name="Garnet">The program that runs beside each data node, if any.</param>
 internal sealed record FormationDocument(
@@ -19,7 +19,7 @@ internal sealed record FormationDocument(
     [JsonIgnore]
     public IEnumerable<LocalNode> Running => Nodes.Where(node => node.Pid is not null);
 
-    /// <summary>The nodes of each site: formations of their own.</summary>
+    /// <summary>The nodes of each site. Each site is a separate formation.</summary>
     [JsonIgnore]
     public IEnumerable<IReadOnlyList<LocalNode>> Sites =>
         Nodes.GroupBy(node => node.Site).Select(site => site.ToList());
@@ -49,11 +49,11 @@ internal sealed record FormationDocument(
 }
 
 /// <param name="Http">The address of the node's HTTP interface.</param>
-/// <param name="Pid">Null while the node does not run.</param>
-/// <param name="RemotePort">Where the node's actors listen; kept over restarts, since it is the node's identity to the others.</param>
-/// <param name="Redis">Where clients of Redis connect, as they write it; null in a formation that was planned without them.</param>
-/// <param name="Site">To which of two sites it belongs; null if there is only one.</param>
-/// <param name="Garnet">Where the Garnet beside it listens; null if there is none.</param>
+/// <param name="Pid">Null while the node is not running.</param>
+/// <param name="RemotePort">The Akka.Remote port. It is kept across restarts, because peers identify the node by it.</param>
+/// <param name="Redis">The address for Redis clients, as host:port; null if the formation was planned without one.</param>
+/// <param name="Site">Null if there is only one site.</param>
+/// <param name="Garnet">The address of the node's Garnet server; null if there is none.</param>
 /// <param name="Joined">The member through which it was added; null if <c>up</c> created it.</param>
 internal sealed record LocalNode(
     string Name,
@@ -71,7 +71,7 @@ internal sealed record LocalNode(
     [JsonIgnore]
     public Uri Endpoint => new(Http);
 
-    /// <summary>It holds no data.</summary>
+    /// <summary>A monitor holds no data.</summary>
     [JsonIgnore]
     public bool IsMonitor => !Roles.Contains("data");
 

@@ -8,7 +8,7 @@ namespace Failover.Client.Local;
 /// </summary>
 internal static partial class FormationFiles
 {
-    /// <summary>Deletes the files of stopped nodes and those that they share, and the directories that this empties.</summary>
+    /// <summary>Deletes the stopped nodes' own and shared files, and any directories left empty.</summary>
     public static void Delete(LocalFormation formation, IReadOnlyList<LocalNode> nodes)
     {
         foreach (var log in nodes.Select(formation.LogOf).Where(IsNodeLog))

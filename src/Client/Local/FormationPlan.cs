@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Failover.Client.Local;
 
-/// <summary>What <c>up</c> was asked for; null where the user left the choice.</summary>
-/// <param name="HttpPort">The first monitor's HTTP port; the others run on from it. 0 lets each node take any free ones.</param>
+/// <summary>The options of <c>up</c>; null where not specified.</summary>
+/// <param name="HttpPort">The first node's HTTP port, incremented for the others. 0 picks free ports.</param>
 /// <param name="Logs">Whether the nodes run the log pipeline.</param>
 /// <param name="Garnet">The program that runs beside each data node, if any.</param>
 internal sealed record UpRequest(
@@ -17,7 +17,7 @@ internal sealed record UpRequest(
     params IReadOnlyList<string> Settings
 )
 {
-    /// <summary>The nodes are dealt out to this many zones.</summary>
+    /// <summary>The nodes are assigned round-robin to this many zones.</summary>
     public int? Zones { get; init; }
 }
 
@@ -28,7 +28,7 @@ internal static class FormationPlan
     private const int FirstRedisPort = 6380;
     private const int FirstGarnetPort = 7001;
 
-    /// <param name="previous">The formation that was started in the same directory before, if any: its data expects the same nodes.</param>
+    /// <param name="previous">The formation previously started in this directory, if any. Its data requires the same nodes.</param>
     public static FormationDocument Make(UpRequest request, FormationDocument? previous, PortReservations ports)
     {
         var monitors = Choose("--monitors", request.Monitors, previous?.Sites.First().Count(node => node.IsMonitor), 1);
@@ -94,7 +94,7 @@ internal static class FormationPlan
                 kept?.Joined
             );
 
-            // Its clients know it. If another formation has taken the port meanwhile, they would write there.
+            // Clients know this address. If another formation has taken the port meanwhile, they would write to that one.
             string AddressFor(string what, string? known, int standard)
             {
                 var before = known is null ? (int?)null : PortOf(known);
@@ -167,8 +167,8 @@ internal static class FormationPlan
                 $"{option} {asked} does not match the existing formation in this directory, which has {kept}; add --fresh to discard its data, or use another --dir"
             );
 
-    // Below the range from which kernels serve outgoing connections: a port from there may be taken by any client
-    // connection while its node is down, and the node could not come back to it.
+    // Below the ephemeral port range: an outgoing connection could take such a port while its node is down, and the node could not bind
+    // it again.
     private static int FreePort(HashSet<int> taken, PortReservations ports)
     {
         while (true)

@@ -5,24 +5,24 @@ using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
-/// <summary>A Garnet beside each data node. The handler for Redis keeps it in its node's role, as it does on machines of their own.</summary>
+/// <summary>Runs a Garnet server beside each data node. The Redis handler keeps it in its node's role, as on separate machines.</summary>
 internal static class Garnet
 {
-    /// <summary>For its users, when it is ready.</summary>
+    /// <summary>Printed when the servers are ready.</summary>
     public const string Advice =
         "  Connect in Redis Cluster mode: redis-cli -c. Garnet replicates asynchronously, so a primary that crashes\n  loses its most recent writes, usually a few milliseconds' worth.";
 
-    /// <summary>The one that the handler was tried with.</summary>
+    /// <summary>The version that the handler was tested with.</summary>
     private const string Version = "2.2.13";
 
-    /// <summary>The key in which the handler notes the epoch and the nodes that have all data, the primary first.</summary>
+    /// <summary>The key in which the handler records the epoch and the in-sync nodes, the primary first.</summary>
     public const string InSync = "application-in-sync";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    // The shell becomes the node. Before that it leaves behind a server, which is started again when it ends, and a watcher. The node
-    // holds the writing end of a pipe: that closes when the node ends, however it ends, and the server is killed.
+    // The shell starts a watcher and a loop that restarts the server, and then execs the node. The node holds the write end of a pipe,
+    // which closes however the node exits. The watcher then has the server killed.
     private const string Script = """
         folder=$1 port=$2 garnet=$3
         shift 3
@@ -45,8 +45,8 @@ internal static class Garnet
         exec "$@" 9>"$folder/leash"
         """;
 
-    /// <returns>The server's program: the one in PATH, or one that is installed now for this user.</returns>
-    /// <param name="dotnet">Null: there is none to install it with.</param>
+    /// <returns>The server's executable: from PATH, or else installed for this user.</returns>
+    /// <param name="dotnet">The program that installs it; null if there is none.</param>
     public static async Task<string> FindAsync(string? dotnet, CommandEnvironment environment, CancellationToken cancel)
     {
         if (InPath("redis-cli") is null || InPath("curl") is null)
@@ -90,7 +90,7 @@ internal static class Garnet
                 .FirstOrDefault(File.Exists);
     }
 
-    /// <summary>Puts the handler into the formation's directory, with the ports of its servers.</summary>
+    /// <summary>Copies the handler into the formation's directory, and configures it with the servers' ports.</summary>
     public static void Prepare(string directory, FormationDocument formation)
     {
         var (from, to) = (Path.Combine(AppContext.BaseDirectory, "handlers"), Handlers(directory));
@@ -112,7 +112,7 @@ internal static class Garnet
         );
     }
 
-    /// <summary>The settings by which a node keeps its server in its role.</summary>
+    /// <summary>The settings that make a node manage its server's role.</summary>
     public static string[] Settings(string directory) =>
         [
             $"failover.application.become-primary=[sh,{NodeProgram.Quote($"{Handlers(directory)}/redis/become-primary")}]",
@@ -121,7 +121,7 @@ internal static class Garnet
             "failover.application.wait=3s",
         ];
 
-    /// <returns>A command that becomes the node's, and starts a server that lives as long.</returns>
+    /// <returns>A command that execs the node, and runs a server until the node exits.</returns>
     public static string[] Beside(string program, string directory, LocalNode node, IEnumerable<string> command) =>
         [
             "/bin/sh",
@@ -134,8 +134,8 @@ internal static class Garnet
             .. command,
         ];
 
-    /// <summary>Waits until one of the servers leads and all others follow it.</summary>
-    /// <param name="epoch">In which the formation's primary was seen.</param>
+    /// <summary>Waits until one server is primary and all others replicate from it.</summary>
+    /// <param name="epoch">The epoch in which the formation's primary was seen.</param>
     public static async Task ReadyAsync(
         IMapClient map,
         FormationDocument formation,

@@ -6,13 +6,13 @@ using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
-/// <summary>Starts, stops and kills the processes of one local formation, and keeps <c>formation.json</c> true.</summary>
-/// <param name="directory">Absolute.</param>
+/// <summary>Starts, stops and kills the processes of one local formation, and keeps <c>formation.json</c> up to date.</summary>
+/// <param name="directory">An absolute path.</param>
 internal sealed class LocalFormation(string directory, TimeProvider? time = null)
 {
     public const string DefaultDirectory = ".failover";
 
-    /// <summary>What decides between two sites.</summary>
+    /// <summary>The directory that arbitrates between two sites.</summary>
     public const string Witness = "witness";
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
@@ -39,7 +39,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
 
     public FormationDocument Read() => TryRead() ?? throw Missing();
 
-    /// <summary>As written down, but with no process id of a process that is gone. Null if there is no formation.</summary>
+    /// <summary>The saved formation, without the ids of processes that have exited. Null if there is no formation.</summary>
     public FormationDocument? TryRead()
     {
         if (!File.Exists(FullName))
@@ -63,8 +63,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         }
     }
 
-    /// <summary>Starts every node, as planned for the request and for what was here before.</summary>
-    /// <param name="fresh">Whether to discard what was here before.</param>
+    /// <summary>Plans the nodes from the request and any previous formation, and starts them.</summary>
+    /// <param name="fresh">Whether to discard the previous formation.</param>
     public async Task<FormationDocument> StartAllAsync(
         UpRequest request,
         bool fresh,
@@ -87,7 +87,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             System.IO.Directory.CreateDirectory(Path.Combine(directory, Witness));
         if (formation.Garnet is not null)
             Garnet.Prepare(directory, formation);
-        // Written after each one: should this program die now, `down` still finds what it has started.
+        // Saved after each start, so that `down` finds the started nodes even if this program crashes.
         foreach (var node in formation.Nodes)
             Write(formation = formation.With(Start(formation, node, program)));
         return formation;
@@ -105,8 +105,8 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         return node;
     }
 
-    /// <summary>Makes sure that a node of this name runs, and plans it first if it is new.</summary>
-    /// <param name="like">The node whose role, zone and site a new one takes, unless the zone is given.</param>
+    /// <summary>Ensures that the named node is running, and plans it first if it is new.</summary>
+    /// <param name="like">The node from which a new one copies its role, its site and, unless given, its zone.</param>
     public async Task<LocalNode> AddAsync(
         string name,
         bool isMonitor,
@@ -124,7 +124,7 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             if (formation.Garnet is not null)
                 throw new CommandException("nodes cannot be added to a formation started with --garnet");
             var model = like is null ? null : Find(formation, like);
-            // Of two sites, the name says which: a-app3.
+            // With two sites, the name's prefix selects the site: a-app3.
             var site = model?.Site
                 ?? formation
                     .Nodes.FirstOrDefault(each => name.StartsWith($"{each.Site}-", StringComparison.Ordinal))
@@ -172,15 +172,15 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         Write(formation with { Nodes = [.. formation.Nodes.Where(node => !names.Contains(node.Name))] });
     }
 
-    /// <summary>A former node of the same name may have left the only copy of some writes.</summary>
+    /// <summary>A previous node of the same name may have left the only copy of some writes.</summary>
     private void SetAside(LocalNode node)
     {
         if (System.IO.Directory.Exists(DataOf(node)))
             System.IO.Directory.Move(DataOf(node), $"{DataOf(node)}.former-{DateTime.UtcNow:yyyyMMdd-HHmmss-fff}");
     }
 
-    /// <summary>Ends one node's process: gracefully, or at once.</summary>
-    /// <returns>The node as it ran.</returns>
+    /// <summary>Stops one node gracefully, or kills it.</summary>
+    /// <returns>The node with the process id that it had.</returns>
     public async Task<LocalNode> EndAsync(string name, bool atOnce, CancellationToken cancel)
     {
         using var held = await LockAsync(cancel);
@@ -193,9 +193,9 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         return node;
     }
 
-    /// <summary>Stops what runs, gracefully and all at the same time.</summary>
-    /// <param name="cancel">Cancelling it ends the patience: what still runs is killed.</param>
-    /// <returns>The nodes that ran.</returns>
+    /// <summary>Stops all running nodes gracefully, in parallel.</summary>
+    /// <param name="cancel">Cancelling it kills the nodes that are still running.</param>
+    /// <returns>The nodes that were running.</returns>
     public async Task<IReadOnlyList<LocalNode>> EndAllAsync(CancellationToken cancel)
     {
         using var held = await LockAsync(CancellationToken.None);
@@ -206,10 +206,10 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
         return running;
     }
 
-    /// <summary>Waits until these nodes answer and one of them tells what is wanted.</summary>
+    /// <summary>Waits until all these nodes respond and one response satisfies the condition.</summary>
     /// <remarks>The time limit restarts whenever a node reports progress in loading its data.</remarks>
-    /// <returns>Its answer. When the time is up, a formation that at least accepts writes counts, too.</returns>
-    /// <exception cref="CommandException">A node died, or the time was up; the message says which and why.</exception>
+    /// <returns>That response. After the timeout, one that shows all partitions accepting writes is enough.</returns>
+    /// <exception cref="CommandException">A node exited, or the wait timed out; the message says which and why.</exception>
     public async Task<ClusterDocument> WaitAsync(
         FormationClient client,
         IReadOnlyList<LocalNode> nodes,

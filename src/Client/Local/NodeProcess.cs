@@ -5,17 +5,17 @@ using Failover.Storage.Disk;
 
 namespace Failover.Client.Local;
 
-/// <summary>The operating system's process of one node.</summary>
-/// <param name="Directory">Where the node keeps its data. It is on the command line, and proves that the process is the node: ids are handed out again.</param>
+/// <summary>The OS process of one node.</summary>
+/// <param name="Directory">The data directory. It is on the command line, and identifies the node even if process ids are reused.</param>
 /// <param name="Log">The node's standard output. On Linux, it also identifies a node that was started under another path to its directory.</param>
 internal sealed record NodeProcess(int Pid, string Directory, string Log)
 {
     /// <summary>The first line of each run in a node's log.</summary>
     public const string Beginning = "==== started ";
 
-    // The shell replaces itself with the node, so the process id is the node's own, and the log file belongs to the node: it
-    // outlives this program. With a session of its own the node does not receive the terminal's Ctrl+C. The runtime reads the
-    // exported settings only from its environment; docs/operate/sizing.md explains them.
+    // The shell execs the node, so the process id is the node's, and the node owns the log file, which outlives this program. In its own
+    // session, the node does not receive the terminal's Ctrl+C. The runtime reads the exported settings only from its environment;
+    // docs/operate/sizing.md explains them.
     private const string Script = $$"""
         exec </dev/null >>"$1" 2>&1; shift
         echo "{{Beginning}}$(date '+%Y-%m-%d %H:%M:%S')"
@@ -35,8 +35,8 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
             try
             {
                 var command = File.ReadAllText($"/proc/{Pid}/cmdline");
-                // It is empty while the process replaces its program, as the shell above does, and once it has ended (Z, X) but
-                // its parent has not noticed. The state follows the name, which is in brackets and may hold anything.
+                // The command line is empty during an exec, as in the script above, and once the process has exited but is not yet reaped
+                // (Z, X). The state follows the name, which is in parentheses and may contain anything.
                 return command.Length > 0
                     ? command.Contains(Mark, StringComparison.Ordinal) || WritesLog
                     : File.ReadAllText($"/proc/{Pid}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
@@ -54,7 +54,7 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
 
     public static int Start(string log, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
-        // The shell opens the log a moment later, and it may be read before.
+        // Create the log now, because it may be read before the shell opens it.
         PrivateFiles.Open(log, FileMode.OpenOrCreate, FileShare.ReadWrite).Dispose();
         var start = new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", log, .. command]);
         foreach (var (name, value) in variables)
@@ -63,8 +63,8 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
         return process.Id;
     }
 
-    /// <summary>Asks the node to leave in an orderly way, and kills it when its time is up.</summary>
-    /// <param name="timeout">Cancelled when its time is up.</param>
+    /// <summary>Asks the node to shut down gracefully, and kills it after the timeout.</summary>
+    /// <param name="timeout">Cancelled when the timeout expires.</param>
     public async Task EndAsync(CancellationToken timeout)
     {
         if (!timeout.IsCancellationRequested)
@@ -77,7 +77,7 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
         }
     }
 
-    /// <summary>Asks any process to end.</summary>
+    /// <summary>Sends SIGTERM to any process.</summary>
     public static void Terminate(int pid) => _ = Signal(pid, kill: false);
 
     private void Stop(bool kill)

@@ -2,14 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace Failover.Client.Local;
 
-/// <summary>The node's program, which is built and packed beside this one.</summary>
-/// <param name="Dotnet">The program that runs the assembly. Null: the program brings its own runtime.</param>
+/// <summary>The node executable, which is built and packaged beside the CLI.</summary>
+/// <param name="Dotnet">The host that runs the assembly; null if the program is self-contained.</param>
 internal sealed record NodeProgram(string? Dotnet, string Assembly)
 {
     public static NodeProgram BesideThisOne { get; } =
         In(AppContext.BaseDirectory, RuntimeEnvironment.GetRuntimeDirectory());
 
-    /// <param name="runtime">The one we run on, so that both use the same: three levels below its <c>dotnet</c>, or among our own files.</param>
+    /// <param name="runtime">Our runtime, which the node uses too: three levels below <c>dotnet</c>, or beside us if self-contained.</param>
     public static NodeProgram In(string folder, string runtime) =>
         Path.GetFullPath(Path.Combine(runtime, ".")) == Path.GetFullPath(Path.Combine(folder, "."))
             ? new(null, Path.Combine(folder, "Failover.Node"))
@@ -18,18 +18,17 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
                 Path.Combine(folder, "Failover.Node.dll")
             );
 
-    /// <summary>The whole command of one node.</summary>
+    /// <summary>A node's arguments, preceded by the host if there is one.</summary>
     public string[] Command(FormationDocument formation, LocalNode node, string dataDirectory) =>
         [.. Dotnet is null ? [] : new[] { Dotnet }, .. Arguments(formation, node, dataDirectory)];
 
-    /// <summary>The command line of one node.</summary>
     public IReadOnlyList<string> Arguments(FormationDocument formation, LocalNode node, string dataDirectory)
     {
-        // With TLS, remoting's addresses have another scheme.
+        // Remoting addresses have a different scheme with TLS.
         var scheme = formation.Settings.Any(SwitchesTlsOn) ? "akka.ssl.tcp" : "akka.tcp";
         var site = formation.Nodes.Where(each => each.Site == node.Site).ToArray();
-        // An even number survives no more failures than the odd one below it. What counts is the list of the monitor, which founds the
-        // formation; a node that is not on it must all the same name itself.
+        // An even number of voters tolerates no more failures than one fewer. Only the list of the monitor that bootstraps the formation
+        // counts, but a node that is not on it must still list itself.
         var voters = site.Take((site.Length - 1) | 1).Append(node).Select(each => Quote(each.Name)).Distinct();
         // Monitors first: the first seed forms the cluster, and the others find it there.
         var seeds = site.OrderBy(each => !each.IsMonitor)
@@ -65,7 +64,7 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
         ];
     }
 
-    /// <summary>The first site begins, and a directory beside the nodes' own is the witness.</summary>
+    /// <summary>The first site starts as the active one. The witness is a directory beside the nodes' data directories.</summary>
     private static string[] OfSite(FormationDocument formation, LocalNode node, string dataDirectory)
     {
         var other = formation
@@ -84,7 +83,7 @@ internal sealed record NodeProgram(string? Dotnet, string Assembly)
     /// <summary>The setting by which a running process is recognised as this node.</summary>
     public static string DataDirectory(string directory) => $"failover.data-dir={Quote(directory)}";
 
-    /// <summary>A node that also runs the log pipeline. It lies beside this program if it was published there, or where src/Logs was built.</summary>
+    /// <summary>The node assembly that includes the log pipeline: published beside this program, or in the build output of src/Logs.</summary>
     private string LogPipeline
     {
         get

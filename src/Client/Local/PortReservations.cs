@@ -5,8 +5,8 @@ namespace Failover.Client.Local;
 
 /// <summary>Keeps concurrent commands from choosing the same ports in the seconds before their nodes listen.</summary>
 /// <remarks>
-/// A reservation is an abstract Unix socket: like a port, it belongs to a network namespace and ends with its process.
-/// Other systems have no such sockets, so there a port is only checked.
+/// A reservation is an abstract Unix socket: like a port, it belongs to a network namespace and is freed when its process exits. Only
+/// Linux has such sockets, so elsewhere a port is only checked.
 /// </remarks>
 internal sealed class PortReservations : IDisposable
 {

@@ -1,7 +1,7 @@
 namespace Failover.Client.Local;
 
 /// <summary>
-/// Keeps credentials out of a node's arguments, which every user can read. Such a value travels in the environment, and its
+/// Keeps credentials out of a node's arguments, which every user can read. Such a value is passed in the environment, and its
 /// <c>--set</c> refers to the variable.
 /// </summary>
 internal sealed class PrivateSettings

@@ -7,7 +7,7 @@ internal static class StopTime
 {
     private static readonly TimeSpan WithoutHandlers = TimeSpan.FromSeconds(10);
 
-    /// <summary>A node that is killed during <c>become-standby</c> leaves its application primary beside its successor.</summary>
+    /// <summary>Killing a node during <c>become-standby</c> leaves two applications acting as primary.</summary>
     private static readonly TimeSpan WithHandlers = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan MaxHandlerTimeout = TimeSpan.FromHours(1);

@@ -37,7 +37,7 @@ internal static class RedisImport
         }
         catch (Exception failure) when (failure is RedisException or RedisTimeoutException)
         {
-            // The address may hold a password.
+            // Print only host and port, because the address may contain a password.
             throw new CommandException($"cannot read {new Uri(address).Authority}: {Explain(failure)}");
         }
 
@@ -72,7 +72,7 @@ internal static class RedisImport
         }
     }
 
-    /// <summary>The library's own messages about connections give advice to programmers.</summary>
+    /// <summary>The library's connection errors are written for programmers, so they are replaced.</summary>
     private static string Explain(Exception failure) =>
         failure switch
         {
@@ -84,7 +84,7 @@ internal static class RedisImport
             _ => failure.Message,
         };
 
-    /// <param name="key">As the map names it: behind its database's prefix.</param>
+    /// <param name="key">The map's key, including the database prefix.</param>
     private static string Show(Bytes key) =>
         key.Span.IndexOf((byte)0x1F) is > 2 and var end
         && key.Span.StartsWith("db"u8)

@@ -8,7 +8,7 @@ using StackExchange.Redis;
 
 namespace Failover.Client.Migration;
 
-/// <summary>Reads all keys of a Redis server or cluster as the lines of a backup. It changes nothing there.</summary>
+/// <summary>Reads all keys of a Redis server or cluster as backup lines, without modifying the source.</summary>
 internal sealed class RedisSource : IAsyncDisposable
 {
     /// <summary>This many keys are read at once, so that the round trip does not limit the speed.</summary>
@@ -19,7 +19,7 @@ internal sealed class RedisSource : IAsyncDisposable
 
     private RedisSource(ConnectionMultiplexer redis) => _redis = redis;
 
-    /// <summary>When it was opened.</summary>
+    /// <summary>The count when the source was opened.</summary>
     public long TotalKeys => _databases.Sum(database => database.Keys);
 
     public long ReadKeys { get; private set; }
@@ -28,10 +28,10 @@ internal sealed class RedisSource : IAsyncDisposable
         text.StartsWith("redis://", StringComparison.OrdinalIgnoreCase)
         || text.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
 
-    /// <param name="password">For an address without one.</param>
+    /// <param name="password">Used if the address has none.</param>
     /// <param name="target">The id of the formation that receives the keys.</param>
-    /// <exception cref="CommandException">The address is malformed, or the target's own.</exception>
-    /// <exception cref="RedisException">The server is unreachable, or refuses.</exception>
+    /// <exception cref="CommandException">The address is malformed, or belongs to the target.</exception>
+    /// <exception cref="RedisException">The server is unreachable, or returns an error.</exception>
     public static async Task<RedisSource> OpenAsync(string address, string? password, string? target)
     {
         var (options, only) = Parse(address, password);
@@ -100,7 +100,7 @@ internal sealed class RedisSource : IAsyncDisposable
     private static bool HasFieldTtls(string counts) =>
         counts.Split(',').Any(count => count.Split('=') is ["subexpiry" or "keys_with_volatile_items", not "0"]);
 
-    /// <summary>The library takes a cluster for a single server if the user may not list its nodes.</summary>
+    /// <summary>The library mistakes a cluster for a single server if the user may not list its nodes.</summary>
     private async Task<IServer[]> MastersAsync(IServer first, string? target)
     {
         var fields = (await first.InfoAsync("server")).SelectMany(section => section).ToArray();
@@ -202,7 +202,7 @@ internal sealed class RedisSource : IAsyncDisposable
         for (var hasMore = await Next(); hasMore is true; )
         {
             var json = reader.Current;
-            // After a failure no line is the last one, so the key keeps its old value.
+            // After a failure the final part is never sent, so the key keeps its old value.
             if ((hasMore = await Next()) is null)
                 yield break;
             var isPart = ++part > 1 || hasMore.Value;
@@ -220,7 +220,7 @@ internal sealed class RedisSource : IAsyncDisposable
         if (value.HasFieldTtls)
             losesFieldTtls?.Invoke(name);
 
-        // The user may not read the key.
+        // Fails if the user has no permission to read the key.
         async Task<(string Type, double? Ttl)?> Describe()
         {
             try
@@ -234,7 +234,7 @@ internal sealed class RedisSource : IAsyncDisposable
             }
         }
 
-        // The key may have been replaced or deleted meanwhile, or the user may not read its type.
+        // Fails if the key was replaced or deleted meanwhile, or the user has no permission to read its type.
         async Task<bool?> Next()
         {
             try

@@ -12,10 +12,10 @@ internal sealed class RedisValueReader(Func<string, object[], Task<RedisResult>>
 {
     private const int PageElements = 256;
 
-    /// <summary>Importing one part must not hold up a node's event loop.</summary>
+    /// <summary>Importing one part must not stall a node's event loop.</summary>
     private const int PartCharacters = 32 << 10;
 
-    /// <summary>It takes a further command for each page of a hash, which only newer servers know.</summary>
+    /// <summary>Costs one HPTTL per page of a hash, which only newer servers support.</summary>
     public bool ChecksFieldTtls { get; init; }
 
     /// <summary>Whether a field that has been read has a TTL of its own.</summary>

@@ -2,11 +2,11 @@ using Failover.Client.Api;
 
 namespace Failover.Client.Output;
 
-/// <summary>The decisions, with their times, reasons and durations.</summary>
+/// <summary>Formats decisions with their times, reasons and durations.</summary>
 internal static class DecisionView
 {
     /// <param name="one">The decision.</param>
-    /// <param name="time">How its time is written; without the date while it is news.</param>
+    /// <param name="time">The time format. Live output omits the date.</param>
     public static string Line(DecisionDocument one, string time = "HH:mm:ss.fff")
     {
         var partition = one.Partition is > 0 ? $"partition {one.Partition}: " : "";
@@ -25,8 +25,8 @@ internal static class DecisionView
             );
 
     /// <summary>
-    /// The decisions after that version. How long a change of primary took is known a moment later: the newest one is left
-    /// out until then.
+    /// The decisions after that version. The duration of a failover or switchover is recorded a moment later, so the newest one is held
+    /// back until then.
     /// </summary>
     public static IEnumerable<DecisionDocument> After(long version, IReadOnlyList<DecisionDocument> decisions) =>
         decisions.Where(one =>

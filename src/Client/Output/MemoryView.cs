@@ -6,7 +6,7 @@ namespace Failover.Client.Output;
 /// <summary>The nodes' memory budgets, for <c>status</c>.</summary>
 internal static class MemoryView
 {
-    /// <returns>The data on the fullest node; nothing if no node reports a budget.</returns>
+    /// <returns>The data usage of the fullest node; empty if no node reports a budget.</returns>
     public static IEnumerable<string> Summary(ClusterDocument cluster) =>
         from data in (
             from node in cluster.Nodes

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Failover.Client.Output;
 
-/// <summary>Tables without a frame: the same for a person and for a pipe.</summary>
+/// <summary>Borderless tables, which look the same in a terminal and in a pipe.</summary>
 internal static class PlainTable
 {
     public static Table Of(params IEnumerable<string> headings) =>

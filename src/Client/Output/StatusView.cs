@@ -7,7 +7,7 @@ namespace Failover.Client.Output;
 /// <summary>What <c>status</c>, <c>watch</c> and <c>up</c> show.</summary>
 internal static class StatusView
 {
-    /// <summary>Below this the table does without the columns that the others imply.</summary>
+    /// <summary>Narrower tables omit the redundant columns.</summary>
     private const int FullWidth = 112;
 
     /// <summary>More partitions than this are counted, not listed.</summary>
@@ -25,11 +25,11 @@ internal static class StatusView
             TableOf(cluster, isFull: width >= FullWidth),
         ]);
 
-    /// <summary>The problems, a line each: the most important first, then those that the node itself tells.</summary>
+    /// <summary>One line per problem: the most important first, then those that the node reports.</summary>
     public static IEnumerable<string> Faults(ClusterDocument cluster)
     {
         string[] silent = [.. cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node)];
-        // Of two sites, the one that follows serves nothing.
+        // A following site serves no partitions, which is not a fault.
         string[] unserved = cluster.Site?.Following is not null
             ? []
             : [.. cluster.Partitions.Where(each => !each.Serving).Select(each => $"{each.Partition}")];
@@ -105,7 +105,7 @@ internal static class StatusView
         foreach (
             var node in cluster
                 .Nodes.OrderBy(node => !node.Roles.Contains("monitor"))
-                // As people count: app2 before app10.
+                // Natural order: app2 before app10.
                 .ThenBy(node => node.Node.Length)
                 .ThenBy(node => node.Node, StringComparer.Ordinal)
         )
@@ -142,7 +142,7 @@ internal static class StatusView
             ("Node", node.Node),
             ("Roles", string.Join(',', node.Roles)),
             ("Partition", count > 1 ? $"({count})" : $"{replica?.Partition}"),
-            // What was heard last says nothing about a node that nobody hears.
+            // An unreachable node's last report is stale.
             ("Reported", node.IsReachable ? replica?.Reported : null),
             ("Assigned", replica?.Assigned + (node.Maintenance ? " (maintenance)" : "")),
             ("Epoch", count > 1 ? null : $"{replica?.Epoch}"),

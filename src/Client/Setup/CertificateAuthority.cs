@@ -13,7 +13,7 @@ internal static class CertificateAuthority
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>The longest that Apple's systems accept.</summary>
+    /// <summary>The maximum that Apple's systems accept.</summary>
     private static readonly TimeSpan NodeValidity = TimeSpan.FromDays(825);
     private static readonly TimeSpan AuthorityValidity = TimeSpan.FromDays(3650);
 

@@ -5,12 +5,12 @@ using System.Text.Unicode;
 
 namespace Failover.Logs.Gateway;
 
-/// <summary>Reads what is posted: one event, an array, or one event a line.</summary>
+/// <summary>Parses a request body: one event, an array, or one event per line.</summary>
 internal static class EventReader
 {
     private static readonly JsonReaderOptions OneAfterTheOther = new() { AllowMultipleValues = true };
 
-    /// <exception cref="BadHttpRequestException">Something in it is no event. Then none is accepted.</exception>
+    /// <exception cref="BadHttpRequestException">An event is invalid, so none is accepted.</exception>
     public static async Task<List<LogEvent>> Read(HttpRequest request, DateTimeOffset now)
     {
         var read = await request.BodyReader.ReadAsync(request.HttpContext.RequestAborted);

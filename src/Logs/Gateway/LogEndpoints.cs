@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Failover.Logs.Gateway;
 
-/// <summary>On every node: the door for events, and the window onto what is stored.</summary>
+/// <summary>The endpoints on every node that accept events and query the store.</summary>
 internal static class LogEndpoints
 {
     private const int MaxFound = 10_000;
@@ -19,7 +19,7 @@ internal static class LogEndpoints
         logs.MapGet("/status", (StatusReport status, CancellationToken cancellation) => status.Make(cancellation));
     }
 
-    /// <summary>Answers when the events are on disk.</summary>
+    /// <summary>Responds once the events are on disk.</summary>
     private static async Task<IResult> Post(
         HttpRequest request,
         LogSettings settings,
@@ -30,7 +30,7 @@ internal static class LogEndpoints
         LogMetrics metrics
     )
     {
-        // One whose length is unknown may be the longest that is allowed. One alone is always let in.
+        // A request of unknown length counts as the maximum size. A single request is always admitted.
         var length = Math.Min(request.ContentLength ?? settings.BodyBytes, settings.RequestBytes);
         using var place = bytes.AttemptAcquire((int)length);
         if (!place.IsAcquired)

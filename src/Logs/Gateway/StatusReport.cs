@@ -3,7 +3,7 @@ using Failover.Logs.Stores;
 
 namespace Failover.Logs.Gateway;
 
-/// <summary>What <c>GET /api/logs/status</c> tells.</summary>
+/// <summary>Builds the response to <c>GET /api/logs/status</c>.</summary>
 internal sealed class StatusReport(
     ISource source,
     Store store,
@@ -16,7 +16,7 @@ internal sealed class StatusReport(
 {
     private Progress? _last;
 
-    /// <summary>While the store does not answer, its part is what was last known.</summary>
+    /// <summary>While the store is unavailable, its last known progress is used.</summary>
     public async Task<StatusDocument> Make(CancellationToken cancellation)
     {
         string? problem = null;

@@ -3,8 +3,8 @@ using Failover.Storage.Disk;
 
 namespace Failover.Logs.Sources;
 
-/// <summary>The end of what an inbox partition has acknowledged.</summary>
-/// <param name="Count">The events up to there.</param>
+/// <summary>The end of the acknowledged events in an inbox partition.</summary>
+/// <param name="Count">The number of events up to that position.</param>
 internal readonly record struct Accepted(long Count, long Position);
 
 /// <summary>Records <see cref="Accepted"/> outside the segments, because a truncated segment looks like a shorter one.</summary>

@@ -1,19 +1,19 @@
 namespace Failover.Logs.Sources;
 
-/// <summary>Where events wait, on disk, from the moment they are accepted until the consumer has stored them.</summary>
-/// <remarks>It has partitions. The events of one keep their order, and a position says how far they have been read.</remarks>
+/// <summary>A durable queue that holds events from their acceptance until the consumer has stored them.</summary>
+/// <remarks>It is partitioned. Events are ordered within a partition, and a position marks how far they have been read.</remarks>
 internal interface ISource
 {
-    /// <summary>Returns when the events survive a crash of this machine, or of a broker.</summary>
-    /// <exception cref="SourceFullException">There is no room for more.</exception>
-    /// <exception cref="EventTooLargeException">One of them would not be taken.</exception>
+    /// <summary>Returns once the events would survive a crash of this machine or a broker.</summary>
+    /// <exception cref="SourceFullException">The source is full.</exception>
+    /// <exception cref="EventTooLargeException">An event exceeds the source's size limit.</exception>
     Task Append(IReadOnlyList<LogEvent> events, CancellationToken cancellation);
 
-    /// <summary>All events behind these positions, and those that come; a partition without a position is read from its beginning.</summary>
+    /// <summary>Streams existing and future events after these positions. A partition without one starts at its beginning.</summary>
     /// <remarks>If it no longer has the events at a position, a batch reports the <see cref="Batch.Loss"/>.</remarks>
     IAsyncEnumerable<Batch> Read(IReadOnlyDictionary<string, long> positions, CancellationToken cancellation);
 
-    /// <summary>How many events have been read up to these positions, and how many wait behind them.</summary>
+    /// <summary>How many events precede these positions, and how many are queued after them.</summary>
     Task<IReadOnlyList<PartitionStatus>> Measure(
         IReadOnlyDictionary<string, long> positions,
         CancellationToken cancellation
@@ -23,11 +23,11 @@ internal interface ISource
     void Release(string partition, long position);
 }
 
-/// <summary>Events that follow each other in one partition.</summary>
-/// <param name="Position">Behind the last one.</param>
+/// <summary>Consecutive events of one partition.</summary>
+/// <param name="Position">The position after the last event.</param>
 internal sealed record Batch(string Partition, long Position, IReadOnlyList<LogEvent> Events)
 {
-    /// <summary>Records among them that are no events.</summary>
+    /// <summary>The records in this range that are not valid events.</summary>
     public IReadOnlyList<Refused> Refused { get; init; } = [];
 
     /// <summary>What is missing between the previous position and these events.</summary>
@@ -36,11 +36,11 @@ internal sealed record Batch(string Partition, long Position, IReadOnlyList<LogE
 
 /// <summary>Events that the store lacks and the source has deleted.</summary>
 /// <param name="Count">Null if it is unknown.</param>
-/// <param name="Reason">Says which events, for people.</param>
+/// <param name="Reason">Describes the missing events, for messages.</param>
 internal sealed record Loss(string Partition, long? Count, string Reason);
 
-/// <summary>So much waits already that nothing more is accepted.</summary>
+/// <summary>The backlog has reached its limit.</summary>
 internal sealed class SourceFullException(string message) : Exception(message);
 
-/// <summary>An event can never be accepted, because it is larger than the source takes.</summary>
+/// <summary>An event exceeds the source's size limit, so a retry cannot succeed.</summary>
 internal sealed class EventTooLargeException(string message) : Exception(message);

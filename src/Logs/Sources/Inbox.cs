@@ -6,12 +6,12 @@ using System.Text.Json;
 namespace Failover.Logs.Sources;
 
 /// <summary>
-/// Events wait in files that all nodes of one machine share. Each node writes a folder of its own, so none waits for another,
-/// not even for one that is frozen in the middle of a write.
+/// Queues events in files shared by all nodes of one machine. Each node writes to its own directory, so none blocks another, even if it
+/// freezes in the middle of a write.
 /// </summary>
 /// <param name="directory">The same for all nodes.</param>
-/// <param name="node">Whose partition this process writes.</param>
-/// <param name="limit">How many bytes may wait in one partition.</param>
+/// <param name="node">The node whose partition this process writes.</param>
+/// <param name="limit">The maximum backlog of one partition, in bytes.</param>
 /// <param name="replay">How many bytes of stored events each partition keeps at least, in case the store loses them.</param>
 internal sealed class Inbox(string directory, string node, long limit, long replay, TimeProvider time)
     : ISource,
@@ -99,7 +99,7 @@ internal sealed class Inbox(string directory, string node, long limit, long repl
 
     public ValueTask DisposeAsync() => _writer.DisposeAsync();
 
-    /// <summary>Deletes the oldest segments, for as long as the others hold enough to replay.</summary>
+    /// <summary>Deletes the oldest segments while the remaining ones still cover the replay limit.</summary>
     private void Trim(Segment[] stored)
     {
         var kept = stored.Sum(segment => new FileInfo(segment.Path).Length);

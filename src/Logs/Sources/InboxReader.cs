@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Failover.Logs.Sources;
 
 /// <summary>Reads one partition of the inbox, batch by batch, while it is written.</summary>
-/// <param name="directory">The partition's.</param>
+/// <param name="directory">The partition's directory.</param>
 /// <param name="position">Where to begin.</param>
 internal sealed class InboxReader(string directory, long position) : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
     /// <summary>The current segment has checksums, so a line without one is damaged.</summary>
     private bool _hasChecksums;
 
-    /// <summary>How many events the partition has had up to the position; null if that is unknown.</summary>
+    /// <summary>The number of events before the position; null if unknown.</summary>
     private long? _count =
         AcceptedFile.Read(directory) is var end && end.Position == position && position > 0 ? end.Count : null;
 
@@ -24,11 +24,11 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
     /// <returns>Null while there is nothing new.</returns>
     public Batch? Next()
     {
-        // Read before the segments: all that it covers is in them by now.
+        // Read before the segments, so that they contain everything that it covers.
         var accepted = AcceptedFile.Read(directory);
         while (true)
         {
-            // Looked for before this one is read: once there is a next one, nothing is added to this one.
+            // List the segments before reading this one: once a next one exists, this one is complete.
             var segments = Segment.From(directory, _at.Number);
             var next = segments.Where(segment => segment.Number > _at.Number).Take(1).ToArray();
             if (_file is null && segments is [var current, ..] && current.Number == _at.Number)
@@ -112,8 +112,8 @@ internal sealed class InboxReader(string directory, long position) : IDisposable
             $"the inbox lacks events {read + 1} to {written} of those that {_partition} accepted: a file was truncated or deleted"
         );
 
-    /// <summary>The segment of the position is gone, and this is the oldest one after it.</summary>
-    /// <returns>Null if no event came between them.</returns>
+    /// <summary>The position's segment was deleted, and this is the oldest one after it.</summary>
+    /// <returns>Null if no events are missing between them.</returns>
     private Loss? LossBefore(Segment oldest)
     {
         if (oldest.CountAt(Segment.Beginning) is not ({ } before and > 0) || before == _count)

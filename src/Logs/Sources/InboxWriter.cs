@@ -4,10 +4,10 @@ using Failover.Storage.Disk;
 
 namespace Failover.Logs.Sources;
 
-/// <summary>Writes one node's partition of the inbox. Whatever gathers while the disk is busy is written together.</summary>
+/// <summary>Writes one node's inbox partition with group commit: appends that arrive during a write share the next one.</summary>
 internal sealed class InboxWriter : IAsyncDisposable
 {
-    /// <summary>A file that has become so large is followed by another one.</summary>
+    /// <summary>The size at which a new segment starts.</summary>
     public const int SegmentBytes = 64 << 20;
 
     private const int GroupBytes = 4 << 20;
@@ -18,13 +18,13 @@ internal sealed class InboxWriter : IAsyncDisposable
     private readonly Channel<Lines> _waiting = Channel.CreateUnbounded<Lines>(new() { SingleReader = true });
     private readonly Task _writing;
 
-    /// <summary>The events that were acknowledged. A reader reports a loss if it finds fewer.</summary>
+    /// <summary>The number of acknowledged events. A reader reports a loss if it finds fewer.</summary>
     private long _count;
     private long _lastNumber;
 
-    /// <param name="directory">Nobody else writes there.</param>
-    /// <param name="limit">How many bytes may wait there.</param>
-    /// <param name="time">For the files' names.</param>
+    /// <param name="directory">Must have no other writer.</param>
+    /// <param name="limit">The maximum backlog, in bytes.</param>
+    /// <param name="time">Used to name the segments.</param>
     public InboxWriter(string directory, long limit, TimeProvider time)
     {
         (_directory, _limit, _time) = (directory, limit, time);
@@ -37,8 +37,8 @@ internal sealed class InboxWriter : IAsyncDisposable
     }
 
     /// <param name="events">Each ends with a line feed.</param>
-    /// <param name="count">How many there are.</param>
-    /// <returns>Ends when they are on disk.</returns>
+    /// <param name="count">The number of events.</param>
+    /// <returns>Completes when they are on disk.</returns>
     public Task Append(ReadOnlyMemory<byte> events, int count)
     {
         var lines = new Lines(events, count, new(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -97,8 +97,8 @@ internal sealed class InboxWriter : IAsyncDisposable
             {
                 foreach (var lines in members)
                     lines.Written.TrySetException(failed);
-                // Nobody knows how much of the group is there, or who has read it: nothing may be written in its place.
-                // An empty file is kept, so that a full disk does not collect one per attempt.
+                // Part of the group may have been written and already read, so it must not be overwritten. An empty file is reused, so
+                // that a full disk does not collect one per attempt.
                 if (open is { IsEmpty: false })
                     open = Close(open);
             }

@@ -14,7 +14,7 @@ internal sealed class KafkaReader
     private readonly Func<TopicPartition, long> _oldestOffset;
 
     /// <param name="positions">The next offset of each partition; null to begin with the oldest one.</param>
-    /// <param name="oldestOffset">Asks the brokers.</param>
+    /// <param name="oldestOffset">Queries the brokers for a partition's oldest offset.</param>
     public KafkaReader(
         IConsumer<Ignore, byte[]> consumer,
         Dictionary<TopicPartition, long?> positions,
@@ -25,7 +25,7 @@ internal sealed class KafkaReader
         consumer.Assign(positions.Select(each => new TopicPartitionOffset(each.Key, each.Value ?? Offset.Beginning)));
     }
 
-    /// <summary>Waits for a record or the end of a partition, and takes what else is there.</summary>
+    /// <summary>Waits for a record or the end of a partition, and adds any other available records.</summary>
     /// <remarks>A partition without records gets an empty batch, so that the store has a position to count losses from.</remarks>
     public List<Batch> Next(CancellationToken cancellation)
     {
@@ -78,7 +78,7 @@ internal sealed class KafkaReader
     private static string PlaceOf(ConsumeResult<Ignore, byte[]> record) =>
         $"{record.Offset.Value}:{record.Message.Timestamp.UnixTimestampMs:x}:{Checksum.Of(record.Message.Value):x8}";
 
-    /// <summary>A producer may give any number, or none. If it is no date, the time of reading stands for it.</summary>
+    /// <summary>A producer may set any timestamp, or none. An invalid one is replaced with the current time.</summary>
     private static DateTimeOffset TimeOf(Timestamp written) =>
         written.UnixTimestampMs > 0 && written.UnixTimestampMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? DateTimeOffset.FromUnixTimeMilliseconds(written.UnixTimestampMs)

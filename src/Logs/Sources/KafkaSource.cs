@@ -5,15 +5,15 @@ using Confluent.Kafka;
 
 namespace Failover.Logs.Sources;
 
-/// <summary>Events wait in a topic. The partition follows from an event's source, so what one source tells keeps its order.</summary>
-/// <remarks>There is no consumer group: who consumes is decided by the formation, and how far it came stands in the store.</remarks>
+/// <summary>Queues events in a Kafka topic, keyed by the event's source, which preserves the order within each source.</summary>
+/// <remarks>Consumer groups are not used: the formation chooses the consumer, and the store holds its offsets.</remarks>
 internal sealed class KafkaSource : ISource, IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan DescribeEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>What librdkafka allows if it is not told otherwise.</summary>
+    /// <summary>librdkafka's default limit.</summary>
     private const int MaxMessage = 1_000_000;
 
     /// <summary>The bytes that librdkafka adds to key and value before it compares a message with its limit.</summary>
@@ -30,13 +30,13 @@ internal sealed class KafkaSource : ISource, IDisposable
     private volatile IProducer<string, byte[]>? _ended;
     private volatile string? _lastError;
 
-    /// <param name="topic">It is made if the brokers allow that.</param>
-    /// <param name="client">How to reach the brokers, in the words of librdkafka.</param>
+    /// <param name="topic">Created automatically if the brokers allow it.</param>
+    /// <param name="client">The librdkafka configuration.</param>
     public KafkaSource(string topic, Dictionary<string, string> client)
     {
         _topic = topic;
         client.TryAdd("reconnect.backoff.max.ms", "1000");
-        // A broker whose machine is gone does not say so. By default it is waited for a minute.
+        // A broker whose machine fails does not close its connections, and the default timeout is a minute.
         client.TryAdd("socket.timeout.ms", "5000");
         _max = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max)
             ? max
@@ -46,7 +46,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             GroupId = "failover-logs",
             EnableAutoCommit = false,
             AutoOffsetReset = AutoOffsetReset.Earliest,
-            // Shows deleted offsets also if no record follows them.
+            // Reveals deleted offsets even if no record follows them.
             EnablePartitionEof = true,
         };
         client.TryAdd("message.timeout.ms", "5000");
@@ -58,13 +58,13 @@ internal sealed class KafkaSource : ISource, IDisposable
         };
         _observer = new(NewConsumer);
         _admin = new(() => new DependentAdminClientBuilder(_observer.Value.Handle).Build());
-        // Wrong settings show now.
+        // Fail on invalid settings now.
         Producer();
     }
 
     public async Task Append(IReadOnlyList<LogEvent> events, CancellationToken cancellation)
     {
-        // All are looked at before the first one is queued: a request is accepted as a whole.
+        // Validate all events before queuing any, because a request is accepted or rejected as a whole.
         var messages = events.Select(Message).ToArray();
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var left = messages.Length;
@@ -152,7 +152,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         }
     }
 
-    /// <summary>Nothing: how long a topic keeps its messages is the brokers' business.</summary>
+    /// <summary>Does nothing: the brokers manage retention.</summary>
     public void Release(string partition, long position) { }
 
     public void Dispose()
@@ -164,7 +164,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         _producer?.Dispose();
     }
 
-    /// <exception cref="EventTooLargeException">No broker would take it.</exception>
+    /// <exception cref="EventTooLargeException">The event exceeds the message size limit.</exception>
     private Message<string, byte[]> Message(LogEvent one, int index)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(one, LogDocuments.Relaxed.LogEvent);
@@ -176,7 +176,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             );
     }
 
-    /// <returns>Whether there was room.</returns>
+    /// <returns>False if the producer's queue is full.</returns>
     private bool TryQueue(
         IProducer<string, byte[]> producer,
         Message<string, byte[]> message,
@@ -198,7 +198,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         }
     }
 
-    /// <summary>One that has ended is followed by another.</summary>
+    /// <summary>The current producer. One that has failed permanently is replaced.</summary>
     private IProducer<string, byte[]> Producer()
     {
         lock (_gate)
@@ -221,14 +221,14 @@ internal sealed class KafkaSource : ISource, IDisposable
         }
     }
 
-    /// <summary>Requests that still wait for it hear what has become of their events.</summary>
+    /// <summary>Flushes first, so that pending requests receive their delivery reports.</summary>
     private static void End(IProducer<string, byte[]> producer)
     {
         producer.Flush(TimeSpan.FromMinutes(1));
         producer.Dispose();
     }
 
-    /// <summary>It prints nothing by itself: what lasts is told once, as for any other source.</summary>
+    /// <summary>The client's own logging is off: a persistent error is logged once, as for any other source.</summary>
     private IConsumer<Ignore, byte[]> NewConsumer() =>
         new ConsumerBuilder<Ignore, byte[]>(_reading)
             .SetLogHandler((_, _) => { })
@@ -237,10 +237,10 @@ internal sealed class KafkaSource : ISource, IDisposable
 
     private KafkaException Failed(IProducer<string, byte[]> producer, Error error)
     {
-        // It remembers for minutes that a right was missing. Another one asks again.
+        // A producer caches an authorization failure for minutes, while a new one checks again.
         if (error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed)
             _ended = producer;
-        // That a message has timed out says nothing; what was wrong with the connection does.
+        // A message timeout does not show the cause, so add the last connection error.
         return new KafkaException(
             error.IsLocalError && _lastError is { } why ? new Error(error.Code, $"{error.Reason}: {why}") : error
         );
@@ -263,7 +263,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         }
     }
 
-    /// <exception cref="KafkaException">No broker answers, or there is no such topic.</exception>
+    /// <exception cref="KafkaException">No broker responds, or the topic does not exist.</exception>
     private async Task<KafkaTopic> Describe(CancellationToken cancellation)
     {
         // Only this request creates a missing topic, and only the next one returns its ID.

@@ -20,7 +20,7 @@ internal sealed record KafkaTopic(string Name, int PartitionCount, long Identity
     public static string Number(TopicPartition partition) =>
         partition.Partition.Value.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>With the topic: a node that is configured for another one would otherwise skip its events.</summary>
+    /// <summary>Includes the topic's name, or a node configured for another topic would skip that topic's events.</summary>
     public static string Key(TopicPartition partition) => $"{partition.Topic}/{Number(partition)}";
 
     /// <returns>Null if the store has none.</returns>
@@ -31,7 +31,7 @@ internal sealed record KafkaTopic(string Name, int PartitionCount, long Identity
         if (positions.TryGetValue(Key(partition), out var position))
             return position;
 
-        // Older releases stored positions without the topic. Those count until a second topic appears.
+        // Older releases stored positions without the topic. Those apply until a second topic appears.
         var hasOtherTopic = positions.Keys.Any(key => key.Split('/') is [var topic, _] && topic != Name);
         return !hasOtherTopic && positions.TryGetValue(Number(partition), out position) ? position : null;
     }

@@ -7,14 +7,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Failover.Logs.Sources;
 
 /// <summary>
-/// One file of the inbox. Its lines are events in JSON; behind each group that was written together stands a mark, <c>#N</c>:
-/// so many events have been written to this partition. Lines without a mark behind them were not written to their end, and count as nothing.
-/// A line <c>#=CRC</c> precedes each event. Release 0.4.0 writes none, and skips them.
+/// One file of the inbox, with one JSON event per line. Each group commit ends with a mark, <c>#N</c>, where N is the number of events
+/// written to the partition so far. Lines after the last mark are an incomplete write, and are ignored. A line <c>#=CRC</c> precedes each
+/// event. Release 0.4.0 writes none, and skips them.
 /// </summary>
-/// <param name="Number">Grows from file to file, also when the folder was emptied meanwhile: it is the time of its beginning.</param>
+/// <param name="Number">The creation time, so that it increases from file to file even if the directory was emptied.</param>
 internal readonly record struct Segment(string Directory, long Number)
 {
-    /// <summary>The first line is a mark, too. So many bytes contain it, and no other.</summary>
+    /// <summary>A segment also starts with a mark. This many bytes contain that mark and no other.</summary>
     public const int Beginning = 32;
 
     private const string Extension = ".ndjson";
@@ -61,7 +61,7 @@ internal readonly record struct Segment(string Directory, long Number)
         return [.. segments.Where(each => each.Number >= number)];
     }
 
-    /// <summary>For reading, while another process writes to it, or deletes it.</summary>
+    /// <summary>Opens the file for reading, while another process may write or delete it.</summary>
     public SafeFileHandle Open() => File.OpenHandle(Path, share: FileShare.ReadWrite | FileShare.Delete);
 
     public static byte[] Mark(long count) => Encoding.ASCII.GetBytes($"\n#{count}\n");
@@ -104,15 +104,15 @@ internal readonly record struct Segment(string Directory, long Number)
         return null;
     }
 
-    /// <summary>How many events this partition has had up to a place in this segment.</summary>
-    /// <param name="end">Null: its end.</param>
+    /// <summary>The partition's event count at an offset in this segment.</summary>
+    /// <param name="end">Null for the end of the segment.</param>
     /// <returns>Null if it has no mark, because its first write failed.</returns>
     public long? CountAt(long? end = null)
     {
         using var file = Open();
         var length = RandomAccess.GetLength(file);
         var to = Math.Min(end ?? length, length);
-        // Nearly always the mark is the last line. While a group is being written it lies behind it.
+        // The mark is almost always the last line, but is further back while a group is being written.
         for (var size = 64L; ; size *= 8)
         {
             var from = Math.Max(0, to - size);
@@ -125,7 +125,7 @@ internal readonly record struct Segment(string Directory, long Number)
         }
     }
 
-    /// <summary>How many events a partition has had up to the end of these consecutive segments.</summary>
+    /// <summary>The partition's event count at the end of these consecutive segments.</summary>
     public static long? CountAfter(IEnumerable<Segment> segments) =>
         segments.Reverse().Select(segment => segment.CountAt()).FirstOrDefault(count => count is not null);
 

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Failover.Logs.Stores;
 
-/// <summary>A database that all machines reach.</summary>
+/// <summary>A PostgreSQL store, for nodes on several machines.</summary>
 /// <param name="connection">Npgsql's connection string.</param>
 internal sealed class PostgresStore(string connection) : Store(Open(connection, null))
 {
@@ -31,7 +31,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         return refused.Count == 0 ? stored : throw new UnstorableException(refused);
     }
 
-    /// <summary>Halves what is refused until only the events are left that are to blame.</summary>
+    /// <summary>Bisects a rejected batch to isolate the offending events.</summary>
     private static async Task<int> Insert(
         NpgsqlConnection connection,
         IReadOnlyList<LogEvent> events,
@@ -59,7 +59,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         }
     }
 
-    /// <summary>PostgreSQL's classes of errors for data that cannot be (such as a character that the encoding lacks), and for what is too large.</summary>
+    /// <summary>SQLSTATE classes 22 (data exception, such as a character that the encoding lacks) and 54 (limit exceeded).</summary>
     private static bool IsAboutContent(PostgresException refusal) =>
         refusal.SqlState.StartsWith("22", StringComparison.Ordinal)
         || refusal.SqlState.StartsWith("54", StringComparison.Ordinal);
@@ -81,7 +81,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         }
     }
 
-    /// <summary>Takes half the time of an insert, and fails if one of the events is there already.</summary>
+    /// <summary>COPY takes half the time of an INSERT, but fails if an event is already stored.</summary>
     private static async Task<int> Copy(
         NpgsqlConnection connection,
         IReadOnlyList<LogEvent> events,
@@ -131,7 +131,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
             cancellation
         );
 
-    /// <summary>Of several hosts it is the one that takes writes, whichever that is by now.</summary>
+    /// <summary>With several hosts, connects to whichever currently accepts writes.</summary>
     private static NpgsqlDataSource Open(string connection, string? name)
     {
         var builder = new NpgsqlDataSourceBuilder(connection);
@@ -139,7 +139,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         settings.ApplicationName = name ?? settings.ApplicationName;
         if (settings.Host?.Contains(',', StringComparison.Ordinal) != true)
             return builder.Build();
-        // What the user says of the session is said here, and Npgsql takes it only once.
+        // Clear the user's value: it is set below, and Npgsql does not allow both.
         settings.TargetSessionAttributes = null;
         settings.HostRecheckSeconds = 1;
         return builder.BuildMultiHost().WithTargetSession(TargetSessionAttributes.ReadWrite);

@@ -1,9 +1,9 @@
 namespace Failover.Logs.Stores;
 
-/// <summary>How far everything is stored, and by whom.</summary>
-/// <param name="Node">The consumer's; empty before the first one.</param>
-/// <param name="StoredAt">When the last transaction was.</param>
-/// <param name="GapMs">How long nothing was stored while events waited, when the consumer last changed.</param>
+/// <summary>The store's positions and counters, and the consumer that wrote them.</summary>
+/// <param name="Node">The consumer's node; empty before the first consumer.</param>
+/// <param name="StoredAt">The time of the last transaction.</param>
+/// <param name="GapMs">How long events waited with nothing stored, at the last consumer change.</param>
 /// <param name="Positions">By partition.</param>
 internal sealed record Progress(
     long Epoch,
@@ -18,31 +18,31 @@ internal sealed record Progress(
     /// <summary>Before the first consumer.</summary>
     public static Progress None { get; } = new(0, "", 0, 0, null, null, ImmutableDictionary<string, long>.Empty);
 
-    /// <summary>The partitions that are not as far as these positions.</summary>
+    /// <summary>The partitions whose stored position is behind the given one.</summary>
     public string[] Behind(IReadOnlyDictionary<string, long> positions) =>
         [.. positions.Where(each => Positions.GetValueOrDefault(each.Key, -1) < each.Value).Select(each => each.Key)];
 }
 
 /// <summary>
-/// The store is not as the consumer left it, so the write is not stored. A failover has lost transactions, or the reply to a
-/// commit was lost.
+/// The write was rejected because the store is not in the state that the consumer expects: a database failover lost transactions, or the
+/// reply to a commit was lost.
 /// </summary>
 internal sealed class StoreChangedException(string partition)
     : Exception($"the store's epoch or its position for {partition} is not the one that the consumer wrote");
 
-/// <summary>A consumer of a newer epoch has begun: what this one was about to store is not stored.</summary>
+/// <summary>The write was rejected because a consumer with a newer epoch has started.</summary>
 internal sealed class FencedException(long epoch)
     : Exception($"the consumer of epoch {epoch} has been superseded; the store rejected its write");
 
-/// <summary>The store refuses some events because of what is in them, and would do so each time. None of their batch is stored.</summary>
+/// <summary>The store permanently rejects some events because of their content. Nothing in their batch was stored.</summary>
 internal sealed class UnstorableException(IReadOnlyList<Refused> refused) : Exception(refused[0].Reason)
 {
     public IReadOnlyList<Refused> Refused { get; } = refused;
 }
 
-/// <summary>Which events somebody wants to see; null: any.</summary>
-/// <param name="After">Only those with a larger number.</param>
-/// <param name="Limit">The first ones of them; if it is negative, the last ones.</param>
+/// <summary>A filter for stored events. Null fields match everything.</summary>
+/// <param name="After">Matches only events with a higher number.</param>
+/// <param name="Limit">Selects the first N matches, or the last N if negative.</param>
 internal sealed record Query(
     string? Level,
     string? Source,
@@ -52,7 +52,7 @@ internal sealed record Query(
     int Limit
 )
 {
-    /// <summary>For a where clause: conditions, and the values that they name.</summary>
+    /// <summary>The conditions and parameters of a WHERE clause.</summary>
     public (List<string> Conditions, List<(string Name, object Value)> Values) Conditions()
     {
         List<string> conditions = ["number > @after"];

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Logs.Stores;
 
-/// <summary>One file, for the nodes of one machine.</summary>
-/// <param name="file">Its folder must be there.</param>
+/// <summary>A SQLite store, for the nodes of one machine.</summary>
+/// <param name="file">Its directory must exist.</param>
 internal sealed class SqliteStore(string file, ILogger? log = null)
     : Store(SqliteFactory.Instance.CreateDataSource(ConnectionString(Prepare(file), pooling: true)))
 {
@@ -20,9 +20,9 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     protected override async Task<DbConnection> OpenToWrite(CancellationToken cancellation)
     {
         var connection = await base.OpenToWrite(cancellation);
-        // SQLite creates a deleted database again, with the default permissions.
+        // SQLite recreates a deleted database with the default permissions.
         Restrict(file);
-        // Readers do not wait for the writer, and each transaction is on disk when it ends.
+        // Readers do not wait for the writer, and each commit is synced to disk.
         await Execute(connection, "pragma journal_mode = wal; pragma synchronous = full", cancellation);
         return connection;
     }
@@ -76,8 +76,8 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     }
 
     /// <summary>
-    /// Nobody can write to the file while a process that is frozen in the middle of a transaction has it locked. By now that
-    /// process has lost its term, and would end itself if it could.
+    /// A process that is frozen in a transaction holds the lock, and blocks all writers. It has lost its term by now and would exit if it
+    /// could, so it is safe to kill.
     /// </summary>
     protected override async Task EndOthers(DbConnection connection, CancellationToken cancellation)
     {
@@ -96,8 +96,8 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     }
 
     /// <summary>
-    /// SQLite's recovery trusts frames of its write-ahead log whose sync has failed, and a power failure would then take all later
-    /// ones too. A checkpoint copies them to the database. If a reader prevents it, the next automatic checkpoint does the same.
+    /// SQLite's recovery trusts WAL frames whose sync has failed, and a power failure would then lose all later frames too. A checkpoint
+    /// copies them to the database. If a reader prevents it, the next automatic checkpoint does the same.
     /// </summary>
     protected override Task MakeDurable(DbConnection connection, CancellationToken cancellation) =>
         Execute(connection, "pragma wal_checkpoint(truncate)", cancellation);

@@ -37,7 +37,7 @@ internal sealed partial class SqliteWriterFile(string path, ILogger log)
         line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, "POSIX", _, "WRITE", var holder, ..]
         && holder == process;
 
-    /// <summary>Process ids are reused, so the start time must match too, as exactly as it is known.</summary>
+    /// <summary>Process ids are reused, so the start time must match too, within its precision.</summary>
     private static Process? Find(int id, DateTime start) =>
         Process
             .GetProcesses()

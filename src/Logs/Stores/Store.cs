@@ -6,22 +6,21 @@ using Failover.Logs.Sources;
 namespace Failover.Logs.Stores;
 
 /// <summary>
-/// Keeps the events, and beside them how far the source was read and by whom. One transaction writes all of it, and it fails
-/// when a newer consumer has begun: so each event is stored once, whichever node is killed, cut off or frozen at any moment.
-/// A position advances by compare-and-set, so it never skips events that the database has lost.
+/// Stores events together with the source positions and the consumer's epoch. One transaction writes them all, and fails if a newer
+/// consumer has started, so each event is stored exactly once even if a node is killed, partitioned or frozen. A position advances by
+/// compare-and-set, so it never skips events that the database has lost.
 /// </summary>
-/// <param name="data">Where it is.</param>
 internal abstract class Store(DbDataSource data) : IAsyncDisposable
 {
     private const string Positions = "select partition, position from log_positions";
     private const string Consumer = "select epoch, node, processed, duplicates, stored_at, gap_ms from log_consumer";
 
-    /// <summary>The type of a primary key that counts by itself.</summary>
+    /// <summary>The SQL type of an auto-incrementing primary key.</summary>
     protected abstract string Counter { get; }
 
-    /// <summary>Makes the consumer of an epoch the only one that can write.</summary>
-    /// <returns>The position that was reached before.</returns>
-    /// <exception cref="FencedException">A newer one has begun.</exception>
+    /// <summary>Makes this epoch's consumer the only writer, fencing earlier ones.</summary>
+    /// <returns>The progress to resume from.</returns>
+    /// <exception cref="FencedException">A newer consumer has started.</exception>
     public Task<Progress> Begin(long epoch, string node, CancellationToken cancellation) =>
         Change(connection => Begin(connection, epoch, node, cancellation), cancellation);
 
@@ -43,11 +42,11 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
             ("epoch", epoch),
             ("node", node)
         );
-        // Read last: a transaction of the former consumer that was under way is stored or refused by now.
+        // Read last: by now the previous consumer's in-flight transaction has committed or been rejected.
         return isNewest > 0 ? await ReadProgress(connection, cancellation) : throw new FencedException(epoch);
     }
 
-    /// <summary>Only where they are missing: a user of the database may use tables, and not make any.</summary>
+    /// <summary>Creates the tables only if they are missing, because the database user may lack the privilege to create any.</summary>
     private async Task MakeTables(DbConnection connection, CancellationToken cancellation)
     {
         try
@@ -76,13 +75,13 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
         );
     }
 
-    /// <summary>Stores events, how far they bring their partition, and the proof that it was still allowed, or nothing.</summary>
+    /// <summary>Atomically stores the events, advances the partition's position and checks the epoch.</summary>
     /// <param name="from">The partition's stored position, which the batch continues; null if it has none.</param>
-    /// <param name="gap">How long nothing was stored before these events, when the consumer has changed.</param>
-    /// <returns>How many are new.</returns>
-    /// <exception cref="FencedException">A newer consumer has begun.</exception>
-    /// <exception cref="StoreChangedException">It has another position, or an older epoch.</exception>
-    /// <exception cref="UnstorableException">It can never store some of them. Without these, try again.</exception>
+    /// <param name="gap">After a consumer change, how long events waited with nothing stored.</param>
+    /// <returns>The number of new events.</returns>
+    /// <exception cref="FencedException">A newer consumer has started.</exception>
+    /// <exception cref="StoreChangedException">The store has a different position, or an older epoch.</exception>
+    /// <exception cref="UnstorableException">Some events can never be stored. Retry without them.</exception>
     public Task<int> Write(
         Batch batch,
         long? from,
@@ -148,7 +147,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
             );
     }
 
-    /// <summary>Whether it still has a consumer's epoch, and everything that the consumer has stored.</summary>
+    /// <summary>Whether the store still has this epoch, and everything up to these positions.</summary>
     public async Task<bool> Holds(
         long epoch,
         IReadOnlyDictionary<string, long> positions,
@@ -171,7 +170,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
         return false;
     }
 
-    /// <summary>How far everything is; any node may ask.</summary>
+    /// <summary>Any node may call it.</summary>
     public async Task<Progress> Progress(CancellationToken cancellation)
     {
         await using var connection = await data.OpenConnectionAsync(cancellation);
@@ -217,15 +216,15 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     protected virtual Task<DbConnection> OpenToVerify(CancellationToken cancellation) =>
         data.OpenConnectionAsync(cancellation).AsTask();
 
-    /// <summary>Closes all connections on which something was written. One that was opened to a read-only database stays read-only.</summary>
+    /// <summary>Closes all write connections, because one that was opened to a read-only database stays read-only.</summary>
     protected abstract void Restart();
 
-    /// <summary>Whether it was refused because there are no tables.</summary>
+    /// <summary>Whether the error means that the tables do not exist.</summary>
     protected abstract bool IsMissing(DbException refused);
 
-    /// <summary>Adds those that are not there yet.</summary>
-    /// <returns>How many that were.</returns>
-    /// <exception cref="UnstorableException">Some can never be added.</exception>
+    /// <summary>Inserts the events that are not stored yet.</summary>
+    /// <returns>The number of inserted events.</returns>
+    /// <exception cref="UnstorableException">Some events can never be stored.</exception>
     protected abstract Task<int> Insert(
         DbConnection connection,
         IReadOnlyList<LogEvent> events,
@@ -233,8 +232,8 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     );
 
     /// <summary>
-    /// Ends what the former consumer has begun and does not finish, because it is frozen or cut off. It holds locks, and by
-    /// itself a database waits for it.
+    /// Aborts the open transaction of a previous consumer that is frozen or partitioned. The database would otherwise keep waiting for
+    /// its locks.
     /// </summary>
     protected abstract Task EndOthers(DbConnection connection, CancellationToken cancellation);
 

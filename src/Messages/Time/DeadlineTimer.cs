@@ -2,11 +2,10 @@ using Akka.Actor;
 
 namespace Failover.Messages;
 
-/// <summary>Tells an actor a message when something is due, and not before: what is due moves on while the actor works.</summary>
+/// <summary>Sends an actor a message when its deadline passes. The actor may keep moving the deadline.</summary>
 /// <remarks>
-/// A timer that is set for the earliest instant and fires when that has been put off sets itself anew, on the scheduler's
-/// thread. The actor need neither set it with each message that it handles nor be woken to find that nothing is due.
-/// <see cref="At"/> is the actor's; the scheduler may fire on any thread.
+/// If the deadline has been postponed when the timer fires, the timer rearms itself on the scheduler's thread. So the actor neither
+/// reschedules it for every message nor wakes up early. Only the actor may call <see cref="At"/>; the scheduler may fire on any thread.
 /// </remarks>
 internal sealed class DeadlineTimer(IScheduler scheduler, MonotonicClock clock, IActorRef actor, object message)
 {
@@ -14,7 +13,7 @@ internal sealed class DeadlineTimer(IScheduler scheduler, MonotonicClock clock, 
     private Instant? _due;
     private Instant? _armedFor;
 
-    /// <param name="due">Null: nothing is, and nothing will be told.</param>
+    /// <param name="due">Null cancels the deadline.</param>
     public void At(Instant? due)
     {
         lock (_lock)
@@ -36,7 +35,7 @@ internal sealed class DeadlineTimer(IScheduler scheduler, MonotonicClock clock, 
     {
         lock (_lock)
         {
-            // An earlier one was set since.
+            // Superseded by a timer for an earlier deadline.
             if (_armedFor != at)
                 return;
             _armedFor = null;

@@ -1,12 +1,12 @@
 namespace Failover.Messages;
 
-/// <summary>A process's monotonic clock, as the core counts time. Any thread may read it.</summary>
+/// <summary>The process's monotonic clock, in the core's time type. Thread-safe.</summary>
 internal sealed class MonotonicClock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
 
     public Instant Now => new(time.GetElapsedTime(_start));
 
-    /// <summary>For people, and for guessing how old another process's decision is.</summary>
+    /// <summary>For display, and for estimating the age of another process's decision.</summary>
     public WallTime WallNow => new(time.GetUtcNow().ToUnixTimeMilliseconds());
 }
