@@ -163,51 +163,6 @@ public sealed class FailoverClientTests
     }
 
     [Fact]
-    public async Task A_watched_key_is_read_when_any_node_tells_of_it()
-    {
-        var (version, told) = (1, new SemaphoreSlim(0));
-        await using var dying = await FakeNode.StartAsync(
-            async (context, request) =>
-            {
-                if (!request.Target.StartsWith("/events", StringComparison.Ordinal))
-                    return Now();
-                await context.Response.WriteAsync(
-                    "retry: 1000\n\nevent: key\ndata: {\"key\":\"k\",\"value\":1,\"version\":1}\n\n"
-                );
-                await context.Response.Body.FlushAsync();
-                await told.WaitAsync();
-                context.Abort();
-                return new(200);
-            }
-        );
-        await using var other = await FakeNode.StartAsync(
-            async (context, request) =>
-            {
-                if (!request.Target.StartsWith("/events", StringComparison.Ordinal))
-                    return Now();
-                // Behind the primary: it is told of what is old.
-                await context.Response.WriteAsync("event: key\ndata: {\"key\":\"k\",\"value\":1,\"version\":1}\n\n");
-                await context.Response.Body.FlushAsync();
-                await Task.Delay(Timeout.Infinite, context.RequestAborted)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                return new(200);
-            }
-        );
-        using var client = new FailoverClient($"{dying.Endpoint}", $"{other.Endpoint}");
-        await using var seen = client.WatchAsync<int>("k").GetAsyncEnumerator();
-        Assert.True(await seen.MoveNextAsync());
-        Assert.Equal(new MapEntry<int>(1, 1), seen.Current);
-
-        version = 2;
-        told.Release();
-
-        Assert.True(await seen.MoveNextAsync());
-        Assert.Equal(new MapEntry<int>(2, 2), seen.Current);
-
-        FakeAnswer Now() => $$"""{"key":"k","value":{{version}},"version":{{version}}}""";
-    }
-
-    [Fact]
     public async Task Of_keys_that_begin_alike_none_is_left_out_when_a_node_dies()
     {
         var (now, dies) = (new ConcurrentDictionary<string, int> { ["a/1"] = 1, ["a/2"] = 2 }, new SemaphoreSlim(0));

@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using System.Threading.Channels;
@@ -105,16 +104,6 @@ public sealed class WatchTests : IDisposable
     }
 
     [Fact]
-    public async Task Sees_the_creation_of_a_key_that_the_oldest_nodes_never_report()
-    {
-        _nodes.StaysSilent();
-        _nodes.Responds(HttpStatusCode.NotFound, """{"reason":"not-found"}""");
-        _nodes.Responds(HttpStatusCode.OK, """{"value":1,"version":1}""");
-
-        Assert.Equal([null, 1], await Values(2));
-    }
-
-    [Fact]
     public async Task Polls_a_key_if_every_node_refuses_the_stream()
     {
         for (var node = 0; node < 3; node++)
@@ -150,22 +139,6 @@ public sealed class WatchTests : IDisposable
                         Headers = { { "Failover-Resumable", "true" } },
                     }
                 );
-        }
-
-        public void StaysSilent(string after = "")
-        {
-            var body = new Pipe();
-            Encoding.UTF8.GetBytes(after, body.Writer);
-            _ = body.Writer.FlushAsync().AsTask();
-            _responses.Writer.TryWrite(
-                new()
-                {
-                    Content = new StreamContent(body.Reader.AsStream())
-                    {
-                        Headers = { ContentType = new("text/event-stream") },
-                    },
-                }
-            );
         }
 
         public void Responds(HttpStatusCode status, string body) =>

@@ -103,7 +103,8 @@ internal sealed partial class MonitorPolicy
         return _members.WithMembers(
             new Change.Create(_options.NewFormation, _options.Voters, views.ToImmutable())
             {
-                Level = all.Level,
+                // An absent voter may run the last release.
+                Level = all.Level > ProtocolLevel.Minimum ? all.Level : ProtocolLevel.Minimum,
                 IsSigned = all.Sign,
             }
         );
