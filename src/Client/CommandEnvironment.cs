@@ -24,10 +24,10 @@ internal sealed class CommandEnvironment
     /// <summary>Blocks until the output's reader has closed it. Returns false if cancelled, or if that cannot be detected.</summary>
     public Func<CancellationToken, bool> WaitForClosedOutput { get; init; } = _ => false;
 
-    public ShutdownSignal Interruption { get; } = new();
+    public ShutdownSignal Shutdown { get; } = new();
 
     /// <summary>The interactive console's gateway client for data commands. Null: they use HTTP, as outside the console.</summary>
-    public IMapClient? Desk { get; set; }
+    public IMapClient? Gateway { get; set; }
 
     public TextWriter Out => Console.Profile.Out.Writer;
 

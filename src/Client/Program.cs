@@ -25,5 +25,5 @@ catch (IOException)
 void Interrupt(PosixSignalContext context)
 {
     context.Cancel = true;
-    environment.Interruption.Signal();
+    environment.Shutdown.Signal();
 }

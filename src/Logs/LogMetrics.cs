@@ -75,7 +75,8 @@ internal sealed class LogMetrics(MetricFactory metrics)
 
 /// <summary>Polls the backlog every few seconds, so that Prometheus sees it even when no consumer is running.</summary>
 /// <param name="services">Resolved lazily, because the pipeline's services need a started node.</param>
-internal sealed class WaitingEvents(IServiceProvider services, CircuitBreakers circuits, TimeProvider time) : BackgroundService
+internal sealed class WaitingEvents(IServiceProvider services, CircuitBreakers circuits, TimeProvider time)
+    : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
@@ -86,10 +87,7 @@ internal sealed class WaitingEvents(IServiceProvider services, CircuitBreakers c
         {
             var metrics = services.GetRequiredService<LogMetrics>();
             foreach (var (name, circuit) in circuits.All)
-                metrics.Failing(
-                    name,
-                    circuit.Fault is { } fault ? time.GetUtcNow() - fault.Since : TimeSpan.Zero
-                );
+                metrics.Failing(name, circuit.Fault is { } fault ? time.GetUtcNow() - fault.Since : TimeSpan.Zero);
             metrics.Losses(services.GetRequiredService<LossFile>().All.Count);
             var status = await services.GetRequiredService<StatusReport>().Make(stoppingToken);
             metrics.Waiting(status.IsMeasured ? status.Lag : null);

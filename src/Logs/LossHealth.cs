@@ -6,7 +6,5 @@ namespace Failover.Logs;
 internal sealed class LossHealth(LossFile losses) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>
-        Task.FromResult(
-            losses.Fault is { } loss ? HealthCheckResult.Degraded($"{loss}") : HealthCheckResult.Healthy()
-        );
+        Task.FromResult(losses.Fault is { } loss ? HealthCheckResult.Degraded($"{loss}") : HealthCheckResult.Healthy());
 }

@@ -30,14 +30,14 @@ internal readonly record struct AuthTrailer(byte Kind, ProcessId To, Sender From
     /// <summary>Writes the trailer into the last bytes of a message.</summary>
     public static void Write(Span<byte> message, byte kind, ProcessId to, Sender from, Secrets secrets)
     {
-        var sign = message[^SizeWith(secrets)..];
-        sign[0] = Tag0;
-        sign[1] = Tag1;
-        sign[2] = (byte)(sign.Length - HeadBytes);
-        sign[3] = kind;
-        BinaryPrimitives.WriteUInt64LittleEndian(sign[4..], to.Value);
-        BinaryPrimitives.WriteUInt64LittleEndian(sign[12..], from.Process.Value);
-        (from.Formation?.Value ?? Guid.Empty).TryWriteBytes(sign[20..]);
+        var trailer = message[^SizeWith(secrets)..];
+        trailer[0] = Tag0;
+        trailer[1] = Tag1;
+        trailer[2] = (byte)(trailer.Length - HeadBytes);
+        trailer[3] = kind;
+        BinaryPrimitives.WriteUInt64LittleEndian(trailer[4..], to.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(trailer[12..], from.Process.Value);
+        (from.Formation?.Value ?? Guid.Empty).TryWriteBytes(trailer[20..]);
         if (!secrets.IsEmpty)
             secrets.Sign(message);
     }
@@ -50,15 +50,15 @@ internal readonly record struct AuthTrailer(byte Kind, ProcessId To, Sender From
     {
         if (message.Length < HeadBytes + length)
             return null;
-        var sign = message[^(HeadBytes + length)..];
-        if (sign[0] != Tag0 || sign[1] != Tag1 || sign[2] != length)
+        var trailer = message[^(HeadBytes + length)..];
+        if (trailer[0] != Tag0 || trailer[1] != Tag1 || trailer[2] != length)
             return null;
-        var formation = new Guid(sign[20..36]);
+        var formation = new Guid(trailer[20..36]);
         return new AuthTrailer(
-            sign[3],
-            new ProcessId(BinaryPrimitives.ReadUInt64LittleEndian(sign[4..])),
+            trailer[3],
+            new ProcessId(BinaryPrimitives.ReadUInt64LittleEndian(trailer[4..])),
             new Sender(
-                new ProcessId(BinaryPrimitives.ReadUInt64LittleEndian(sign[12..])),
+                new ProcessId(BinaryPrimitives.ReadUInt64LittleEndian(trailer[12..])),
                 formation == Guid.Empty ? null : new FormationId(formation)
             ),
             isSigned

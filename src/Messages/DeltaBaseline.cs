@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Core.Voting;
 
 namespace Failover.Messages;
@@ -63,8 +63,8 @@ internal sealed class DeltaBaseline
             || (known.Node, known.Incarnation, Heartbeat.SentAt) != (report.Node, report.Incarnation, baseSentAt)
         )
             throw new InvalidDataException("the heartbeat refers to an earlier one that was not received");
-        if (report.Figures is { Memory: null } figures && known.Figures?.Memory is { } shares)
-            report = report with { Figures = figures with { Memory = shares } };
+        if (report.Counters is { Memory: null } counters && known.Counters?.Memory is { } shares)
+            report = report with { Counters = counters with { Memory = shares } };
         if (report.Settings.IsEmpty && !known.Settings.IsEmpty)
             report = report with { Settings = known.Settings };
         if (report.Replicas.IsEmpty)

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages.Wire;
 using Google.Protobuf;
@@ -80,16 +80,18 @@ internal static class HeartbeatCodec
     /// <summary>Appends an authentication trailer for one receiver.</summary>
     public static byte[] Sign(byte[] frame, MessageAuthenticator authenticator, ProcessId to)
     {
-        var sealedFrame = authenticator.Sign(Kind, frame.AsSpan(HeaderBytes), to, HeaderBytes);
-        BinaryPrimitives.WriteInt32BigEndian(sealedFrame, sealedFrame.Length - HeaderBytes);
-        return sealedFrame;
+        var signedFrame = authenticator.Sign(Kind, frame.AsSpan(HeaderBytes), to, HeaderBytes);
+        BinaryPrimitives.WriteInt32BigEndian(signedFrame, signedFrame.Length - HeaderBytes);
+        return signedFrame;
     }
 
     /// <summary>Whether the frame has a valid signature for this receiver, or needs none.</summary>
-    public static bool IsTrusted(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) => authenticator.Trusts(body, Kind);
+    public static bool IsTrusted(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) =>
+        authenticator.Trusts(body, Kind);
 
     /// <summary>Whether the frame comes from an admitted peer, which votes on the formation state require.</summary>
-    public static bool IsHeard(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) => authenticator.Accepts(body, Kind);
+    public static bool IsAccepted(ReadOnlySpan<byte> body, MessageAuthenticator authenticator) =>
+        authenticator.Accepts(body, Kind);
 
     /// <returns>A <see cref="Heartbeat"/>, <see cref="LeaseResponses"/> or a <see cref="RegisterEnvelope"/>.</returns>
     /// <exception cref="InvalidDataException">The bytes are not a frame.</exception>
@@ -150,7 +152,7 @@ internal static class HeartbeatCodec
         }
 
         // The shares change once a second and the settings never. Together they would be most of each frame.
-        var hasShares = !ReferenceEquals(report.Figures?.Memory, known.Report.Figures?.Memory);
+        var hasShares = !ReferenceEquals(report.Counters?.Memory, known.Report.Counters?.Memory);
         var knowsSettings = report.Settings == known.Report.Settings;
         var settings = knowsSettings ? report.Settings.Clear() : report.Settings;
         wire.Report = ToWire(report with { Replicas = changed, Settings = settings }, hasShares);
@@ -251,15 +253,15 @@ internal static class HeartbeatCodec
             };
         if (report.Formation is { } formation)
             wire.Formation = CommandCodec.ToWire(formation.Value);
-        if (report.Figures is { } figures)
+        if (report.Counters is { } counters)
             wire.Figures = new NodeFiguresPb
             {
-                Writes = figures.Writes,
-                WriteTicks = figures.WriteTime.Ticks,
-                Data = figures.Data,
-                MaxData = figures.MaxData,
+                Writes = counters.Writes,
+                WriteTicks = counters.WriteTime.Ticks,
+                Data = counters.Data,
+                MaxData = counters.MaxData,
             };
-        foreach (var share in (hasShares ? report.Figures?.Memory : null) ?? [])
+        foreach (var share in (hasShares ? report.Counters?.Memory : null) ?? [])
         {
             wire.Figures.MemoryKib.Add(share.Used >> 10);
             wire.Figures.MemoryKib.Add(share.Limit >> 10);
@@ -300,10 +302,10 @@ internal static class HeartbeatCodec
             Timing = wire.Timing is { IntervalTicks: > 0, Misses: > 0 } timing
                 ? new NodeTiming(new(timing.IntervalTicks), timing.Misses, new(timing.HungAfterTicks))
                 : null,
-            Figures = wire.Figures is { } figures
-                ? new NodeCounters(figures.Writes, new TimeSpan(figures.WriteTicks), figures.Data, figures.MaxData)
+            Counters = wire.Figures is { } counters
+                ? new NodeCounters(counters.Writes, new TimeSpan(counters.WriteTicks), counters.Data, counters.MaxData)
                 {
-                    Memory = SharesOf(figures.MemoryKib),
+                    Memory = SharesOf(counters.MemoryKib),
                 }
                 : null,
         };

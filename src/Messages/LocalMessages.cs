@@ -1,5 +1,5 @@
-using Failover.Core.Drivers;
 using Failover.Core.Consensus;
+using Failover.Core.Drivers;
 using Failover.Core.Voting;
 
 namespace Failover.Messages;

@@ -44,7 +44,8 @@ internal sealed class MessageAuthenticator : IExtension
         set => Volatile.Write(ref field, value);
     }
 
-    public void Renew(ProcessId self, AdmittedPeers peers, Secrets secrets) => _credentials = new Credentials(self, peers, secrets);
+    public void Renew(ProcessId self, AdmittedPeers peers, Secrets secrets) =>
+        _credentials = new Credentials(self, peers, secrets);
 
     /// <summary>Serializes the message with its authentication trailer.</summary>
     public byte[] Sign(byte kind, IMessage message)

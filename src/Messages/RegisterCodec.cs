@@ -24,7 +24,7 @@ internal static class RegisterCodec
         {
             wire.Leases.AddRange(promise.Leases.Select(ToWire));
             wire.Forgetful = promise.Forgetful;
-            wire.Founded = promise.IsFounded;
+            wire.Founded = promise.IsBootstrapped;
         }
 
         if (envelope.Message is RegisterMessage.Leased leased)
@@ -47,7 +47,7 @@ internal static class RegisterCodec
             )
             {
                 Forgetful = wire.Forgetful,
-                IsFounded = wire.Founded,
+                IsBootstrapped = wire.Founded,
             },
             RegisterKindPb.RegisterAccept => new RegisterMessage.Accept(ballot, state),
             RegisterKindPb.RegisterAccepted => new RegisterMessage.Accepted(ballot),

@@ -1,7 +1,7 @@
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Google.Protobuf;
 

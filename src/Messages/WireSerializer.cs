@@ -14,9 +14,9 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     public const string ReplicaManifest = "R";
 
     private const string RegisterManifest = "V";
-    private const string IntroductionManifest = "I";
+    private const string HandshakeManifest = "I";
     internal const string RequestManifest = "Q";
-    internal const string AnswerManifest = "A";
+    internal const string ResponseManifest = "A";
     private const string MapPartManifest = "M";
     private const string RequestPartManifest = "F";
     private const string NextPartManifest = "N";
@@ -43,9 +43,9 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
         {
             ReplicaEnvelope => ReplicaManifest,
             RegisterEnvelope => RegisterManifest,
-            HandshakeMessage => IntroductionManifest,
+            HandshakeMessage => HandshakeManifest,
             Request => RequestManifest,
-            Response => AnswerManifest,
+            Response => ResponseManifest,
             MapPart => MapPartManifest,
             RequestPart => RequestPartManifest,
             NextPart => NextPartManifest,
@@ -111,12 +111,12 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             {
                 ReplicaManifest => ReplicaCodec.FromWire(ReplicaParser.ParseFrom(bytes)),
                 RegisterManifest => RegisterCodec.FromWire(Wire.RegisterEnvelopePb.Parser.ParseFrom(bytes)),
-                IntroductionManifest => HandshakeCodec.FromWire(
+                HandshakeManifest => HandshakeCodec.FromWire(
                     Wire.IntroductionPb.Parser.ParseFrom(bytes),
                     _authenticator.Trusts(bytes, (byte)manifest[0])
                 ),
                 RequestManifest => RequestCodec.FromWire(RequestParser.ParseFrom(bytes)),
-                AnswerManifest => RequestCodec.FromWire(AnswerParser.ParseFrom(bytes)),
+                ResponseManifest => RequestCodec.FromWire(AnswerParser.ParseFrom(bytes)),
                 MapPartManifest => RequestCodec.FromWire(Wire.MapPartPb.Parser.ParseFrom(bytes)),
                 RequestPartManifest => RequestCodec.FromWire(Wire.RequestPartPb.Parser.ParseFrom(bytes)),
                 NextPartManifest => new NextPart(Wire.MoreOfMapPb.Parser.ParseFrom(bytes).Id),

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Replication;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Monitor.Policy;

@@ -1,6 +1,6 @@
 using Failover.Client;
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 using Failover.Node.Api;
 using Failover.Node.Configuration;
 using Microsoft.AspNetCore.Builder;

@@ -25,7 +25,10 @@ internal sealed class ConsumerRig : IAsyncDisposable
     private readonly FakeTimeProvider _time = new(Events.Noon);
     private readonly FakeLogger<Consumer> _log = new();
     private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
-    private readonly CircuitBreakers _circuits = CircuitBreakers.Create(TimeProvider.System, NullLogger<CircuitBreakers>.Instance);
+    private readonly CircuitBreakers _circuits = CircuitBreakers.Create(
+        TimeProvider.System,
+        NullLogger<CircuitBreakers>.Instance
+    );
     private readonly LogSettings _settings = new("app1", "", "", "", "", 0, 0, 0, 0, Config.Empty);
     private readonly ObservedSource _source;
     private readonly SqliteStore _store;

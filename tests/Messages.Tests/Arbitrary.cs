@@ -1,10 +1,10 @@
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using FsCheck;
 using FsCheck.Fluent;
@@ -205,7 +205,7 @@ internal static class Arbitrary
             Signs = signs,
             IsStopping = stops,
             WasStopped = stopped,
-            Figures = figures,
+            Counters = figures,
             Timing = signs ? new NodeTiming(TimeSpan.FromSeconds(1), 7, time) : null,
             HasNoVotes = !stops,
             SyncTime = time,

@@ -1,8 +1,8 @@
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Sites;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using FsCheck;
 using FsCheck.Fluent;
 using static Failover.Messages.Tests.ArbitraryValues;
@@ -143,7 +143,7 @@ internal static class ArbitraryRegister
             new RegisterMessage.Promise(ballot, accepted, state, leases)
             {
                 Forgetful = forgetful,
-                IsFounded = state is not null,
+                IsBootstrapped = state is not null,
             },
         from ballot in AnyBallot
         from state in MaybeNull(State)

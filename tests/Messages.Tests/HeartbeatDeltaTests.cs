@@ -1,8 +1,8 @@
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Messages.Tests;
@@ -55,8 +55,8 @@ public sealed class HeartbeatDeltaTests
         {
             var beat = Beat([]);
             var figures = new NodeCounters(0, default, 0, 0) { Memory = shares };
-            var bytes = Carry(beat with { Report = beat.Report with { Figures = figures } });
-            Assert.Equal(shares, _received.Heartbeat?.Report.Figures?.Memory);
+            var bytes = Carry(beat with { Report = beat.Report with { Counters = figures } });
+            Assert.Equal(shares, _received.Heartbeat?.Report.Counters?.Memory);
             return bytes;
         }
     }

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Failover.Core;
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 
 namespace Failover.Messages.Tests;
 
@@ -99,7 +99,9 @@ public sealed class MessageAuthenticatorTests : IDisposable
         Assert.True(HeartbeatCodec.IsTrusted(frame.AsSpan(HeartbeatCodec.HeaderBytes), MessageAuthenticator.Of(_here)));
 
         Node(_here, App1, Ours, peer: App2, secret, level: 1, signed: true, run: 8);
-        Assert.False(HeartbeatCodec.IsTrusted(frame.AsSpan(HeartbeatCodec.HeaderBytes), MessageAuthenticator.Of(_here)));
+        Assert.False(
+            HeartbeatCodec.IsTrusted(frame.AsSpan(HeartbeatCodec.HeaderBytes), MessageAuthenticator.Of(_here))
+        );
     }
 
     [Theory]
@@ -115,7 +117,10 @@ public sealed class MessageAuthenticatorTests : IDisposable
             ProcessId.Of(App2, Run)
         );
 
-        Assert.Equal(isHeard, HeartbeatCodec.IsHeard(frame.AsSpan(HeartbeatCodec.HeaderBytes), MessageAuthenticator.Of(_here)));
+        Assert.Equal(
+            isHeard,
+            HeartbeatCodec.IsAccepted(frame.AsSpan(HeartbeatCodec.HeaderBytes), MessageAuthenticator.Of(_here))
+        );
     }
 
     [Fact]

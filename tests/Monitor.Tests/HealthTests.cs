@@ -17,7 +17,11 @@ public sealed class HealthTests : MonitorStories
         Assert.Equal((App2, "app1 is unhealthy", true), (asked.To!.Value, asked.Reason, asked.IsAutomatic));
         Assert.Equal(["exit 1: 'disk on fire'"], asked.Evidence.AsEnumerable());
         OperatorEvents.FishForMessage(m =>
-            m is OperatorEvent { Message: "app1 is unhealthy (exit 1: 'disk on fire'): promoting app2 to lead partition 0" }
+            m
+                is OperatorEvent
+                {
+                    Message: "app1 is unhealthy (exit 1: 'disk on fire'): promoting app2 to lead partition 0"
+                }
         );
     }
 
@@ -28,7 +32,9 @@ public sealed class HealthTests : MonitorStories
         FallsIll(monitor);
         var asked = Primary.ExpectMsg<Request.Switchover>();
 
-        Primary.Reply(new Response(asked.Id, new RequestOutcome.Refused(RefusalKind.Conflict, "app2 did not catch up")));
+        Primary.Reply(
+            new Response(asked.Id, new RequestOutcome.Refused(RefusalKind.Conflict, "app2 did not catch up"))
+        );
         OperatorEvents.FishForMessage(m =>
             m is OperatorEvent { Message: "partition 0: keeping its unhealthy primary: app2 did not catch up" }
         );

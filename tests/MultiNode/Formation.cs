@@ -1,6 +1,6 @@
 using Akka.Cluster;
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 using Failover.Node.Api;
 using Failover.Node.Routing;
 

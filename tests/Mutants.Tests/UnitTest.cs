@@ -17,7 +17,8 @@ internal sealed class UnitTest
         var parts = name.Split('.');
         var className = $"Failover.{parts[0]}.Tests.{string.Join('.', parts[1..^1])}";
         _class = Assembly.Load("Failover.Mutants").GetType(className, throwOnError: true)!;
-        _method = _class.GetMethod(parts[^1], BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance) ?? throw new MissingMethodException(className, parts[^1]);
+        _method = _class.GetMethod(parts[^1], BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
+            ?? throw new MissingMethodException(className, parts[^1]);
         if (_method.GetCustomAttribute<FactAttribute>() is not { Skip: null } || _method.ReturnType != typeof(void))
             throw new ArgumentException($"{name} is not a synchronous test that runs.", nameof(name));
     }

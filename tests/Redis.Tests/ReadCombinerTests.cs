@@ -54,7 +54,9 @@ public sealed class ReadCombinerTests
     public void Pipelines_and_reads_that_may_be_slow_are_not_combined()
     {
         Assert.False(_reads.TryAdd(0, new(Gets("a", "b"), true), (_, _) => { }));
-        Assert.False(_reads.TryAdd(0, new(new CommandUnit(UnitKind.Command).Encode("HGETALL", "a"), true), (_, _) => { }));
+        Assert.False(
+            _reads.TryAdd(0, new(new CommandUnit(UnitKind.Command).Encode("HGETALL", "a"), true), (_, _) => { })
+        );
     }
 
     private static Bytes Gets(params string[] keys)

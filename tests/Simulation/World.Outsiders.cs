@@ -91,7 +91,10 @@ internal sealed partial class World
     private bool MayGoBack(Machine machine) =>
         !_healed
         && Machines.Any(m =>
-            m != machine && m.Process is not null && m.SupportedLevels.Newest < ProtocolLevel.Newest && !_removals.Contains(m)
+            m != machine
+            && m.Process is not null
+            && m.SupportedLevels.Newest < ProtocolLevel.Newest
+            && !_removals.Contains(m)
         );
 
     /// <summary>

@@ -56,7 +56,7 @@ internal static class Application
                 // We handle signals ourselves: `up` needs more time to stop its nodes.
                 ProcessTerminationTimeout = null,
             };
-            return await parsed.InvokeAsync(invocation, environment.Interruption.Requested);
+            return await parsed.InvokeAsync(invocation, environment.Shutdown.Requested);
         }
         catch (Exception e)
         {

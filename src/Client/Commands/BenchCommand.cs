@@ -82,7 +82,7 @@ internal static class BenchCommand
         else
             foreach (var (name, value) in result.SelectMany(each => each.Value as IEnumerable<JsonMember> ?? [each]))
                 environment.Out.WriteLine($"{name, -20}  {value}");
-        await load.CleanUpAsync(environment.Interruption.Insisted);
+        await load.CleanUpAsync(environment.Shutdown.Insisted);
         if (load.Writes + load.Reads == 0 && !cancel.IsCancellationRequested)
             throw new CommandException("no operation succeeded");
     }

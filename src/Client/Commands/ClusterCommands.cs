@@ -17,7 +17,12 @@ internal static class ClusterCommands
         };
         var connection = new ConnectionOptions(environment);
         connection.Endpoint.DefaultValueFactory = option => option.GetValue(address) is { } given ? [given] : [];
-        return OptionFactory.Command("pbm", "Run Petabridge.Cmd commands over HTTP", address, Create(environment, connection));
+        return OptionFactory.Command(
+            "pbm",
+            "Run Petabridge.Cmd commands over HTTP",
+            address,
+            Create(environment, connection)
+        );
     }
 
     public static Command Create(CommandEnvironment environment, ConnectionOptions connection)

@@ -96,7 +96,7 @@ internal sealed class ConnectionOptions
             (api, parsed, cancel) =>
             {
                 var isNamed = parsed.GetValue(Endpoint) is { Length: > 0 } || parsed.GetValue(Directory) is not null;
-                return run(isNamed ? api : _environment.Desk ?? api, parsed, cancel);
+                return run(isNamed ? api : _environment.Gateway ?? api, parsed, cancel);
             },
             symbols
         );

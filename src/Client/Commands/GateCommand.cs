@@ -11,7 +11,10 @@ internal static class GateCommand
     public static Command Create(CommandEnvironment environment, ConnectionOptions connection)
     {
         var grace = OptionFactory.Number("--grace", "seconds between SIGTERM and SIGKILL", 0, 3600, otherwise: 5);
-        var site = OptionFactory.Flag("--site", "wait until this node's site is active, regardless of which node is primary");
+        var site = OptionFactory.Flag(
+            "--site",
+            "wait until this node's site is active, regardless of which node is primary"
+        );
         var lease = new Option<string?>("--lease")
         {
             Description = "wait for the named lease; different leases may be held by different nodes",

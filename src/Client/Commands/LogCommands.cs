@@ -38,7 +38,7 @@ internal static class LogCommands
             async (api, parsed, cancel) =>
             {
                 // After the first interrupt, lines already read are still posted. The second one aborts.
-                var insisted = environment.Interruption.Insisted;
+                var insisted = environment.Shutdown.Insisted;
                 var input = parsed.GetValue(message) is null ? new StandardInput(cancel) : null;
                 var isLimited = parsed.GetResult("--timeout") is OptionResult { Implicit: false };
                 var sender = new LogSender(api.Client, environment.Error, keepsTrying: !isLimited);

@@ -43,7 +43,11 @@ internal static class LogStatusCommand
             connection.Json
         );
 
-    private static void Show(LogStatusDocument status, IEnumerable<LogNodeDocument> nodes, CommandEnvironment environment)
+    private static void Show(
+        LogStatusDocument status,
+        IEnumerable<LogNodeDocument> nodes,
+        CommandEnvironment environment
+    )
     {
         var circuits = string.Join(
             ", ",

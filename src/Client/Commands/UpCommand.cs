@@ -160,7 +160,7 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
         finally
         {
             // Stop the nodes before printing: that fails if the terminal was closed.
-            if (!isDetached && await local.EndAllAsync(environment.Interruption.Insisted) is [_, ..] stopped)
+            if (!isDetached && await local.EndAllAsync(environment.Shutdown.Insisted) is [_, ..] stopped)
                 environment.Out.WriteLine($"stopped {string.Join(", ", stopped)}");
         }
     }

@@ -19,7 +19,11 @@ internal static class ViewCommands
         var events = OptionFactory.Flag("--events", "stream all node events instead of showing the table");
         var key = OptionFactory.Option<string?>("--key", "KEY", "print a key and each change to it as JSON lines");
         var prefix = OptionFactory.Option<string?>("--prefix", "TEXT", "like --key, for all keys with this prefix");
-        var after = OptionFactory.Option<string?>("--after", "POSITION", "resume --key or --prefix from a printed position");
+        var after = OptionFactory.Option<string?>(
+            "--after",
+            "POSITION",
+            "resume --key or --prefix from a printed position"
+        );
         var memory = OptionFactory.Flag("--memory", "show each node's memory budget and its use instead");
         var status = connection.View(
             "status",

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Client.Interactive;
@@ -14,7 +14,7 @@ namespace Failover.Client.Interactive;
 /// </summary>
 internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 {
-    private const string Desk = "/user/" + ActorNames.Desk;
+    private const string Gateway = "/user/" + ActorNames.Desk;
 
     /// <summary>The interval for retrying a request that was lost with a node, and for renewing the subscription.</summary>
     private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
@@ -51,7 +51,8 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private RegisterEnvelope StateWanted => new(new("console"), RegisterMessage.StateRequest.Instance) { Token = _token };
+    private RegisterEnvelope StateWanted =>
+        new(new("console"), RegisterMessage.StateRequest.Instance) { Token = _token };
 
     protected override void PreStart() =>
         Timers.StartPeriodicTimer(nameof(Again), new Again(), TimeSpan.Zero, AgainAfter);
@@ -100,7 +101,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
     }
 
     private void Send(IWireMessage message) =>
-        _cluster.Tell(new ClusterClient.Send(Desk, message, localAffinity: true));
+        _cluster.Tell(new ClusterClient.Send(Gateway, message, localAffinity: true));
 
     /// <summary>The caller has given up. Retrying a write afterwards could overwrite newer data.</summary>
     public sealed record Abandon(long Id);

@@ -18,12 +18,12 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<string> _update = [];
+    private readonly ConcurrentQueue<string> _pendingLines = [];
     private readonly Lock _showing = new();
     private PeriodicTimer? _pollTimer;
     private Task _polling = Task.CompletedTask;
     private string[] _nodes = [];
-    private GatewayClient? _desk;
+    private GatewayClient? _gateway;
     private long _seen;
     private volatile bool _isTyping;
 
@@ -44,11 +44,11 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             while (true)
             {
                 await ConnectAsync();
-                while (_update.TryDequeue(out var line))
+                while (_pendingLines.TryDequeue(out var line))
                     environment.Out.WriteLine(line);
-                environment.Interruption.Reset();
+                environment.Shutdown.Reset();
                 _isTyping = true;
-                var typed = await Task.Run(prompt.ReadLineAsync).WaitAsync(environment.Interruption.Requested);
+                var typed = await Task.Run(prompt.ReadLineAsync).WaitAsync(environment.Shutdown.Requested);
                 _isTyping = false;
                 if (typed.IsSuccess && !await ExecuteAsync(typed.Text))
                     return ExitCode.Done;
@@ -81,7 +81,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private async Task<bool> ExecuteLineAsync(string line)
     {
         // Elsewhere such quotes belong to the text, as in JSON or in the HOCON of --set.
-        var pattern = Update().IsMatch(line) ? PairOrWord() : Word();
+        var pattern = PendingLines().IsMatch(line) ? PairOrWord() : Word();
         string[] words =
         [
             .. pattern
@@ -111,9 +111,9 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     {
         _pollTimer?.Dispose();
         await _polling;
-        environment.Desk = null;
-        if (_desk is not null)
-            await _desk.DisposeAsync();
+        environment.Gateway = null;
+        if (_gateway is not null)
+            await _gateway.DisposeAsync();
     }
 
     /// <summary>Connects or reconnects to the cluster: the last command may have started a different one.</summary>
@@ -130,7 +130,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             (_nodes, _seen) = (nodes, cluster.Version);
             // Remoting is not encrypted here. Without a token the gateway sends no state, and the commands keep to HTTPS.
             var isSecret = cluster.Nodes.Any(node => node.Http?.StartsWith("https", StringComparison.Ordinal) == true);
-            _desk = new GatewayClient(nodes, OnLearned, isSecret ? "" : client.Token);
+            _gateway = new GatewayClient(nodes, OnLearned, isSecret ? "" : client.Token);
             _pollTimer = new(PollInterval);
             _polling = PollAsync(Endpoints.Connect([], null, PollInterval, environment), _pollTimer);
         }
@@ -143,7 +143,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private async Task PollAsync(FormationClient client, PeriodicTimer timer)
     {
         using var api = new FormationApi(client);
-        while (await timer.WaitForNextTickAsync() && environment.Desk is null)
+        while (await timer.WaitForNextTickAsync() && environment.Gateway is null)
         {
             try
             {
@@ -158,7 +158,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
 
     private void OnLearned(FormationState state)
     {
-        environment.Desk = _desk;
+        environment.Gateway = _gateway;
         Show([.. state.History.Select(ToDocument)]);
     }
 
@@ -178,7 +178,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private void Tell(string line)
     {
         if (!_isTyping)
-            _update.Enqueue(line);
+            _pendingLines.Enqueue(line);
         else
             // Make room below, move up, save the cursor, insert a line, then restore the cursor one line further down.
             environment.Out.Write($"\eD\e[A\e7\r\e[L{line[..Math.Min(line.Length, Console.WindowWidth)]}\e8\e[B");
@@ -209,5 +209,5 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private static partial Regex PairOrWord();
 
     [GeneratedRegex(@"^\s*(?:failover\s+)?update\s")]
-    private static partial Regex Update();
+    private static partial Regex PendingLines();
 }

@@ -6,9 +6,9 @@ using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
 using Failover.Client.Api;
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Client.Interactive;

@@ -95,7 +95,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
         }
     }
 
-    private JsonObject Result(int size, JsonObject figures)
+    private JsonObject Result(int size, JsonObject counters)
     {
         var accepted = _accepted.Count * size;
         var lost = _accepted.Keys.Sum(batch => Enumerable.Range(0, size).Count(i => !_stored.Contains(Id(batch, i))));
@@ -107,7 +107,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
             ["lost (RPO)"] = lost,
             ["stored twice"] = _twice,
         };
-        foreach (var (name, value) in figures)
+        foreach (var (name, value) in counters)
             counts[name] = value?.DeepClone();
         return counts;
     }

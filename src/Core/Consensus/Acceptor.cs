@@ -190,7 +190,9 @@ internal sealed class Acceptor(
     {
         if (prepare.Ballot < State.Promised)
         {
-            effects.Add(new AcceptorEffect.Response(from, new RegisterMessage.Conflict(prepare.Ballot, State.Promised)));
+            effects.Add(
+                new AcceptorEffect.Response(from, new RegisterMessage.Conflict(prepare.Ballot, State.Promised))
+            );
             return;
         }
 
@@ -346,7 +348,7 @@ internal sealed class Acceptor(
         new(ballot, State.AcceptedAt, State.State, LeasesAt(now))
         {
             Forgetful = IsForgetful,
-            IsFounded = _bootstrapped is not null,
+            IsBootstrapped = _bootstrapped is not null,
         };
 
     private void Recall(AcceptorState recalled, ICollection<AcceptorEffect> effects)

@@ -311,10 +311,7 @@ internal abstract partial record Change
             state.Paused == Paused
                 ? new ChangeResult.Unchanged(state)
                 : new ChangeResult.Next(
-                    (state with { Paused = Paused }).Next(
-                        author,
-                        Paused ? DecisionKind.Paused : DecisionKind.Resumed
-                    )
+                    (state with { Paused = Paused }).Next(author, Paused ? DecisionKind.Paused : DecisionKind.Resumed)
                 );
     }
 

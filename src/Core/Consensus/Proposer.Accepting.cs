@@ -5,7 +5,7 @@ internal sealed partial class Proposer
 {
     private void Apply(FormationState? current, Instant now, ICollection<ProposerEffect> effects)
     {
-        switch (_current!.Change.ApplyTo(current, _current.Signature))
+        switch (_current!.Change.ApplyTo(current, _current.Author))
         {
             case ChangeResult.Next next when LeaseWait(next.State) is var wait && wait > TimeSpan.Zero:
                 // Only a minority would accept a state that a lease forbids. Recheck soon: the lease may be shortened at any time.
@@ -17,7 +17,8 @@ internal sealed partial class Proposer
                 _confirmsFirst = true;
                 Accept(current, now, effects);
                 break;
-            case ChangeResult.Next next when current is not null && !CouldBeAccepted(next.State.VoterConfiguration, effects):
+            case ChangeResult.Next next
+                when current is not null && !CouldBeAccepted(next.State.VoterConfiguration, effects):
                 _recheck = true;
                 break;
             case ChangeResult.Next next:
@@ -61,7 +62,7 @@ internal sealed partial class Proposer
 
         bool TryTake(ProposerInput.Propose other, PartitionId partition)
         {
-            var result = other.Change.ApplyTo(state, other.Signature);
+            var result = other.Change.ApplyTo(state, other.Author);
             if (result is ChangeResult.Next { State: var next })
             {
                 // Only this partition's leases can add to the wait.

@@ -102,7 +102,7 @@ internal sealed partial class Proposer
         state = _promises.Values.Select(p => p.State).FirstOrDefault(s => s is not null);
         if (_promises.Values.Any(p => p.State is { Version: > 1 }))
             return false;
-        if ((_formation is not null || _promises.Values.Any(p => p.IsFounded)) && !Mutant.EmptyMajority)
+        if ((_formation is not null || _promises.Values.Any(p => p.IsBootstrapped)) && !Mutant.EmptyMajority)
             return false;
         return state is null
             ? _voterConfiguration.IsMajority(_promises.ContainsKey)
@@ -121,7 +121,10 @@ internal sealed partial class Proposer
                 yield break;
             var voterConfiguration = VoterConfigurationOf(state);
             var others = newestFirst.Skip(skip).Select(p => p.Key).ToHashSet();
-            if (voterConfiguration.IsMajority(answered.Contains) && voterConfiguration.IsInEveryMajority(others.Contains))
+            if (
+                voterConfiguration.IsMajority(answered.Contains)
+                && voterConfiguration.IsInEveryMajority(others.Contains)
+            )
                 yield return state;
         }
     }

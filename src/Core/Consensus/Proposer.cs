@@ -234,7 +234,8 @@ internal sealed partial class Proposer(ProposerOptions options)
     private int Place => 1 + Math.Max(0, _voterConfiguration.Voters.IndexOf(options.Self));
 
     private TimeSpan Stagger =>
-        (options.BackOff * (Place * Math.Min(_lostRounds, 8))) + (LatencyMargin * (1 + (Place * Math.Min(_lostRounds, 4))));
+        (options.BackOff * (Place * Math.Min(_lostRounds, 8)))
+        + (LatencyMargin * (1 + (Place * Math.Min(_lostRounds, 4))));
 
     private void OnDeadline(Instant now, ICollection<ProposerEffect> effects)
     {

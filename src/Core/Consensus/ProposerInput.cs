@@ -8,9 +8,9 @@ internal abstract record ProposerInput
     private ProposerInput() { }
 
     /// <summary>A local request to change or read the formation state.</summary>
-    /// <param name="Signature">The deciding node and the time.</param>
+    /// <param name="Author">The deciding node and the time.</param>
     /// <param name="Timeout">How long to wait for a majority.</param>
-    public sealed record Propose(ProposalId Id, Change Change, ChangeAuthor Signature, TimeSpan Timeout) : ProposerInput;
+    public sealed record Propose(ProposalId Id, Change Change, ChangeAuthor Author, TimeSpan Timeout) : ProposerInput;
 
     /// <summary>The proposal is no longer needed.</summary>
     public sealed record Withdraw(ProposalId Id) : ProposerInput;

@@ -22,7 +22,7 @@ internal abstract record RegisterMessage
         public bool Forgetful { get; init; }
 
         /// <summary>The acceptor knows that a state was committed, so an empty voter may be one that has lost its votes.</summary>
-        internal bool IsFounded { get; init; }
+        internal bool IsBootstrapped { get; init; }
     }
 
     /// <summary>Asks to accept a state; null confirms that no formation exists yet.</summary>

@@ -2,7 +2,8 @@ using Failover.Core.Membership;
 
 namespace Failover.Core.Drivers;
 
-internal sealed class AdmissionDriver(PeerAdmission admission, IAdmissionHost host) : Driver<AdmissionInput, AdmissionEffect>
+internal sealed class AdmissionDriver(PeerAdmission admission, IAdmissionHost host)
+    : Driver<AdmissionInput, AdmissionEffect>
 {
     public PeerAdmission Admission => admission;
 

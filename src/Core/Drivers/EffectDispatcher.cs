@@ -1,8 +1,8 @@
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Routing;
 using Failover.Core.Sites;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;

@@ -107,7 +107,7 @@ internal interface ISiteHost : IProposingHost
     void Perform(SiteEffect effect);
 
     /// <summary>Called after each step, before its effects are dispatched.</summary>
-    void Stepped(SiteCoordinator keeper) { }
+    void Stepped(SiteCoordinator coordinator) { }
 
     /// <summary>Deliver <see cref="SiteInput.DeadlineReached"/> at that time or earlier.</summary>
     void WakeSite(Instant at) { }

@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;

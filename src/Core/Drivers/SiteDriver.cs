@@ -4,7 +4,8 @@ using Failover.Core.Voting;
 namespace Failover.Core.Drivers;
 
 /// <summary>Runs the site coordinator. Publishes the expiry of the site's lease before any effect is executed.</summary>
-internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus board, ISiteHost host) : Driver<SiteInput, SiteEffect>
+internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus board, ISiteHost host)
+    : Driver<SiteInput, SiteEffect>
 {
     public SiteCoordinator Coordinator => coordinator;
 

@@ -33,10 +33,7 @@ internal sealed class LimitRecorder(NodeLimits recorded, Instant startedAt)
             return _proposed = wanted.AtLeast(Usable).AtLeast(current);
 
         // Any lease from before this period, even an earlier process's, has expired by its end.
-        if (
-            now - _periodStart
-            < ((current.ValidFor + current.StopsWithin) * LeaseOptions.Margin).AtLeast(MinPeriod)
-        )
+        if (now - _periodStart < ((current.ValidFor + current.StopsWithin) * LeaseOptions.Margin).AtLeast(MinPeriod))
             return null;
         (_peak, _periodStart) = (needed, now);
         wanted = wanted with { ValidFor = wanted.ValidFor.AtMost(Usable.ValidFor) };

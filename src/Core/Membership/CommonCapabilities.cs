@@ -11,7 +11,11 @@ internal sealed record CommonCapabilities(ProtocolLevel Level, bool Sign, Immuta
 {
     /// <param name="reportOf">A live node's report; null if it is unreachable.</param>
     /// <param name="others">Live nodes besides the voters and the in-sync replicas.</param>
-    public static CommonCapabilities Of(FormationState state, Func<NodeId, NodeReport?> reportOf, IEnumerable<NodeId> others) =>
+    public static CommonCapabilities Of(
+        FormationState state,
+        Func<NodeId, NodeReport?> reportOf,
+        IEnumerable<NodeId> others
+    ) =>
         Of(
             state
                 .VoterConfiguration.All.Concat(state.Views.Values.SelectMany(v => v.InSync).Select(r => r.Node))

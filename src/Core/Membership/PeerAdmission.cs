@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Membership;
@@ -241,7 +241,8 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
             // A silent peer may have admitted another process under this node's name, or may have been replaced.
             var isWell =
                 contact.Met is { } node && Peers.ByNode[node].Address == address && IsThere(Peers.ByNode[node]);
-            contact.NextHandshakeAt = _now + (isWell || IsForeignNode(address) ? SlowHandshakeInterval : options.HandshakeInterval);
+            contact.NextHandshakeAt =
+                _now + (isWell || IsForeignNode(address) ? SlowHandshakeInterval : options.HandshakeInterval);
             // Healthy peers are checked at multiples of the period, so that they share one wake-up.
             if (isWell)
                 contact.NextHandshakeAt -= TimeSpan.FromTicks(_now.SinceStart.Ticks % SlowHandshakeInterval.Ticks);
@@ -251,7 +252,9 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
     }
 
     private void SendHandshake(string address, bool answerWanted, Rejection? rejection = null) =>
-        _effects.Add(new AdmissionEffect.SendHandshake(address, new Handshake(_self, answerWanted) { Rejection = rejection }));
+        _effects.Add(
+            new AdmissionEffect.SendHandshake(address, new Handshake(_self, answerWanted) { Rejection = rejection })
+        );
 
     private bool IsThere(PeerIdentity peer, bool isTurnedAway = false)
     {

@@ -1,9 +1,9 @@
 using System.Diagnostics;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Execution;
 using Failover.Core.Leases;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Replication;
@@ -155,7 +155,8 @@ internal sealed class Replica
         {
             IsUnconfirmed = IsUnconfirmed,
             Size = Size,
-            Unavailability = Primary?.Unavailability ?? (_roles.IsIsolated ? UnavailabilityCause.Isolated : UnavailabilityCause.None),
+            Unavailability = Primary?.Unavailability
+                ?? (_roles.IsIsolated ? UnavailabilityCause.Isolated : UnavailabilityCause.None),
             LinkCheck = Primary?.Followers.LinkCheck ?? LinkCheck.None,
             StallsAt = Primary?.StallsAt,
         };

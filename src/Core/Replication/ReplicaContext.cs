@@ -1,9 +1,9 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Execution;
 using Failover.Core.Leases;
 using Failover.Core.Sites;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Replication;
 

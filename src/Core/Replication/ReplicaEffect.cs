@@ -1,5 +1,5 @@
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 

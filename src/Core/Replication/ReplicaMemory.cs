@@ -57,7 +57,9 @@ internal sealed class ReplicaMemory(ReplicaContext context)
     /// <param name="sendingBytes">The size of the snapshots that this replica is sending.</param>
     public bool MayStartTransfer(long sendingBytes) =>
         _account is not { Node: var node }
-        || (node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8 && HasCapacityForSnapshot(sendingBytes));
+        || (
+            node.UsedBy(MemoryUse.Runtime) < node.Budget[MemoryUse.Runtime] / 8 && HasCapacityForSnapshot(sendingBytes)
+        );
 
     /// <summary>Call it before the host writes a snapshot to disk.</summary>
     /// <returns>False if it must wait for another checkpoint, a transfer or an export to end.</returns>

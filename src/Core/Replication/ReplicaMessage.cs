@@ -91,7 +91,8 @@ internal abstract record ReplicaMessage(Epoch Epoch)
     /// <param name="TransferId">Identifies the transfer within the epoch.</param>
     /// <param name="Length">The length of the whole command.</param>
     /// <param name="Offset">The chunk's offset in the command.</param>
-    public sealed record Part(Epoch Epoch, long TransferId, int Length, int Offset, Bytes Content) : ReplicaMessage(Epoch);
+    public sealed record Part(Epoch Epoch, long TransferId, int Length, int Offset, Bytes Content)
+        : ReplicaMessage(Epoch);
 
     /// <summary>The sender has received the first <paramref name="Held"/> bytes of the transfer.</summary>
     public sealed record PartTaken(Epoch Epoch, ReplicaId From, long TransferId, int Held) : ReplicaMessage(Epoch);

@@ -1,5 +1,5 @@
-using Failover.Core.Sites;
 using Failover.Core.Consensus;
+using Failover.Core.Sites;
 
 namespace Failover.Core.Replication;
 

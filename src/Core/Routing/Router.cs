@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Routing;
 
@@ -130,7 +130,9 @@ internal sealed class Router(
         request.HasOverlappingAttempts = request.Unanswered > 0 || request.Failure is not null;
         request.Unanswered++;
         request.AttemptDeadline =
-            to == self ? new RequestDeadline(incarnation, request.Deadline) : Clocks.Translate(to, request.Deadline, now);
+            to == self
+                ? new RequestDeadline(incarnation, request.Deadline)
+                : Clocks.Translate(to, request.Deadline, now);
         effects.Add(new RouterEffect.Ask(to, request));
     }
 
@@ -140,7 +142,9 @@ internal sealed class Router(
 
     /// <summary>Whether the current primary may still execute an earlier attempt.</summary>
     private static bool MayBeQueued(PendingRequest request, View? view) =>
-        request is { Kind: RequestKind.Write, Asked: { } asked } && asked.Epoch == view?.Epoch && request.Unanswered > 0;
+        request is { Kind: RequestKind.Write, Asked: { } asked }
+        && asked.Epoch == view?.Epoch
+        && request.Unanswered > 0;
 
     /// <summary>
     /// Stamps a write with the log position before its first attempt. A node that has just started waits briefly to learn one: without
@@ -288,7 +292,8 @@ internal sealed class Router(
         }
     }
 
-    private static bool IsForOneNode(PendingRequest request) => request is { Kind: not RequestKind.Switchover, Node: not null };
+    private static bool IsForOneNode(PendingRequest request) =>
+        request is { Kind: not RequestKind.Switchover, Node: not null };
 
     private void OnDeadline(Instant now, ICollection<RouterEffect> effects)
     {

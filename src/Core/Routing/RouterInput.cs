@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Routing;
 

@@ -90,7 +90,8 @@ internal sealed partial class SiteCoordinator
         if (ours.IsPending)
             return null;
         // A stale reply could start a change that the other site, if it is down by now, cannot complete.
-        return OwnWitness is { } own && own != ours.Id && own == _other.Witness && _now - _otherAt < options.PollInterval
+        return
+            OwnWitness is { } own && own != ours.Id && own == _other.Witness && _now - _otherAt < options.PollInterval
             ? new AgreedWitness(own, ours.Generation + 1, IsPending: true)
             : null;
     }

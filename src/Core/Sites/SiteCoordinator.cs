@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Failover.Core.Consensus;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Sites;
 
@@ -66,7 +66,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
     private SiteState? State => _own?.State;
 
     /// <summary>The other site belongs to another pair: one was bootstrapped again, and neither may copy the other.</summary>
-    public bool IsForeignNode => State is { } own && _other?.State is { } other && own.Pair != other.Pair;
+    public bool IsForeignSite => State is { } own && _other?.State is { } other && own.Pair != other.Pair;
 
     /// <summary>Until when this site may acknowledge writes; null if it may not.</summary>
     public Instant? HeldUntil(Instant now)
@@ -226,7 +226,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
 
     private void Decide()
     {
-        if (_own is null || IsForeignNode)
+        if (_own is null || IsForeignSite)
             return;
         if (State is not { } state)
             Join();

@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Core.Sites;

@@ -1,5 +1,5 @@
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 
 namespace Failover.Core.Voting;
 

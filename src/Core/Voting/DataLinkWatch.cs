@@ -1,5 +1,5 @@
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Replication;
 
 namespace Failover.Core.Voting;
 

@@ -1,5 +1,5 @@
-using Failover.Core.Leases;
 using Failover.Core.Consensus;
+using Failover.Core.Leases;
 
 namespace Failover.Core.Voting;
 
@@ -16,7 +16,11 @@ internal sealed class LeaseWaits(NodeId self, SharedNodeStatus board)
             return;
         foreach (var (partition, view) in state.Views)
         {
-            if (view.Primary.Node != self || before?.ViewOf(partition)?.Epoch == view.Epoch || !LeaseOverlap.Applies(view))
+            if (
+                view.Primary.Node != self
+                || before?.ViewOf(partition)?.Epoch == view.Epoch
+                || !LeaseOverlap.Applies(view)
+            )
                 continue;
             var leaseWait = _waiting[partition] = new LeaseWait(view.Epoch, now);
             board.LeaseOf(partition).AwaitsPredecessor = true;

@@ -30,7 +30,7 @@ internal sealed record NodeReport(
     public bool WasStopped { get; init; }
 
     /// <summary>Null until the counters are first collected.</summary>
-    public NodeCounters? Figures { get; init; }
+    public NodeCounters? Counters { get; init; }
 
     /// <summary>The settings that its peers use to detect its failure.</summary>
     internal NodeTiming? Timing { get; init; }
@@ -90,7 +90,14 @@ internal sealed record NodeReport(
     {
         if (
             (Incarnation, Formation, Monitoring, SupportedLevels, Signs, IsStopping)
-                != (told.Incarnation, told.Formation, told.Monitoring, told.SupportedLevels, told.Signs, told.IsStopping)
+                != (
+                    told.Incarnation,
+                    told.Formation,
+                    told.Monitoring,
+                    told.SupportedLevels,
+                    told.Signs,
+                    told.IsStopping
+                )
             || Replicas.Length != told.Replicas.Length
         )
             return true;

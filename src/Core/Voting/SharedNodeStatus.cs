@@ -65,7 +65,7 @@ internal sealed class SharedNodeStatus(int partitions)
     private volatile bool _hasCluster;
     private volatile bool _isStopping;
     private volatile bool _applicationHasStarted;
-    private volatile NodeCounters? _figures;
+    private volatile NodeCounters? _counters;
     private volatile string? _health;
     private volatile string? _handler;
     private volatile string? _site;
@@ -170,11 +170,11 @@ internal sealed class SharedNodeStatus(int partitions)
         set => _isStopping = value;
     }
 
-    /// <inheritdoc cref="NodeReport.Figures"/>
-    public NodeCounters? Figures
+    /// <inheritdoc cref="NodeReport.Counters"/>
+    public NodeCounters? Counters
     {
-        get => _figures;
-        set => _figures = value;
+        get => _counters;
+        set => _counters = value;
     }
 
     /// <summary>Why requests through this node fail; null until that is first known.</summary>

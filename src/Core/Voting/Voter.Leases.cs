@@ -1,7 +1,7 @@
+using Failover.Core.Consensus;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 

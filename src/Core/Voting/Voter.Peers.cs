@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 
 namespace Failover.Core.Voting;
 
@@ -73,10 +73,11 @@ internal sealed partial class Voter
     }
 
     /// <summary>The current status of all nodes, including this one, for monitoring.</summary>
-    public ImmutableDictionary<NodeId, PeerStatus> PeerStatuses(Instant now) => CopySights(now).ToImmutableDictionary();
+    public ImmutableDictionary<NodeId, PeerStatus> PeerStatuses(Instant now) =>
+        CopyStatuses(now).ToImmutableDictionary();
 
     /// <summary>The same in a collection that is cheaper to build, for the snapshot after each heartbeat.</summary>
-    internal Dictionary<NodeId, PeerStatus> CopySights(Instant now)
+    internal Dictionary<NodeId, PeerStatus> CopyStatuses(Instant now)
     {
         var peerStatuses = new Dictionary<NodeId, PeerStatus>(_peers.Count + 1);
         foreach (var node in _peers.Keys)

@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 
 namespace Failover.Core.Voting;
 

@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 

@@ -1,8 +1,8 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
-using Failover.Core.Consensus;
 
 namespace Failover.Core.Voting;
 
@@ -65,7 +65,13 @@ internal sealed partial class Voter
     /// <param name="board">Where this node's replicas publish their status and read their leases.</param>
     /// <param name="recovered">This node's earlier promises and its accepted state, from its disk.</param>
     /// <param name="formation">This node's formation; null if it knows none yet.</param>
-    public Voter(VoterOptions options, SharedNodeStatus board, AcceptorState recovered, FormationId? formation, Instant now)
+    public Voter(
+        VoterOptions options,
+        SharedNodeStatus board,
+        AcceptorState recovered,
+        FormationId? formation,
+        Instant now
+    )
     {
         _options = options;
         _board = board;
@@ -243,7 +249,7 @@ internal sealed partial class Voter
             Signs = _board.Signs,
             IsStopping = _board.IsStopping,
             WasStopped = _board.WasStopped,
-            Figures = _board.Figures,
+            Counters = _board.Counters,
             DataLimit = _board.DataLimit,
             Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
             HasNoVotes = _acceptor.State.Forgetful || _votesLost,

@@ -38,9 +38,7 @@ internal sealed class KafkaSource : ISource, IDisposable
         client.TryAdd("reconnect.backoff.max.ms", "1000");
         // A broker whose machine fails does not close its connections, and the default timeout is a minute.
         client.TryAdd("socket.timeout.ms", "5000");
-        _max = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max)
-            ? max
-            : MaxMessage;
+        _max = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max) ? max : MaxMessage;
         _reading = new ConsumerConfig(new ClientConfig(new Dictionary<string, string>(client)))
         {
             GroupId = "failover-logs",

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Failover.Core;
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Replication;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;

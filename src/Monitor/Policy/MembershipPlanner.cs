@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Failover.Core;
+using Failover.Core.Consensus;
+using Failover.Core.Drivers;
 using Failover.Core.Leases;
 using Failover.Core.Membership;
-using Failover.Core.Drivers;
-using Failover.Core.Consensus;
 
 namespace Failover.Monitor.Policy;
 

@@ -1,5 +1,5 @@
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Replication;
 
 namespace Failover.Monitor.Policy;
 
@@ -41,10 +41,7 @@ internal sealed partial class MonitorPolicy
         ];
         ReplicaId[] fast = [.. candidates.Where(r => _context.WhySlow(r.Node) is null)];
         if (candidates is [] && !isSlow)
-            _alarms.Raise(
-                partition,
-                $"{primary} is unhealthy ({fault}), and no healthy in-sync replica can take over"
-            );
+            _alarms.Raise(partition, $"{primary} is unhealthy ({fault}), and no healthy in-sync replica can take over");
         if (isSlow ? fast is [] : candidates is [])
             return;
 

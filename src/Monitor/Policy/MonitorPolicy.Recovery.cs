@@ -1,8 +1,8 @@
 using System.Globalization;
 using Failover.Core;
+using Failover.Core.Consensus;
 using Failover.Core.Drivers;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;

@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -138,7 +138,10 @@ internal sealed partial class MonitorPolicy
                 assessment.Since,
                 true
             );
-        if (replica.Epoch == view.Epoch && replica is { Role: ReplicaRole.Candidate, Unavailability: UnavailabilityCause.Isolated })
+        if (
+            replica.Epoch == view.Epoch
+            && replica is { Role: ReplicaRole.Candidate, Unavailability: UnavailabilityCause.Isolated }
+        )
             return new Down(
                 $"the data connections of {node} are broken",
                 [$"{node} has stepped down: it reaches no other replica, while the other nodes reach each other"],
@@ -274,6 +277,7 @@ internal sealed partial class MonitorPolicy
 
     private bool IsCandidate(PartitionId partition, ReplicaId replica, View view) =>
         _context.IsUp(replica.Node)
-        && ReportOf(partition, replica) is { Role: ReplicaRole.Candidate, Unavailability: not UnavailabilityCause.Isolated } report
+        && ReportOf(partition, replica)
+            is { Role: ReplicaRole.Candidate, Unavailability: not UnavailabilityCause.Isolated } report
         && report.Epoch == view.Epoch;
 }

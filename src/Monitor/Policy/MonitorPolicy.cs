@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;

@@ -25,7 +25,8 @@ internal sealed class NodeCapacities(MemberDirectory memberDirectory)
     public void Place(PartitionId partition, NodeId node) =>
         _bytes[node] = _bytes.GetValueOrDefault(node) + SizeOf(partition);
 
-    public bool Fits(PartitionId partition, NodeId node) => SizeOf(partition) == 0 || SizeOf(partition) <= CapacityOn(node);
+    public bool Fits(PartitionId partition, NodeId node) =>
+        SizeOf(partition) == 0 || SizeOf(partition) <= CapacityOn(node);
 
     /// <returns>Negative if the node is overcommitted. A node that reports no limit has unlimited capacity.</returns>
     public long CapacityOn(NodeId node)

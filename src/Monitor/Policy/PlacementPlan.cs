@@ -34,7 +34,12 @@ internal sealed class PlacementPlan
     /// <param name="concurrentMoves">How many replicas one node may be receiving at a time.</param>
     public PlacementPlan(MemberDirectory memberDirectory, Func<NodeId, bool> isLost, int concurrentMoves)
     {
-        (_memberDirectory, _state, _isLost, _concurrentMoves) = (memberDirectory, memberDirectory.State, isLost, concurrentMoves);
+        (_memberDirectory, _state, _isLost, _concurrentMoves) = (
+            memberDirectory,
+            memberDirectory.State,
+            isLost,
+            concurrentMoves
+        );
         (_fewest, _capacities) = (memberDirectory.FewestCopies, new NodeCapacities(memberDirectory));
         _targets = [.. memberDirectory.DataNodes.Where(memberDirectory.CanReceive)];
         _leads = _state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
@@ -50,7 +55,8 @@ internal sealed class PlacementPlan
             ChooseKept(row);
 
         // Without a primary nothing can be copied, and a stale replica may be the last one.
-        var served = rows.Where(row => memberDirectory.IsSound(row.Partition, row.View.Primary)).OrderBy(row => row.Kept.Count);
+        var served = rows.Where(row => memberDirectory.IsSound(row.Partition, row.View.Primary))
+            .OrderBy(row => row.Kept.Count);
         foreach (var row in served)
         {
             if (!TryShrink(row) && !TryGrow(row) && isFullAndSettled && _targets.All(row.Nodes.Contains))
@@ -138,7 +144,9 @@ internal sealed class PlacementPlan
 
     /// <summary>How many of the other nodes share this node's zone.</summary>
     private int Neighbors(IEnumerable<NodeId> nodes, NodeId node) =>
-        Mutant.IgnoreZones ? 0 : nodes.Count(other => other != node && _memberDirectory.ZoneOf(other) == _memberDirectory.ZoneOf(node));
+        Mutant.IgnoreZones
+            ? 0
+            : nodes.Count(other => other != node && _memberDirectory.ZoneOf(other) == _memberDirectory.ZoneOf(node));
 
     private void Count(Row row)
     {
@@ -159,7 +167,9 @@ internal sealed class PlacementPlan
         row.Kept.AddRange(row.Nodes.Where(node => _memberDirectory.Stays(node) && !_isLost(node)));
         while (_state.Copies > 0 && row.Kept.Count > _state.Copies)
         {
-            var surplus = row.Kept.MaxBy(n => (!_memberDirectory.IsUp(n), Neighbors(row.Kept, n), LoadOf(n), IsSound(row, n)));
+            var surplus = row.Kept.MaxBy(n =>
+                (!_memberDirectory.IsUp(n), Neighbors(row.Kept, n), LoadOf(n), IsSound(row, n))
+            );
             row.Kept.Remove(surplus);
             Add(_load, surplus, -1);
             Add(_surplus, surplus, 1);

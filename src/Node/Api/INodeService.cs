@@ -111,7 +111,7 @@ internal interface INodeService
     Sites.SiteService? Sites => null;
 
     /// <summary>Publishes these counters to the other nodes with the next heartbeat.</summary>
-    void Tell(Core.Voting.NodeCounters figures);
+    void Tell(Core.Voting.NodeCounters counters);
 
     /// <summary>Calls <paramref name="observer"/> with every event from now on, until the result is disposed.</summary>
     IDisposable Observe(Action<NodeEvent> observer);

@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Monitor.Policy;
 using Failover.Node.Routing;
 using Failover.Node.Status;

@@ -1,7 +1,7 @@
 using Akka.Actor;
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Routing;
 

@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Api;
@@ -24,7 +24,10 @@ internal sealed partial class NodeService
             return new RequestError(RefusalReason.NoPrimary, "the formation has not started yet");
         var state = parts.StateCache.State!;
         if (state.Site is { IsActive: false } standby)
-            return new RequestError(RefusalReason.StandbySite, $"site {standby.Active} is active") { Site = standby.Active };
+            return new RequestError(RefusalReason.StandbySite, $"site {standby.Active} is active")
+            {
+                Site = standby.Active,
+            };
 
         var floor = ClockEpoch;
         // This formation's own versions may be slightly ahead of the clock.

@@ -35,7 +35,7 @@ internal sealed partial class NodeService(NodeContext parts, NodeObserver observ
 
     public bool IsIsolated => Isolation.IsIsolated;
 
-    public void Tell(Core.Voting.NodeCounters figures) => parts.Board.Figures = figures;
+    public void Tell(Core.Voting.NodeCounters counters) => parts.Board.Counters = counters;
 
     public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Failover.Core.Application;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Heartbeats;
 using Failover.Node.Membership;

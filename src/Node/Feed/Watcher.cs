@@ -69,7 +69,7 @@ internal sealed class Watcher(
             var isListing = lists && !_isOpen;
             if (
                 next is FeedEvent.Interrupted or FeedEvent.Unavailable
-                || (next is FeedEvent.Progress && IsAiling(stream))
+                || (next is FeedEvent.Progress && HasFault(stream))
             )
             {
                 var gap = streams.Gap;
@@ -110,7 +110,7 @@ internal sealed class Watcher(
             }
         }
 
-        static bool IsAiling(WatchStream stream) => stream.Node is null || stream.Fault is not null;
+        static bool HasFault(WatchStream stream) => stream.Node is null || stream.Fault is not null;
     }
 
     private FeedEvent WithId(FeedEvent next) => next with { Id = $"{_position}" };

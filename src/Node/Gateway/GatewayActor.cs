@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Event;
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Replication;
 using Failover.Node.Routing;
 
 namespace Failover.Node.Gateway;

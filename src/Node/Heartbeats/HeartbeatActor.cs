@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Membership;
-using Failover.Core.Drivers;
-using Failover.Core.Replication;
 using Failover.Core.Consensus;
+using Failover.Core.Drivers;
+using Failover.Core.Membership;
+using Failover.Core.Replication;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 using Failover.Node.Metrics;
@@ -113,7 +113,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         if (!effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
             return;
         var now = Now;
-        var peerStatuses = _voter.Voter.CopySights(now);
+        var peerStatuses = _voter.Voter.CopyStatuses(now);
         _setup.PeerStatuses.Publish(peerStatuses);
         _setup.PeerLimits.Update(peerStatuses, now);
     }

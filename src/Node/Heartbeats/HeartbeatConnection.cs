@@ -157,7 +157,10 @@ internal sealed class HeartbeatConnection
                 throw new InvalidDataException("the heartbeat is not signed with failover.secret");
             var frame = HeartbeatCodec.Decode(body, _received);
             _received.Advance(frame);
-            if (!_authenticator.IsIsolated && (frame is not RegisterEnvelope || HeartbeatCodec.IsHeard(body, _authenticator)))
+            if (
+                !_authenticator.IsIsolated
+                && (frame is not RegisterEnvelope || HeartbeatCodec.IsAccepted(body, _authenticator))
+            )
                 _receiver.Tell(ToInput(frame), ActorRefs.NoSender);
             told = end;
         }

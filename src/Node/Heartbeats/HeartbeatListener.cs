@@ -15,7 +15,13 @@ internal sealed class HeartbeatListener : IDisposable
     private readonly HashSet<HeartbeatConnection> _open = [];
 
     /// <exception cref="SocketException">The port cannot be bound.</exception>
-    public HeartbeatListener(IPAddress host, int port, IActorRef receiver, ActorLoop loop, MessageAuthenticator? authenticator = null)
+    public HeartbeatListener(
+        IPAddress host,
+        int port,
+        IActorRef receiver,
+        ActorLoop loop,
+        MessageAuthenticator? authenticator = null
+    )
     {
         _authenticator = authenticator ?? new MessageAuthenticator();
         _loop = loop;

@@ -86,7 +86,12 @@ internal sealed partial class FormationWatch(
         var parts = host.Actors.Parts;
         var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), settings.Partitions);
         var (state, now) = (parts.StateCache.State, parts.Clock.Now);
-        var evidence = new PartitionDiagnostics(parts.Self, state, state?.VoterConfiguration ?? settings.Voters, parts.PeerStatuses.Peers)
+        var evidence = new PartitionDiagnostics(
+            parts.Self,
+            state,
+            state?.VoterConfiguration ?? settings.Voters,
+            parts.PeerStatuses.Peers
+        )
         {
             HoldsSiteLease = parts.Board.SiteHeldUntil > now,
             RecoveryTimeout = settings.RecoveryWait,

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Failover.Core.Application;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
-using Failover.Core.Consensus;
 using Failover.Node.Application;
 using Failover.Node.Replication;
 using Failover.Node.Services;
@@ -49,7 +49,7 @@ internal sealed partial class NodeActors
             _voter,
             _settings.ServiceStopTimeout / 2
         );
-        var proxy = StartVital(Props.Create(() => new PrimaryActorProxy(setup)), ActorNames.Proxy(actor.Name));
+        var proxy = StartCritical(Props.Create(() => new PrimaryActorProxy(setup)), ActorNames.Proxy(actor.Name));
         var own = ActorRegistry.For(_system);
         if (
             !own.TryRegister(actor.Key, proxy)
@@ -74,7 +74,7 @@ internal sealed partial class NodeActors
             return;
         var setup = new SiteCopierSetup(
             _otherSite,
-            _siteSight,
+            _siteStatus,
             _board,
             _clock,
             () => _stateCache.State,
@@ -95,7 +95,7 @@ internal sealed partial class NodeActors
         );
         Func<Task<string?>> check = () => program.Run(CancellationToken.None);
         var hasHandler = _settings.HasData && _settings.Handler is not null;
-        StartVital(
+        StartCritical(
             Props.Create(() => new HealthActor(settings, check, hasHandler, _board, _voter, _metrics)),
             "health"
         );
@@ -128,7 +128,7 @@ internal sealed partial class NodeActors
     {
         var settings = partition.Value == 0 ? _settings.Handler : null;
         if (settings is null && services.IsEmpty)
-            return StartVital(
+            return StartCritical(
                 // The overload that takes an expression would compile it for each partition.
                 Props.Create<NoApplicationActor>(_settings.Node, partition, _directory),
                 ActorNames.Following(partition)
@@ -171,7 +171,7 @@ internal sealed partial class NodeActors
         {
             Partition = partition,
         };
-        return StartVital(Props.Create(() => new ApplicationActor(setup)), ActorNames.Following(partition));
+        return StartCritical(Props.Create(() => new ApplicationActor(setup)), ActorNames.Following(partition));
 
         // Use the formation's partition count. The setting may have changed since the bootstrap, and may differ between nodes.
         ImmutableArray<PrimaryServiceType> Here() =>

@@ -46,7 +46,7 @@ internal sealed partial class NodeActors
             new RememberedPeers(_disk.File("peers")),
             _board
         );
-        var directory = StartVital(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
+        var directory = StartCritical(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         _secrets.Changed = () => directory.Tell(SecretsRead.Instance);
     }
 

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Monitor;
 using Failover.Monitor.Policy;
@@ -58,7 +58,7 @@ internal sealed partial class NodeActors : IDisposable
     private readonly IActorRef _vital;
     private readonly IActorRef _partitionHost;
     private readonly ConcurrentQueue<IActorRef> _listeners = [];
-    private readonly RemoteSiteStatus _siteSight = new();
+    private readonly RemoteSiteStatus _siteStatus = new();
     private readonly TailFiles _tails;
     private readonly AcceptorStore _memory;
     private readonly SecretSource _secrets;
@@ -124,9 +124,9 @@ internal sealed partial class NodeActors : IDisposable
         Observer = new NodeObserver(settings.Node, TimeProvider.System);
 
         _vital = system.ActorOf(Props.Create(() => new CriticalActorWatcher()), "vital");
-        StartVital(Props.Create(() => new ObserverActor(Observer, _stateCache, metrics)), "observer");
+        StartCritical(Props.Create(() => new ObserverActor(Observer, _stateCache, metrics)), "observer");
         _loop = LoopDispatcher.LoopOf(system);
-        StartVital(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
+        StartCritical(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
         _replicas = new HostedReplicas(
             settings,
             system,
@@ -140,7 +140,7 @@ internal sealed partial class NodeActors : IDisposable
         );
         lock (_replicas.Changing)
         {
-            _partitionHost = StartVital(_replicas.Actor, "partition-host");
+            _partitionHost = StartCritical(_replicas.Actor, "partition-host");
             _voter = StartVoter();
             _probe = ListenForProbes();
             _replicas.HostFirstReplicas(_voter, _memory);
@@ -151,7 +151,7 @@ internal sealed partial class NodeActors : IDisposable
         if (settings.Health is { } health)
             StartHealthChecks(health);
         _standIn = StartMonitoring();
-        _router = StartVital(
+        _router = StartCritical(
             Props
                 .Create(() =>
                     new RouterActor(
@@ -170,7 +170,7 @@ internal sealed partial class NodeActors : IDisposable
         if (settings.Site is { } site)
             Sites = StartSite(site);
         else if (settings.HasData)
-            StartVital(Props.Create(() => new MissingSiteWatch(_board, _directory, _voter)), "missing-site-watch");
+            StartCritical(Props.Create(() => new MissingSiteWatch(_board, _directory, _voter)), "missing-site-watch");
     }
 
     /// <summary>Null if there is no second site.</summary>
@@ -220,15 +220,15 @@ internal sealed partial class NodeActors : IDisposable
         var setup = new SiteSetup(
             site,
             _otherSite!,
-            _siteSight,
+            _siteStatus,
             _board,
             _clock,
             _voter,
             () => SiteService.Report(site.Name, parts),
             _stateCache
         );
-        var actor = StartVital(Props.Create(() => new SiteActor(setup)), "site");
-        return new SiteService(site, _siteSight, _tails, parts, actor);
+        var actor = StartCritical(Props.Create(() => new SiteActor(setup)), "site");
+        return new SiteService(site, _siteStatus, _tails, parts, actor);
     }
 
     public void Dispose()
@@ -241,7 +241,7 @@ internal sealed partial class NodeActors : IDisposable
     }
 
     /// <summary>Starts an actor whose termination stops the node. Replicas are not critical: the others continue without one.</summary>
-    private IActorRef StartVital(Props props, string name)
+    private IActorRef StartCritical(Props props, string name)
     {
         var actor = _system.ActorOf(props, name);
         _vital.Tell(new CriticalActorWatcher.Needed(actor));
@@ -276,7 +276,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             PartitionHost = _partitionHost,
         };
-        return StartVital(
+        return StartCritical(
             Props.Create(() => new HeartbeatActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
             ActorNames.Voter
         );
@@ -358,9 +358,9 @@ internal sealed partial class NodeActors : IDisposable
             (node, partition) => _directory.Actor(node, ActorNames.Data(partition)),
             Timeout
         );
-        StartVital(ClusterCollector.Props(_voter), "cluster-collector");
-        StartVital(TerminationCollector.Props(_settings.Node, _voter), "termination-collector");
-        StartVital(DeadMemberRemover.Props(_settings.Node, _voter, _clock), "dead-member-remover");
+        StartCritical(ClusterCollector.Props(_voter), "cluster-collector");
+        StartCritical(TerminationCollector.Props(_settings.Node, _voter), "termination-collector");
+        StartCritical(DeadMemberRemover.Props(_settings.Node, _voter, _clock), "dead-member-remover");
         if (_settings.MayMonitor)
         {
             var singleton = ClusterSingletonManager.Props(
@@ -371,7 +371,7 @@ internal sealed partial class NodeActors : IDisposable
             _system.ActorOf(singleton, ActorNames.Monitor);
         }
 
-        return StartVital(
+        return StartCritical(
             MonitorActor.Props(setup, _settings.HasData ? PolicyRole.StandIn : PolicyRole.Operator),
             ActorNames.StandIn
         );

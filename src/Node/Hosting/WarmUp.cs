@@ -1,11 +1,11 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Drivers;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Monitor.Policy;
@@ -27,7 +27,7 @@ internal sealed class WarmUp
     private const int MaxTicks = 2_000;
 
     private readonly WireSerializer _wire;
-    private readonly List<WarmUpPeer> _players;
+    private readonly List<WarmUpPeer> _peers;
     private readonly Queue<Action> _messages = new();
     private Instant _now;
 
@@ -35,15 +35,15 @@ internal sealed class WarmUp
     {
         _wire = wire;
         ImmutableArray<NodeId> nodes = [new("a"), new("b"), new("c")];
-        _players = [.. nodes.Select(node => new WarmUpPeer(this, node, nodes))];
-        foreach (var peer in _players)
+        _peers = [.. nodes.Select(node => new WarmUpPeer(this, node, nodes))];
+        foreach (var peer in _peers)
         {
-            foreach (var other in _players.Where(p => p != peer))
+            foreach (var other in _peers.Where(p => p != peer))
                 other.Tell(new VoterInput.PeerAdmitted(peer.Node, WarmUpPeer.Run));
             TellOthers(peer, ProbeState.Connected);
         }
 
-        _players[0].Tell(new VoterInput.MonitorRuns(true));
+        _peers[0].Tell(new VoterInput.MonitorRuns(true));
     }
 
     /// <returns>The state in which a second primary acknowledged a write; null if none did.</returns>
@@ -52,7 +52,7 @@ internal sealed class WarmUp
         var rehearsal = new WarmUp(new WireSerializer((ExtendedActorSystem)system));
         if (rehearsal.WriteSomething() is not { } first)
             return null;
-        rehearsal._players.Remove(first);
+        rehearsal._peers.Remove(first);
         rehearsal.TellOthers(first, ProbeState.Lost);
         rehearsal.TellOthers(first, ProbeState.Refused);
         return rehearsal.WriteSomething()?.Policy.State;
@@ -117,10 +117,10 @@ internal sealed class WarmUp
         {
             while (_messages.TryDequeue(out var message))
                 message();
-            if (_players.Find(p => p.HasAcknowledged) is { } primary)
+            if (_peers.Find(p => p.HasAcknowledged) is { } primary)
                 return primary;
             _now += Tick;
-            foreach (var peer in _players)
+            foreach (var peer in _peers)
                 peer.OnTick();
         }
 
@@ -129,7 +129,7 @@ internal sealed class WarmUp
 
     private void Send(NodeId to, Action<WarmUpPeer> message)
     {
-        if (_players.Find(p => p.Node == to) is { } peer)
+        if (_peers.Find(p => p.Node == to) is { } peer)
             _messages.Enqueue(() => message(peer));
     }
 
@@ -139,7 +139,7 @@ internal sealed class WarmUp
 
     private void TellOthers(WarmUpPeer about, ProbeState link)
     {
-        foreach (var peer in _players.Where(p => p != about))
+        foreach (var peer in _peers.Where(p => p != about))
             peer.Tell(new VoterInput.LinkChanged(about.Node, WarmUpPeer.Run, link));
     }
 
@@ -243,7 +243,7 @@ internal sealed class WarmUp
             switch (effect)
             {
                 case VoterEffect.Beat beat:
-                    foreach (var other in _stage._players.Where(p => p != this))
+                    foreach (var other in _stage._peers.Where(p => p != this))
                         _stage.Send(other.Node, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, this)));
                     break;
                 case VoterEffect.Vote grants:

@@ -23,7 +23,9 @@ internal sealed record Problem(int Status, string Reason, string Detail) : IResu
         };
 
     public static Problem Isolated(NodeId node) =>
-        Of(new RequestError(RefusalReason.NoPrimary, $"{node} cannot reach a majority of the voters; try another node"));
+        Of(
+            new RequestError(RefusalReason.NoPrimary, $"{node} cannot reach a majority of the voters; try another node")
+        );
 
     public static Problem Of(RequestError refusal) =>
         refusal.Reason switch

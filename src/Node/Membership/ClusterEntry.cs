@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 
 namespace Failover.Node.Membership;
 

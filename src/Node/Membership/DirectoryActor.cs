@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using Failover.Core.Membership;
-using Failover.Core.Drivers;
 using Failover.Core.Consensus;
+using Failover.Core.Drivers;
+using Failover.Core.Membership;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Membership;
@@ -40,7 +40,12 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         var seeds = setup.Peers.Seeds(setup.Seeds.Select(s => s.ToString()), _cluster.SelfAddress.Protocol);
         var options = new AdmissionOptions(self, seeds) { Remembered = setup.Remembered };
         _admission = new AdmissionDriver(new PeerAdmission(options, setup.StatusOf), this);
-        _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, Self, AdmissionInput.DeadlineReached.Instance);
+        _timer = new DeadlineTimer(
+            Context.System.Scheduler,
+            setup.Clock,
+            Self,
+            AdmissionInput.DeadlineReached.Instance
+        );
         _splitWatch = Context.ActorOf(Props.Create(() => new SplitWatch(setup)), "split-watch");
 
         Receive<HandshakeMessage>(OnIntroduction);
@@ -48,7 +53,9 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         Receive<AdmissionInput.Learned>(OnLearned);
         Receive<ClusterEvent.MemberRemoved>(_ => { });
         Receive<ClusterEvent.IMemberEvent>(OnMember);
-        Receive<ClusterEvent.ReachableMember>(e => _admission.Tell(new AdmissionInput.Found(e.Member.Address.ToString())));
+        Receive<ClusterEvent.ReachableMember>(e =>
+            _admission.Tell(new AdmissionInput.Found(e.Member.Address.ToString()))
+        );
         Receive<SecretsRead>(_ => ShowAuthenticator());
         Receive<AdmissionInput>(_admission.Tell);
     }

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 
 namespace Failover.Node.Membership;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 
 namespace Failover.Node.Membership;
 

@@ -215,7 +215,10 @@ internal sealed class FailoverMetrics(MetricsRegistry registry)
             _storeLimit.WithLabels(stores[i].Key.ToString()).Set(Math.Ceiling(limit * (weights[i] / total)));
 
         var time = TimeSpan.FromSeconds(_writesDone?.Sum ?? 0);
-        return new NodeCounters(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit) { Memory = shares };
+        return new NodeCounters(_writesDone?.Count ?? 0, time, memory.UsedBy(MemoryUse.Data), limit)
+        {
+            Memory = shares,
+        };
     }
 
     public StoreMetrics Store(PartitionId partition) =>

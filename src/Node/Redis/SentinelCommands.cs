@@ -8,7 +8,8 @@ namespace Failover.Node.Redis;
 internal sealed class SentinelCommands(INodeService node, string service)
 {
     /// <returns>Null if it is not a SENTINEL command.</returns>
-    public Reply? Run(string name, byte[][] args) => name == "SENTINEL" ? Ask(ArgumentParser.ToWord(args[0]), args[1..]) : null;
+    public Reply? Run(string name, byte[][] args) =>
+        name == "SENTINEL" ? Ask(ArgumentParser.ToWord(args[0]), args[1..]) : null;
 
     private Reply Ask(string what, byte[][] args)
     {

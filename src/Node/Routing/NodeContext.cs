@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Failover.Core.Memory;
 using Failover.Core.Consensus;
+using Failover.Core.Memory;
 using Failover.Core.Voting;
 using Failover.Node.Feed;
 using Failover.Node.Heartbeats;
@@ -49,7 +49,9 @@ internal sealed record NodeContext(
 
     /// <summary>The node's last report; null unless it is alive.</summary>
     public NodeReport? LiveReport(NodeId node) =>
-        PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status ? status.Report : null;
+        PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
+            ? status.Report
+            : null;
 
     /// <summary>Whether a partition has services with their own leases, given the partition count.</summary>
     public Func<PartitionId, int, bool> HasLease { get; init; } = (_, _) => false;

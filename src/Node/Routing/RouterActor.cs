@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Failover.Core.Membership;
 using Failover.Core.Drivers;
+using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Node.Membership;
 using Failover.Node.Replication;

@@ -47,5 +47,6 @@ internal sealed class TopologyCache(NodeContext parts)
         topology.Live.Length == count && topology.Live.All(info => IsLive(info.Node));
 
     private bool IsLive(NodeId node) =>
-        node == parts.Self || parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
+        node == parts.Self
+        || parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
 }

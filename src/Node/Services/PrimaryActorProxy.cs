@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using Failover.Core.Sites;
 using Failover.Core.Consensus;
+using Failover.Core.Sites;
 using Failover.Core.Voting;
 using Failover.Node.Membership;
 

@@ -84,7 +84,13 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
         ImmutableArray<string> complaints = [.. coordinator.Complaints()];
         foreach (var complaint in complaints.Except(_setup.PeerStatus.Newest?.Complaints ?? []))
             _log.Warning("{0}", complaint);
-        _setup.PeerStatus.Newest = new(coordinator.Other, coordinator.OtherHeardAt, until, coordinator.IsForeignNode, fault)
+        _setup.PeerStatus.Newest = new(
+            coordinator.Other,
+            coordinator.OtherHeardAt,
+            until,
+            coordinator.IsForeignSite,
+            fault
+        )
         {
             Witness = coordinator.OwnWitness,
             Silence = coordinator.Silence,

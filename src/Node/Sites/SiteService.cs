@@ -1,8 +1,8 @@
 using Akka.Actor;
+using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
 using Failover.Core.Sites;
-using Failover.Core.Consensus;
 using Failover.Node.Replication;
 using Failover.Node.Routing;
 
@@ -235,7 +235,8 @@ internal sealed class SiteService(
         parts.StateCache.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
             ? $"this site has {state.Views.Count} partitions, but the requesting site has {partitions}"
-        : !(level >= ProtocolLevel.Minimum.Value) ? $"the requesting site is below protocol level {ProtocolLevel.Minimum}: upgrade it"
+        : !(level >= ProtocolLevel.Minimum.Value)
+            ? $"the requesting site is below protocol level {ProtocolLevel.Minimum}: upgrade it"
         : null;
 
     /// <summary>Sends a request to this node's replica. It is never forwarded to another node.</summary>

@@ -10,7 +10,8 @@ internal static class HealthMessages
     public static string Partitions(IEnumerable<PartitionId> partitions) => ListFormatting.Partitions(partitions);
 
     /// <inheritdoc cref="ListFormatting.List"/>
-    public static string List<T>(IEnumerable<T> items, string conjunction = "and") => ListFormatting.List(items, conjunction);
+    public static string List<T>(IEnumerable<T> items, string conjunction = "and") =>
+        ListFormatting.List(items, conjunction);
 
     /// <summary>"a is", or "a and b are".</summary>
     public static string Are(NodeId[] nodes) => $"{List(nodes)} {(nodes.Length == 1 ? "is" : "are")}";

@@ -54,8 +54,12 @@ internal static class MembersDocumentBuilder
         ];
         string[] obstacles =
         [
-            .. state.Members.Where(m => m.Value.Stays && !memberDirectory.IsUp(m.Key)).Select(m => $"{m.Key} is unreachable"),
-            .. state.Members.Keys.Where(memberDirectory.IsJoiningWithoutVotes).Select(node => $"{node} cannot vote yet"),
+            .. state
+                .Members.Where(m => m.Value.Stays && !memberDirectory.IsUp(m.Key))
+                .Select(m => $"{m.Key} is unreachable"),
+            .. state
+                .Members.Keys.Where(memberDirectory.IsJoiningWithoutVotes)
+                .Select(node => $"{node} cannot vote yet"),
             .. state.Maintenance.Where(memberDirectory.Stays).Select(node => $"{node} is in maintenance"),
             .. state.Paused && primaries.Keys.Any(node => !memberDirectory.IsUp(node))
                 ? ["automatic failover is paused"]
@@ -79,6 +83,8 @@ internal static class MembersDocumentBuilder
     public static string StageOf(FormationState? state, NodeId node, NodeContext parts) =>
         state?.StageOf(node)?.ToString().ToLowerInvariant()
         ?? (
-            parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Profile is { AwaitsAdd: true } ? "not-added" : "active"
+            parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Profile is { AwaitsAdd: true }
+                ? "not-added"
+                : "active"
         );
 }

@@ -13,7 +13,11 @@ internal static class MemoryWatch
         if (parts.StateCache.State is not { } state)
             return [];
         var budget = parts.Memory.Budget;
-        var (memberDirectory, groups, available) = (new MemberDirectory(state, parts.LiveReport), new List<SnapshotGroup>(), -1L);
+        var (memberDirectory, groups, available) = (
+            new MemberDirectory(state, parts.LiveReport),
+            new List<SnapshotGroup>(),
+            -1L
+        );
         foreach (var partition in state.Views.Keys)
         {
             // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.

@@ -70,19 +70,19 @@ internal sealed class MetricsHistory
         double? memory = null;
         foreach (var node in now.Nodes)
         {
-            if (node.Figures is not { } figures)
+            if (node.Counters is not { } counters)
                 continue;
             if (_before.TryGetValue(node.Node, out var before))
             {
                 // A restart resets the node's counters.
-                var isNewRun = figures.Writes < before.Writes;
-                writes += figures.Writes - (isNewRun ? 0 : before.Writes);
-                time += figures.WriteTime - (isNewRun ? TimeSpan.Zero : before.WriteTime);
+                var isNewRun = counters.Writes < before.Writes;
+                writes += counters.Writes - (isNewRun ? 0 : before.Writes);
+                time += counters.WriteTime - (isNewRun ? TimeSpan.Zero : before.WriteTime);
             }
 
-            _before[node.Node] = figures;
-            if (figures.MaxData > 0 && node.Reachability == "reachable")
-                memory = Math.Max(memory ?? 0, (double)figures.Data / figures.MaxData);
+            _before[node.Node] = counters;
+            if (counters.MaxData > 0 && node.Reachability == "reachable")
+                memory = Math.Max(memory ?? 0, (double)counters.Data / counters.MaxData);
         }
 
         // The first sample has no interval to compute rates from.

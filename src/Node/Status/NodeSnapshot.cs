@@ -82,7 +82,7 @@ internal sealed record NodeView(
     /// <inheritdoc cref="MemberDocument.Stage"/>
     public string Stage { get; init; } = "active";
 
-    public NodeCounters? Figures { get; init; }
+    public NodeCounters? Counters { get; init; }
 
     /// <summary>From this node; null for itself, for an unreachable peer, and until it is measured.</summary>
     public TimeSpan? RoundTrip { get; init; }

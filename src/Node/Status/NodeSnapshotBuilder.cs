@@ -1,8 +1,8 @@
 using Akka.Cluster;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Membership;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Node.Http;
 using Failover.Node.Routing;
@@ -87,7 +87,8 @@ internal sealed class NodeSnapshotBuilder
             Copies = state?.Copies ?? 0,
             PreviousVoters = state?.Previous ?? [],
             Level = state?.Level.Value ?? 0,
-            LevelHeldBy = state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_parts, state).Holding,
+            LevelHeldBy =
+                state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_parts, state).Holding,
             Application = _parts.Board.Application,
             Leader = Cluster.Get(_parts.System).State.Leader?.ToString(),
         };
@@ -142,10 +143,14 @@ internal sealed class NodeSnapshotBuilder
             IsStopped = peerStatus?.Report is { IsStopping: true },
             Zone = state?.Members.GetValueOrDefault(node)?.Zone is { Length: > 0 } zone ? zone : null,
             Stage = MembersDocumentBuilder.StageOf(state, node, _parts),
-            Figures = peerStatus?.Report?.Figures,
+            Counters = peerStatus?.Report?.Counters,
             RoundTrip = peerStatus is { Verdict: Verdict.Alive } ? peerStatus.RoundTrip : null,
             Slow = slow,
-            Alarms = [.. NodeAlarms.Of(peerStatus?.Report), .. slow is null ? [] : (string[])[$"{node} is slow: {slow}"]],
+            Alarms =
+            [
+                .. NodeAlarms.Of(peerStatus?.Report),
+                .. slow is null ? [] : (string[])[$"{node} is slow: {slow}"],
+            ],
         };
     }
 

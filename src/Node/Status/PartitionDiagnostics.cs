@@ -1,6 +1,6 @@
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using static Failover.Node.Status.HealthMessages;
 
@@ -52,7 +52,8 @@ internal sealed record PartitionDiagnostics(
             );
 
     /// <summary>The voters of a new formation are all empty, and have lost nothing.</summary>
-    private bool IsBootstrapping => State is null && PeerStatuses.Values.All(status => status.Report?.Formation is null);
+    private bool IsBootstrapping =>
+        State is null && PeerStatuses.Values.All(status => status.Report?.Formation is null);
 
     private NodeReport? Live(NodeId node) =>
         PeerStatuses.GetValueOrDefault(node) is { Verdict: Verdict.Alive } status ? status.Report : null;
@@ -117,8 +118,8 @@ internal sealed record PartitionDiagnostics(
             null => Live(view.Primary.Node) is null ? "is unreachable" : "is not running a replica",
             _ when primary.Replica != view.Primary => "has lost its data",
             { Role: ReplicaRole.Starting } => "has restarted",
-            { Role: ReplicaRole.Candidate, Unavailability: UnavailabilityCause.Isolated } when primary.Epoch == view.Epoch =>
-                "has stepped down, because its data connections are broken",
+            { Role: ReplicaRole.Candidate, Unavailability: UnavailabilityCause.Isolated }
+                when primary.Epoch == view.Epoch => "has stepped down, because its data connections are broken",
             { Role: ReplicaRole.Candidate } when primary.Epoch == view.Epoch => "has restarted",
             { Role: ReplicaRole.Failed } => $"has failed{Fault(primary)}",
             _ when primary.Idle >= Live(view.Primary.Node)!.Timing?.HungAfter => $"hangs{Fault(primary)}",
@@ -202,7 +203,10 @@ internal sealed record PartitionDiagnostics(
     private Diagnosis? OfPrimary(View view, ReplicaReport primary)
     {
         var node = view.Primary.Node;
-        if (primary is { Role: ReplicaRole.Promoting, Unavailability: UnavailabilityCause.TooFewInSync } && primary.Epoch == view.Epoch)
+        if (
+            primary is { Role: ReplicaRole.Promoting, Unavailability: UnavailabilityCause.TooFewInSync }
+            && primary.Epoch == view.Epoch
+        )
             return new(
                 OutageCause.Promoting,
                 $"{node} cannot complete its promotion because too few replicas respond for min-in-sync",
@@ -264,7 +268,9 @@ internal sealed record PartitionDiagnostics(
         [
             .. PeerStatuses
                 .Keys.Union(VoterConfiguration.All)
-                .Where(node => view.On(node) is null && PeerStatuses.GetValueOrDefault(node)?.Report is not { Replicas: [] })
+                .Where(node =>
+                    view.On(node) is null && PeerStatuses.GetValueOrDefault(node)?.Report is not { Replicas: [] }
+                )
                 .Order(),
         ];
         return Unreachable(others.Concat(view.InSync.Select(r => r.Node))) is [_, ..] down ? $"start {List(down)}"

@@ -49,7 +49,9 @@ internal sealed record RecoveryPlan(
                 : nameof(Behind)
             )
             .ToDictionary();
-        var live = parts.PeerStatuses.Peers.Keys.Where(node => node != parts.Self && parts.LiveReport(node) is not null);
+        var live = parts.PeerStatuses.Peers.Keys.Where(node =>
+            node != parts.Self && parts.LiveReport(node) is not null
+        );
         return state.VoterConfiguration.IsMajority(node => parts.LiveReport(node) is { HasNoVotes: false })
             ? NotNeeded
             : new RecoveryPlan(

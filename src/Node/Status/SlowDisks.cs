@@ -1,5 +1,5 @@
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Status;

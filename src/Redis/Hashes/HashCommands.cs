@@ -102,7 +102,8 @@ internal static class HashCommands
         var sum = ArgumentParser.Add(
             args[2].ToNumber(),
             Get(context, args) is { } value
-                ? ArgumentParser.TryNumber(value.Span) ?? throw new ErrorReplyException("ERR hash value is not an integer")
+                ? ArgumentParser.TryNumber(value.Span)
+                    ?? throw new ErrorReplyException("ERR hash value is not an integer")
                 : 0
         );
         Set(context, [args[0], args[1], new Bytes(ArgumentParser.FromNumber(sum))], "hincrby");
@@ -111,7 +112,10 @@ internal static class HashCommands
 
     private static Reply AddDecimal(Context context, ReadOnlySpan<Bytes> args)
     {
-        var sum = ArgumentParser.Add(args[2].ToDecimal(), Get(context, args)?.ToDecimal("ERR hash value is not a float") ?? 0);
+        var sum = ArgumentParser.Add(
+            args[2].ToDecimal(),
+            Get(context, args)?.ToDecimal("ERR hash value is not a float") ?? 0
+        );
         Set(context, [args[0], args[1], sum], "hincrbyfloat");
         return Reply.Bulk(sum);
     }

@@ -60,7 +60,10 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
 
         async Task<bool> IsCalled(Wait waiting)
         {
-            var (poll, pending) = (new CommandUnit(UnitKind.Poll).Encode(waiting.Encode()), default(Task<CommandUnitReply>));
+            var (poll, pending) = (
+                new CommandUnit(UnitKind.Poll).Encode(waiting.Encode()),
+                default(Task<CommandUnitReply>)
+            );
             while (!gone.IsCompleted && MillisecondsLeft(waiting) is > 0 and var left)
             {
                 pending ??= router.Run(poll, partition, writes: false, requester);

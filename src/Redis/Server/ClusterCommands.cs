@@ -66,7 +66,9 @@ internal sealed class ClusterCommands(IFormation formation, Isolation isolation)
     public async Task<Reply?> Run(string name, byte[][] args, RedisClient client) =>
         name switch
         {
-            "CLUSTER" when ArgumentParser.ToWord(args[0]) == "KEYSLOT" => Reply.Integer(HashSlot.Of(new Bytes(args[1]))),
+            "CLUSTER" when ArgumentParser.ToWord(args[0]) == "KEYSLOT" => Reply.Integer(
+                HashSlot.Of(new Bytes(args[1]))
+            ),
             // Its map would name this node for every slot. After an error, clients ask another node.
             "CLUSTER" when isolation.IsActive => ArgumentParser.ToWord(args[0]) == "INFO"
                 ? Info(formation.Slots, isOk: false)

@@ -107,7 +107,11 @@ internal static class CommandDescriptions
             keys.AddRange(request.Skip(streams + 1).Take((request.Length - streams - 1) / 2));
         if (CountAt(spec) is > 0 and var at)
         {
-            if (ArgumentParser.TryNumber(request[at].Span) is not { } count || count < 0 || count >= request.Length - at)
+            if (
+                ArgumentParser.TryNumber(request[at].Span) is not { } count
+                || count < 0
+                || count >= request.Length - at
+            )
                 return Reply.Error("ERR Invalid arguments specified for command");
             keys.AddRange(request.Skip(at + 1).Take((int)count));
         }

@@ -142,7 +142,12 @@ internal sealed class PeerSubscriptions(Func<IEnumerable<AskPeer>> others, TimeP
                 .Skip(start)
                 .Take(TopicsPerUpdate)
                 .SelectMany(c =>
-                    new[] { [(byte)(c.Key.IsPattern ? 1 : 0)], c.Key.Name.Span.ToArray(), ArgumentParser.FromNumber(c.Value) }
+                    new[]
+                    {
+                        [(byte)(c.Key.IsPattern ? 1 : 0)],
+                        c.Key.Name.Span.ToArray(),
+                        ArgumentParser.FromNumber(c.Value),
+                    }
                 );
             var reply = await peer([
                 Encoding.ASCII.GetBytes(Update),

@@ -63,7 +63,10 @@ internal sealed class Transaction
             Deferred.Add((Count, Database, Dispatcher.Copy(request)));
         else
             CommandUnit.WriteWords(_commands, request);
-        if (spec.Name == "SELECT" && ArgumentParser.TryNumber(request[1].Span) is >= 0 and < Databases.Count and var database)
+        if (
+            spec.Name == "SELECT"
+            && ArgumentParser.TryNumber(request[1].Span) is >= 0 and < Databases.Count and var database
+        )
             Database = (int)database;
         Count++;
         Partition ??= partition;

@@ -119,7 +119,9 @@ internal sealed class UnitRouter(IFormation formation, RedisLimits limits, PubSu
             {
                 var rest = replies.Memory;
                 done.SetResult(
-                    failure is null ? CommandUnitReply.Take(ref rest) : CommandUnitReply.Of(Reply.Error(failure.Error(writes)))
+                    failure is null
+                        ? CommandUnitReply.Take(ref rest)
+                        : CommandUnitReply.Of(Reply.Error(failure.Error(writes)))
                 );
             },
             requester

@@ -110,5 +110,6 @@ internal static class ClaimCommands
     }
 
     private static long Number(Bytes text, string what, string command = "XCLAIM") =>
-        ArgumentParser.TryNumber(text.Span) ?? throw new ErrorReplyException($"ERR Invalid {what} argument for {command}");
+        ArgumentParser.TryNumber(text.Span)
+        ?? throw new ErrorReplyException($"ERR Invalid {what} argument for {command}");
 }

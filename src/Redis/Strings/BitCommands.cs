@@ -25,7 +25,9 @@ internal static class BitCommands
 
     /// <param name="unit">The bits that one step of the offset stands for.</param>
     public static long ToOffset(ReadOnlySpan<byte> text, int unit = 1) =>
-        ArgumentParser.TryNumber(text) is >= 0 and var steps && steps <= uint.MaxValue / unit ? steps * unit : throw BadOffset;
+        ArgumentParser.TryNumber(text) is >= 0 and var steps && steps <= uint.MaxValue / unit
+            ? steps * unit
+            : throw BadOffset;
 
     /// <summary>Writes the low bits of a number, and extends the string if necessary.</summary>
     public static void Write(Context context, Bytes key, long offset, int bits, long number)

@@ -220,7 +220,9 @@ internal sealed class LoopConnection : AssociationHandle
         catch (OutOfMemoryException)
         {
             // Otherwise the node would look healthy while every large message drops the connection.
-            ShutdownWatchdog.End("error: no memory is left for messages from another node: terminating the process\n"u8);
+            ShutdownWatchdog.End(
+                "error: no memory is left for messages from another node: terminating the process\n"u8
+            );
             throw;
         }
         catch

@@ -44,7 +44,9 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
 
     /// <summary>The connection that brought each peer's last replication message.</summary>
     private readonly ConcurrentDictionary<NodeId, LoopConnection> _inbound = new();
-    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _replyTargets = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<IActorRef, LoopConnection> _replyTargets = new(
+        ReferenceEqualityComparer.Instance
+    );
     private readonly WireSerializer _wire = new(system);
     private readonly MessageAuthenticator _authenticator = MessageAuthenticator.Of(system);
     private volatile Router? _router;
@@ -113,7 +115,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         var (manifest, head) = kind switch
         {
             FrameKind.Request => (WireSerializer.RequestManifest, frame.IsEmpty ? 1 : 1 + frame[0]),
-            FrameKind.Answer => (WireSerializer.AnswerManifest, 0),
+            FrameKind.Answer => (WireSerializer.ResponseManifest, 0),
             _ => (WireSerializer.ReplicaManifest, 0),
         };
         if (head > frame.Length)
@@ -153,7 +155,10 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
         RemoveAll(_replyTargets, connection);
     }
 
-    private static void RemoveAll(ConcurrentDictionary<IActorRef, LoopConnection> replyTargets, LoopConnection? connection)
+    private static void RemoveAll(
+        ConcurrentDictionary<IActorRef, LoopConnection> replyTargets,
+        LoopConnection? connection
+    )
     {
         foreach (var replyTo in replyTargets)
         {
@@ -184,7 +189,10 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     private IActorRef AskerOn(LoopConnection connection, ReadOnlySpan<byte> path)
     {
         if (connection.ReplyTo is not { } replyTo || !path.SequenceEqual(replyTo.Path))
-            connection.ReplyTo = replyTo = (path.ToArray(), system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path)));
+            connection.ReplyTo = replyTo = (
+                path.ToArray(),
+                system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path))
+            );
         if (_replyTargets.GetValueOrDefault(replyTo.Actor) != connection)
             _replyTargets[replyTo.Actor] = connection;
         return replyTo.Actor;

@@ -83,7 +83,7 @@ public sealed class UsageTests
         using var console = new TestConsole();
         using var error = new StringWriter();
         var environment = CommandRun.Environment(console, error);
-        environment.Interruption.Signal();
+        environment.Shutdown.Signal();
 
         var exitCode = await Application.RunAsync(["status", "--endpoint", "127.0.0.1:1"], environment);
 

@@ -2,9 +2,9 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Failover.Client.Interactive;
+using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Messages;
 
 namespace Failover.Client.Tests.Interactive;
@@ -145,7 +145,11 @@ public sealed class DeskClientTests : IAsyncLifetime
 
     private sealed class FakeGateway : ReceiveActor
     {
-        public FakeGateway(List<IWireMessage> asked, Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal)
+        public FakeGateway(
+            List<IWireMessage> asked,
+            Func<Request, RequestOutcome?> answer,
+            RequestOutcome? stateRefusal
+        )
         {
             Receive<Request.CopyMap>(m =>
             {

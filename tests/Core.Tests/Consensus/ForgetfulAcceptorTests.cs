@@ -156,7 +156,12 @@ public sealed class ForgetfulAcceptorTests : AcceptorStories
         GivenNoMemory();
         Learns(Newer);
         Tells(B, Round(8), Newer);
-        Step(new AcceptorInput.RecoveryResponse(C, new RegisterMessage.Conflict(_asked, _asked with { Round = _asked.Round + 5 })));
+        Step(
+            new AcceptorInput.RecoveryResponse(
+                C,
+                new RegisterMessage.Conflict(_asked, _asked with { Round = _asked.Round + 5 })
+            )
+        );
         Now = NextDeadline!.Value;
         var above = _asked with { Round = 4L << 32 };
 

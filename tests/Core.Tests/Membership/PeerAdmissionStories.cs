@@ -23,8 +23,9 @@ public abstract class PeerAdmissionStories
     )
     {
         var self = Process(A) with { Formation = formation, IsAdmitted = false };
-        _admission = new PeerAdmission(new AdmissionOptions(self, ["at-a", "at-b", "at-c"]) { Remembered = remembered }, node =>
-            _peerStatuses.GetValueOrDefault(node)
+        _admission = new PeerAdmission(
+            new AdmissionOptions(self, ["at-a", "at-b", "at-c"]) { Remembered = remembered },
+            node => _peerStatuses.GetValueOrDefault(node)
         );
         return Step(AdmissionInput.DeadlineReached.Instance);
     }

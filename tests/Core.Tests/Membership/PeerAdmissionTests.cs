@@ -87,7 +87,11 @@ public sealed class PeerAdmissionTests : PeerAdmissionStories
             Voters = [new("x"), new("y")],
         };
 
-        Assert.StartsWith("a new formation (voters x, y) is not", Refused(ReceivesHandshake(stranger)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "a new formation (voters x, y) is not",
+            Refused(ReceivesHandshake(stranger)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -92,7 +92,10 @@ public sealed class EligibilityTests : ExecutionStories
 
         Replies(["NotPrimary"], Checked("no link works"));
 
-        Assert.Equal((ReplicaRole.Candidate, UnavailabilityCause.Isolated), (Replica.Role, Replica.Status(Now).Unavailability));
+        Assert.Equal(
+            (ReplicaRole.Candidate, UnavailabilityCause.Isolated),
+            (Replica.Role, Replica.Status(Now).Unavailability)
+        );
         Replies(["NotPrimary"], Submits("?"));
     }
 

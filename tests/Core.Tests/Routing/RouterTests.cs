@@ -1,5 +1,5 @@
-using Failover.Core.Routing;
 using Failover.Core.Consensus;
+using Failover.Core.Routing;
 
 namespace Failover.Core.Tests.Routing;
 

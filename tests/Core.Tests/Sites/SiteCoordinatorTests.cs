@@ -218,7 +218,7 @@ public sealed class SiteCoordinatorTests
         Given("b", Following);
         Other(askedAt: 0, Active with { Term = 5, Pair = new FormationId(Guid.Empty) });
 
-        Assert.True(_coordinator.IsForeignNode);
+        Assert.True(_coordinator.IsForeignSite);
         Assert.Empty(Takeovers());
     }
 

@@ -48,7 +48,11 @@ public sealed class LeaseWaitTests : VoterStories
     private void Confirms(NodeId voter, double remaining, long epoch = 2) =>
         Step(
             new VoterInput.LeaseResponsesReceived(
-                new LeaseResponses(voter, Now, [new LeaseAnswer(P0, new(epoch), true) { PredecessorEndsIn = Ms(remaining) }])
+                new LeaseResponses(
+                    voter,
+                    Now,
+                    [new LeaseAnswer(P0, new(epoch), true) { PredecessorEndsIn = Ms(remaining) }]
+                )
             )
         );
 }

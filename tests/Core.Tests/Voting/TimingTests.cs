@@ -47,9 +47,15 @@ public sealed class TimingTests : VoterStories
     [InlineData(11_000, 1)]
     public void A_peer_whose_clock_rate_is_off_raises_a_warning(int elapsedThere, int warnings)
     {
-        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(0) }));
+        Step(
+            new VoterInput.LeaseResponsesReceived(new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(0) })
+        );
         Now += Ms(10_000);
-        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(elapsedThere) }));
+        Step(
+            new VoterInput.LeaseResponsesReceived(
+                new LeaseResponses(B, Now, []) { Run = new(1), AnsweredAt = At(elapsedThere) }
+            )
+        );
 
         Assert.Equal(warnings, NextBeat().Report.Warnings.Length);
     }

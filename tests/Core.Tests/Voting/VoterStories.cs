@@ -71,7 +71,11 @@ public abstract class VoterStories
     ) => new(node, new(run), version == 0 ? null : Formation, version, false, [.. replicas]);
 
     private protected ImmutableArray<VoterEffect> Grants(NodeId voter, Instant sentAt, long epoch = 1) =>
-        Step(new VoterInput.LeaseResponsesReceived(new LeaseResponses(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)])));
+        Step(
+            new VoterInput.LeaseResponsesReceived(
+                new LeaseResponses(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)])
+            )
+        );
 
     private protected ImmutableArray<VoterEffect> After(double milliseconds)
     {

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Gateway;
@@ -90,7 +90,10 @@ public sealed class GatewayActorTests()
 
         _service.Failure = new InvalidOperationException("broken");
         desk.Tell(new Request.Read(2, default, "k"));
-        Assert.Equal(new Response(2, new RequestOutcome.Refused(RefusalKind.Conflict, "broken")), ExpectMsg<Response>());
+        Assert.Equal(
+            new Response(2, new RequestOutcome.Refused(RefusalKind.Conflict, "broken")),
+            ExpectMsg<Response>()
+        );
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.TestKit;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Heartbeats;

@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Node.Heartbeats;
 using Failover.Node.Tests.Storage;
 using Microsoft.Extensions.Time.Testing;

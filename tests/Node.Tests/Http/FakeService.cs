@@ -26,7 +26,8 @@ internal sealed class FakeService : INodeService
         set;
     } = Formations.Serving();
 
-    public ServiceResult<MembersDocument> Members { get; set; } = new RequestError(RefusalReason.NoPrimary, "not known");
+    public ServiceResult<MembersDocument> Members { get; set; } =
+        new RequestError(RefusalReason.NoPrimary, "not known");
 
     public ServiceResult<RecoveryPlan> Recovery { get; set; } = RecoveryPlan.NotNeeded;
 

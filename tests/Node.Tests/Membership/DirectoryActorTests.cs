@@ -123,7 +123,11 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
 
         Introduces(App2, answerWanted: true, voters: [new("x")]);
 
-        Assert.StartsWith("app1 refuses app2 at", happened.ExpectMsg<OperatorEvent>().Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "app1 refuses app2 at",
+            happened.ExpectMsg<OperatorEvent>().Message,
+            StringComparison.Ordinal
+        );
         AwaitAssert(() => Assert.Single(_directory.Standing.Refusals));
     }
 

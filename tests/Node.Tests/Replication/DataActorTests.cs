@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.TestKit;
+using Failover.Core.Consensus;
 using Failover.Core.Leases;
 using Failover.Core.Memory;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Configuration;
@@ -109,7 +109,9 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
         HoldsLease();
 
-        ExpectMsg(new Response(7, new RequestOutcome.Written(new CommandResult.Stored(2, Created: true), new Epoch(1))));
+        ExpectMsg(
+            new Response(7, new RequestOutcome.Written(new CommandResult.Stored(2, Created: true), new Epoch(1)))
+        );
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit;
+using Failover.Core.Consensus;
 using Failover.Core.Routing;
 using Failover.Core.Store;
-using Failover.Core.Consensus;
 using Failover.Messages;
 using Failover.Node.Membership;
 using Microsoft.Extensions.Time.Testing;

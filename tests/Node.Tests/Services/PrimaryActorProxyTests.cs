@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Voting;
 using Failover.Messages;
 using Failover.Node.Membership;

@@ -1,5 +1,5 @@
-using Failover.Core.Detection;
 using Failover.Core.Consensus;
+using Failover.Core.Detection;
 using Failover.Core.Voting;
 
 namespace Failover.Node.Tests.Status;
@@ -16,7 +16,8 @@ public abstract class HealthStories
     internal PartitionDiagnostics Evidence =>
         new(new("m"), State, State.VoterConfiguration, _peerStatuses) { RecoveryTimeout = TimeSpan.FromSeconds(30) };
 
-    private protected static ReplicaId Replica(string node) => new(new(node), new(new Guid(node[0], 0, 0, new byte[8])));
+    private protected static ReplicaId Replica(string node) =>
+        new(new(node), new(new Guid(node[0], 0, 0, new byte[8])));
 
     private protected void Begin(int partitions)
     {

@@ -73,7 +73,7 @@ public sealed class MetricsHistoryTests
     private void Look(int seconds, NodeCounters? figures = null, bool serving = true, bool follows = false)
     {
         var now = Formations.With(view: p => p with { Serving = serving });
-        var nodes = now.Nodes.Select(n => n.Node.Value == "app1" ? n with { Figures = figures } : n);
+        var nodes = now.Nodes.Select(n => n.Node.Value == "app1" ? n with { Counters = figures } : n);
         _hour.Look(serving, () => now with { Nodes = [.. nodes] }, follows, At(seconds));
     }
 }

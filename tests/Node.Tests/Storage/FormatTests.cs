@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Node.Heartbeats;
 using Microsoft.Extensions.Time.Testing;
 using static Failover.Node.Tests.Storage.StorageSamples;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Failover.Core.Store;
 using Failover.Core.Consensus;
+using Failover.Core.Store;
 using Failover.Node.Heartbeats;
 using Microsoft.Extensions.Time.Testing;
 

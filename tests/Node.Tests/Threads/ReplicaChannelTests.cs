@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Messages;
 using Failover.Node.Configuration;
 

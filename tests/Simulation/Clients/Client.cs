@@ -161,7 +161,9 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         {
             void End(RoutingResult answer) =>
                 Reply(
-                    answer is RoutingResult.Outcome { Value: var outcome } ? outcome : RequestOutcome.NotPrimary.Instance
+                    answer is RoutingResult.Outcome { Value: var outcome }
+                        ? outcome
+                        : RequestOutcome.NotPrimary.Instance
                 );
             process.Tell(
                 new RouterInput.Submitted(

@@ -38,7 +38,9 @@ internal sealed partial class Process
         switch (effect)
         {
             case AdmissionEffect.SendHandshake sendHandshake:
-                _world.SendData(_machine, _world.At(sendHandshake.Address), p => p.Tell(new AdmissionInput.HandshakeReceived(sendHandshake.Handshake)));
+                _world.SendData(_machine, _world.At(sendHandshake.Address), p =>
+                    p.Tell(new AdmissionInput.HandshakeReceived(sendHandshake.Handshake))
+                );
                 break;
             case AdmissionEffect.Met met:
                 OnMet(met.Peer);

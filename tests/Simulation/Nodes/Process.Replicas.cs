@@ -18,7 +18,9 @@ internal sealed partial class Process
 
     /// <summary>A live node's report, as this one has it.</summary>
     public NodeReport? ReportOf(NodeId node) =>
-        _voter.Voter.PeerStatuses(Now).GetValueOrDefault(node) is { Verdict: Verdict.Alive } status ? status.Report : null;
+        _voter.Voter.PeerStatuses(Now).GetValueOrDefault(node) is { Verdict: Verdict.Alive } status
+            ? status.Report
+            : null;
 
     /// <summary>Deleting takes time, and a crash before its end leaves the replica on disk.</summary>
     public void Delete(ReplicaHost replica)

@@ -191,7 +191,12 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                     _world.Send(_machine, other, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, link)));
                 break;
             case VoterEffect.Vote { Link: Link asked } vote:
-                _world.Send(_machine, asked.From, p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Votes)), asked.Run);
+                _world.Send(
+                    _machine,
+                    asked.From,
+                    p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Votes)),
+                    asked.Run
+                );
                 break;
             case VoterEffect.Send send:
                 Send(send.To, p => p.Tell(new VoterInput.Received(_machine.Name, send.Message)), isData: false);

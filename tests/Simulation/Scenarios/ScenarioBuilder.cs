@@ -209,7 +209,8 @@ internal sealed class ScenarioBuilder
             Latency = latency,
             LatencyFrom = OneIn(2) ? TimeSpan.Zero : Scenario.FaultsFor * Random.Unit(),
             // With one or two sessions, a distant client's would be evicted before each of its requests arrives.
-            SessionCapacity = latency > TimeSpan.Zero ? ReplicaOptions.DefaultSessionCapacity : Scenario.SessionCapacity,
+            SessionCapacity =
+                latency > TimeSpan.Zero ? ReplicaOptions.DefaultSessionCapacity : Scenario.SessionCapacity,
             // A replica catches up by one batch a round trip. With tiny batches the clients would outrun it.
             BatchEntries = 4_096,
             FaultsFor = Scenario.FaultsFor * stretch,

@@ -30,7 +30,12 @@ internal sealed class SiteNode : ISiteHost
 
     public TimeSpan Timeout => _site.Timeout;
 
-    public SiteReport Describe() => _site.Report() with { IsFirst = _options.IsFirst, Witness = Coordinator.OwnWitness };
+    public SiteReport Describe() =>
+        _site.Report() with
+        {
+            IsFirst = _options.IsFirst,
+            Witness = Coordinator.OwnWitness,
+        };
 
     public SiteReport? Report() => _site.State is null ? null : Describe();
 

@@ -1,5 +1,5 @@
-using Failover.Core.Membership;
 using Failover.Core.Consensus;
+using Failover.Core.Membership;
 using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
@@ -13,7 +13,10 @@ internal sealed partial class MonitorPolicy
     {
         if (_agreeing || _options.PolicyRole != PolicyRole.Monitor)
             return;
-        if (state.Level >= ProtocolLevel.Newest && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false }))
+        if (
+            state.Level >= ProtocolLevel.Newest
+            && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false })
+        )
             return;
         var all = CommonCapabilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
         // Below the minimum level, only nodes of this release are admitted, so a lost node must not block the upgrade.

@@ -4,7 +4,7 @@ using Failover.Core.Membership;
 namespace Failover.Core.Tests.Membership;
 
 /// <summary>Two processes with one name: somebody copied a configuration, or a whole disk.</summary>
-public sealed class NamesakeTests : PeerAdmissionStories
+public sealed class DuplicateNameTests : PeerAdmissionStories
 {
     private static readonly Rejection InUse = new(RejectionKind.NameInUse, "the name a is in use by the node at first");
 
@@ -13,7 +13,10 @@ public sealed class NamesakeTests : PeerAdmissionStories
     {
         GivenMember();
 
-        Assert.Equal("the name b is in use by the node at at-b", Refused(ReceivesHandshake(Process(B, run: 9, at: "elsewhere"))));
+        Assert.Equal(
+            "the name b is in use by the node at at-b",
+            Refused(ReceivesHandshake(Process(B, run: 9, at: "elsewhere")))
+        );
         Assert.True(Admission.Peers.Accepts(new Sender(Process(B).Process, Formation)));
     }
 
@@ -124,7 +127,9 @@ public sealed class NamesakeTests : PeerAdmissionStories
         ReceivesHandshake(Process(B, run: 9));
         Sees(B, Verdict.Dead);
 
-        var told = ReceivesHandshake(Process(B, run: 3)).OfType<AdmissionEffect.SendHandshake>().Single(g => g.Handshake.Rejection is not null);
+        var told = ReceivesHandshake(Process(B, run: 3))
+            .OfType<AdmissionEffect.SendHandshake>()
+            .Single(g => g.Handshake.Rejection is not null);
 
         Assert.Equal(new Incarnation(9), told.Handshake.Rejection!.Known);
     }
