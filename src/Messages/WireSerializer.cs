@@ -61,7 +61,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     internal void Write(IWireMessage message, IBufferWriter<byte> to) =>
         _authenticator.Sign((byte)Manifest(message)[0], ToWire(message), to);
 
-    private IMessage ToWire(object obj) =>
+    private static IMessage ToWire(object obj) =>
         obj switch
         {
             ReplicaEnvelope m => ReplicaCodec.ToWire(m),

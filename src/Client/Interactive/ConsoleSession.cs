@@ -81,7 +81,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private async Task<bool> ExecuteLineAsync(string line)
     {
         // Elsewhere such quotes belong to the text, as in JSON or in the HOCON of --set.
-        var pattern = PendingLines().IsMatch(line) ? PairOrWord() : Word();
+        var pattern = Update().IsMatch(line) ? PairOrWord() : Word();
         string[] words =
         [
             .. pattern
@@ -209,5 +209,5 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private static partial Regex PairOrWord();
 
     [GeneratedRegex(@"^\s*(?:failover\s+)?update\s")]
-    private static partial Regex PendingLines();
+    private static partial Regex Update();
 }

@@ -241,7 +241,7 @@ internal sealed class Router(
         && !Mutant.RetryOvertakes;
 
     /// <summary>A refusal tells the caller that nothing happened, so it is passed on only if that holds for every attempt.</summary>
-    private RoutingResult Conclude(PendingRequest request, RequestOutcome outcome) =>
+    private static RoutingResult Conclude(PendingRequest request, RequestOutcome outcome) =>
         request.Kind == RequestKind.Write
         && outcome is RequestOutcome.Refused refused
         && !CoversAllAttempts(request, refused.Kind)
@@ -253,7 +253,7 @@ internal sealed class Router(
     /// A primary detects a conflict or a full store only after the session lookup, so no earlier attempt is in its log. A conflict is
     /// also permanent. All other refusals precede that lookup.
     /// </remarks>
-    private bool CoversAllAttempts(PendingRequest request, RefusalKind kind) =>
+    private static bool CoversAllAttempts(PendingRequest request, RefusalKind kind) =>
         (request.Unanswered == 0 && !request.MayBeLogged)
         || kind switch
         {

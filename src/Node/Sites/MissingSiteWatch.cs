@@ -64,7 +64,7 @@ internal sealed class MissingSiteWatch : ReceiveActor
     }
 
     /// <summary>A dissolved pair has no <see cref="SiteCoordinator"/> to begin the term that raised epochs need.</summary>
-    private Change? NextChange(FormationState state)
+    private Change.TakeSite? NextChange(FormationState state)
     {
         // A replica on a node that is not admitted yet may still have the setting.
         if (
