@@ -14,18 +14,18 @@ internal sealed partial class MonitorPolicy
             return;
         }
 
-        var down = WhyDown(forced.Partition, view, now);
+        var down = _diagnosis.WhyDown(forced.Partition, view, now);
         if (down is null && _context.IsUp(view.Primary.Node) && !forced.AcceptDataLoss)
         {
             effects.Add(new PolicyEffect.SwitchOver(forced.Token, forced.Partition, view.Primary.Node));
             return;
         }
 
-        var target = BestOf(forced.Partition, view.InSync.Where(r => r != view.Primary));
-        if (target is not { } standby || ReportOf(forced.Partition, standby)!.IsUnconfirmed)
-            target = BestOf(forced.Partition, view.InSync);
+        var target = _successors.BestOf(_state, forced.Partition, view.InSync.Where(r => r != view.Primary));
+        if (target is not { } standby || _context.ReportOf(forced.Partition, standby)!.IsUnconfirmed)
+            target = _successors.BestOf(_state, forced.Partition, view.InSync);
         if (target is null && forced.AcceptDataLoss)
-            target = BestOf(forced.Partition, Everyone(forced.Partition));
+            target = _successors.BestOf(_state, forced.Partition, Everyone(forced.Partition));
         if (target is not { } chosen)
         {
             var hint = forced.AcceptDataLoss
@@ -51,26 +51,10 @@ internal sealed partial class MonitorPolicy
             "an operator forced it",
             evidence
         );
-        change = WithRecovery(change, view);
+        change = _successors.WithRecovery(change, view);
         _forced[forced.Partition] = new Pending(change, now, down?.LastSign);
         effects.Add(new PolicyEffect.AnswerWith(forced.Token, change));
         effects.Add(new PolicyEffect.Propose(change));
-    }
-
-    /// <summary>Prefers a healthy node that is not in maintenance, unless that could lose writes.</summary>
-    private ReplicaId? BestOf(PartitionId partition, IEnumerable<ReplicaId> replicas)
-    {
-        var view = _state!.Views[partition];
-        return replicas
-            .Where(r =>
-                _context.IsUp(r.Node)
-                && ReportOf(partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
-            )
-            .OrderBy(r => view.Contains(r) ? MayHaveMore(partition, view, r).Length : 0)
-            .ThenBy(r => _state.Maintenance.Contains(r.Node) || ReportOf(partition, r)!.Fault is not null)
-            .ThenByDescending(r => ReportOf(partition, r)!.Last)
-            .Select(r => (ReplicaId?)r)
-            .FirstOrDefault();
     }
 
     private IEnumerable<ReplicaId> Everyone(PartitionId partition) =>

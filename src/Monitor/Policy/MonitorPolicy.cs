@@ -20,12 +20,17 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
     private readonly MembershipPlanner _members;
     private readonly VoterChangeFinisher _voterChanges;
     private readonly SlowNodeRecorder _slowNodes;
+    private readonly FormationBootstrap _bootstrap;
+    private readonly UpgradeCoordinator _upgrade;
+    private readonly PrimaryDiagnosis _diagnosis;
+    private readonly SuccessorSelection _successors;
+    private readonly PrimaryEvacuation _evacuation;
+    private readonly FailoverTimings _timings;
     private readonly PartitionAlarms _alarms = new();
     private readonly Dictionary<PartitionId, Pending> _pending = [];
 
     /// <summary>The newest promotion that an operator forced through this instance, until its proposal ends.</summary>
     private readonly Dictionary<PartitionId, Pending> _forced = [];
-    private readonly Dictionary<PartitionId, Recovery> _recoveries = [];
 
     /// <summary>The earliest time of the next decision for each partition whose proposal was refused.</summary>
     private readonly Dictionary<PartitionId, Instant> _notBefore = [];
@@ -34,7 +39,6 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
     /// <summary>A cached array of the state's views, which are slow to enumerate.</summary>
     private KeyValuePair<PartitionId, View>[] _views = [];
     private bool _read;
-    private bool _bootstrap;
 
     public MonitorPolicy(PolicyOptions options)
     {
@@ -43,6 +47,12 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         _slowNodes = new SlowNodeRecorder(_context);
         _members = new MembershipPlanner(_context);
         _voterChanges = new VoterChangeFinisher(_context);
+        _bootstrap = new FormationBootstrap(_context, _members);
+        _upgrade = new UpgradeCoordinator(_context);
+        _diagnosis = new PrimaryDiagnosis(_context);
+        _successors = new SuccessorSelection(_context, _alarms);
+        _evacuation = new PrimaryEvacuation(_context, _damping, _alarms, _successors);
+        _timings = new FailoverTimings(_context);
     }
 
     /// <summary>A promotion that was proposed and has not ended.</summary>
@@ -52,9 +62,6 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         Instant? LastSign,
         bool Withdrawn = false
     );
-
-    /// <summary>A committed promotion whose new primary is not serving yet.</summary>
-    private sealed record Recovery(NodeId Primary, Epoch Epoch, double Detected, double Decided, Instant CommittedAt);
 
     /// <summary>When <see cref="Step"/> must next be called; null when only events can change anything.</summary>
     public Instant? NextDeadline => _context.Deadline;
@@ -69,7 +76,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         {
             case PolicyInput.StateLearned learned:
                 OnStateLearned(learned.State, learned.WallNow, now);
-                RecordRecoveries(now, effects);
+                _timings.RecordAll(now, effects);
                 break;
             case PolicyInput.NodeObserved observed:
                 OnNodeObserved(observed, now, effects);
@@ -77,18 +84,18 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
             case PolicyInput.ProposalEnded ended:
                 OnProposalEnded(ended, now);
                 _voterChanges.OnProposalEnded(ended, now);
-                OnAgreementEnded(ended);
+                _upgrade.OnProposalEnded(ended.Change);
                 if (ended.Change.OnlyPartition is { } partition)
-                    RecordRecovery(partition, now, effects);
+                    _timings.Record(partition, now, effects);
                 break;
             case PolicyInput.FailoverForced forced:
                 OnFailoverForced(forced, now, effects);
                 break;
             case PolicyInput.BootstrapForced forced:
-                OnBootstrapForced(forced, effects);
+                _bootstrap.OnForced(_state, forced, effects);
                 break;
             case PolicyInput.MoveEnded ended:
-                OnMoveEnded(ended, now);
+                _evacuation.OnMoveEnded(ended, now);
                 break;
             case PolicyInput.DeadlineReached:
                 break;
@@ -111,13 +118,13 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
             Watch(_state, !ReferenceEquals(before, _state), (input as PolicyInput.NodeObserved)?.Node, now, effects);
             _alarms.Emit(effects);
             _voterChanges.Review(_state, now, effects);
-            Agree(_state, effects);
+            _upgrade.Review(_state, effects);
             _members.Review(_state, now, effects);
             if (input is PolicyInput.NodeObserved observed)
                 _slowNodes.Review(_state, observed, now, effects);
         }
         else if (_read)
-            Bootstrap(now, effects);
+            _bootstrap.Review(now, effects);
     }
 
     private static PartitionId? OnlyPartitionOf(PolicyInput input) =>
@@ -135,7 +142,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         if (state is null || state.Version <= _state?.Version)
             return;
         _damping.OnState(_state, state, wallNow, now);
-        NoteMoves(state);
+        _evacuation.OnState(state);
         _members.OnState(_state, state, now);
         _state = state;
         _views = [.. state.Views];
@@ -145,7 +152,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
     {
         _members.OnObserving(observed.Node, now);
         _context.Observe(observed, now);
-        RecordRecoveries(now, effects);
+        _timings.RecordAll(now, effects);
     }
 
     private void OnProposalEnded(PolicyInput.ProposalEnded ended, Instant now)
@@ -154,8 +161,7 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
             OnStateLearned(done.State, null, now);
         _members.OnProposalEnded(ended.Change);
         _slowNodes.OnProposalEnded(ended.Change);
-        if (ended.Change is Change.Create)
-            _bootstrap = false;
+        _bootstrap.OnProposalEnded(ended.Change);
         if (ended.Change is not Change.Promote promote)
             return;
         if (!TryEnd(_pending, promote, out var pending) && !TryEnd(_forced, promote, out pending))
@@ -163,21 +169,8 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         // An immediate retry would be refused for the same reason, and only load the register.
         if (ended.Outcome is ProposalOutcome.Refused && !pending.Withdrawn)
             _notBefore[promote.Partition] = now + _options.Detection.Interval;
-        if (ended.Outcome is not ProposalOutcome.Done)
-            return;
-        // Phase times are stored in the history entry, and in a mass failover only some promotions get one.
-        if (
-            _state is { Views.Count: > HistoryFolding.MaxSimilar }
-            && !_state.History.Any(e => e.Partition == promote.Partition && e.Epoch > promote.Epoch)
-        )
-            return;
-        var detected = pending.LastSign is { } sign ? (pending.SuspectedAt - sign).TotalMilliseconds : 0;
-        var decided = (now - pending.SuspectedAt).TotalMilliseconds;
-        var epoch =
-            _state?.ViewOf(promote.Partition) is { IsBelowFloor: false } view && view.WritableFrom > promote.Epoch
-                ? view.WritableFrom
-                : promote.Epoch.Next;
-        _recoveries[promote.Partition] = new Recovery(promote.Target.Node, epoch, detected, decided, now);
+        if (ended.Outcome is ProposalOutcome.Done)
+            _timings.OnPromoted(_state, promote, pending.SuspectedAt, pending.LastSign, now);
     }
 
     private static bool TryEnd(
@@ -189,28 +182,5 @@ internal sealed partial class MonitorPolicy : IFailoverPolicy
         if (!under.TryGetValue(promote.Partition, out pending) || !pending.Change.IsSameAs(promote))
             return false;
         return under.Remove(promote.Partition);
-    }
-
-    /// <summary>A promoted replica may serve before this instance learns of the commit, and reports that only once.</summary>
-    private void RecordRecoveries(Instant now, ICollection<PolicyEffect> effects)
-    {
-        foreach (var partition in _recoveries.Keys.ToArray())
-            RecordRecovery(partition, now, effects);
-    }
-
-    private void RecordRecovery(PartitionId partition, Instant now, ICollection<PolicyEffect> effects)
-    {
-        if (!_recoveries.TryGetValue(partition, out var recovery))
-            return;
-        var replica = _context.Nodes.GetValueOrDefault(recovery.Primary)?.Report?.Of(partition);
-        if (replica?.Role != ReplicaRole.Primary || replica.Epoch != recovery.Epoch)
-            return;
-        _recoveries.Remove(partition);
-        var phases = new PhaseTimes(
-            recovery.Detected,
-            recovery.Decided,
-            (now - recovery.CommittedAt).TotalMilliseconds
-        );
-        effects.Add(new PolicyEffect.Propose(new Change.RecordPhases(partition, recovery.Epoch, phases)));
     }
 }

@@ -38,6 +38,14 @@ internal sealed class PolicyContext(PolicyOptions options)
     /// <returns>Null if the node is down.</returns>
     public NodeReport? ReportOf(NodeId node) => IsUp(node) ? _nodes[node].Report : null;
 
+    /// <summary>The node's own setting applies: it determines how often an idle replica shows activity.</summary>
+    public TimeSpan HungAfter(NodeId node) => _nodes[node].Report?.Timing?.HungAfter ?? options.Detection.HungAfter;
+
+    public ReplicaReport? ReportOf(PartitionId partition, ReplicaId replica) =>
+        _nodes.GetValueOrDefault(replica.Node)?.Report?.Of(partition) is { } report && report.Replica == replica
+            ? report
+            : null;
+
     /// <returns>Null unless the node is so much slower than its peers that it should leave the write path.</returns>
     public string? WhySlow(NodeId node) =>
         _nodes.GetValueOrDefault(node)?.Slowness is { IsOutlier: true } slowness ? slowness.Evidence : null;

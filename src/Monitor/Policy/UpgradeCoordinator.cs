@@ -5,36 +5,36 @@ using Failover.Core.Voting;
 namespace Failover.Monitor.Policy;
 
 /// <summary>Enables the features of a newer release once all members support them.</summary>
-internal sealed partial class MonitorPolicy
+internal sealed class UpgradeCoordinator(PolicyContext context)
 {
-    private bool _agreeing;
+    private bool _isProposing;
 
-    private void Agree(FormationState state, ICollection<PolicyEffect> effects)
+    public void Review(FormationState state, ICollection<PolicyEffect> effects)
     {
-        if (_agreeing || _options.PolicyRole != PolicyRole.Monitor)
+        if (_isProposing || context.Options.PolicyRole != PolicyRole.Monitor)
             return;
         if (
             state.Level >= ProtocolLevel.Newest
-            && (state.IsSigned || _context.ReportOf(_options.Self) is { Signs: false })
+            && (state.IsSigned || context.ReportOf(context.Options.Self) is { Signs: false })
         )
             return;
-        var all = CommonCapabilities.Of(state, _context.ReportOf, _context.Nodes.Keys.Where(_context.IsUp));
+        var all = CommonCapabilities.Of(state, context.ReportOf, context.Nodes.Keys.Where(context.IsUp));
         // Below the minimum level, only nodes of this release are admitted, so a lost node must not block the upgrade.
         Change? change =
             state.Level < ProtocolLevel.Minimum ? new Change.RaiseLevel(ProtocolLevel.Minimum)
-            : all.Level > state.Level && _options.UpgradesItself
+            : all.Level > state.Level && context.Options.UpgradesItself
                 ? new Change.RaiseLevel(all.Level) { VotersSince = state.VotersSince }
             : all.Sign && !state.IsSigned ? new Change.RequireSignatures()
             : null;
         if (change is null)
             return;
-        _agreeing = true;
+        _isProposing = true;
         effects.Add(new PolicyEffect.Propose(change));
     }
 
-    private void OnAgreementEnded(PolicyInput.ProposalEnded ended)
+    public void OnProposalEnded(Change change)
     {
-        if (ended.Change is Change.RaiseLevel or Change.RequireSignatures)
-            _agreeing = false;
+        if (change is Change.RaiseLevel or Change.RequireSignatures)
+            _isProposing = false;
     }
 }

@@ -4,7 +4,12 @@ using Failover.Core.Replication;
 namespace Failover.Monitor.Policy;
 
 /// <summary>Moves the primary role away from a node that is slow, or whose application is unhealthy. As in a switchover, no request fails.</summary>
-internal sealed partial class MonitorPolicy
+internal sealed class PrimaryEvacuation(
+    PolicyContext context,
+    FailoverDamping damping,
+    PartitionAlarms alarms,
+    SuccessorSelection successors
+)
 {
     /// <summary>The retry delay after a primary refuses a handover.</summary>
     private static readonly TimeSpan MoveAgainAfter = TimeSpan.FromSeconds(1);
@@ -15,7 +20,7 @@ internal sealed partial class MonitorPolicy
     /// <param name="Until">When the primary may be asked again.</param>
     private sealed record Move(Epoch Epoch, Instant Until);
 
-    private void Relieve(
+    public void Review(
         FormationState state,
         PartitionId partition,
         View view,
@@ -25,32 +30,32 @@ internal sealed partial class MonitorPolicy
     {
         if (FaultOfPrimary(partition, view) is not { } fault)
         {
-            _alarms.Clear(partition);
+            alarms.Clear(partition);
             return;
         }
 
-        var (primary, isSlow) = (view.Primary.Node, ReportOf(partition, view.Primary) is { Fault: null });
+        var (primary, isSlow) = (view.Primary.Node, context.ReportOf(partition, view.Primary) is { Fault: null });
         if (!MayRelieve(primary, now) || state.Paused || !MayMove(partition, view, isSlow, now))
             return;
-        var down = new Down(fault, [], null, ProcessIsGone: true);
+        var down = new PrimaryFailure(fault, [], null, ProcessIsGone: true);
         ReplicaId[] candidates =
         [
             .. view.InSync.Where(r =>
-                CanLead(state, partition, view, r, down) && _context.ReportOf(r.Node) is { IsStopping: false }
+                successors.CanLead(state, partition, view, r, down) && context.ReportOf(r.Node) is { IsStopping: false }
             ),
         ];
-        ReplicaId[] fast = [.. candidates.Where(r => _context.WhySlow(r.Node) is null)];
+        ReplicaId[] fast = [.. candidates.Where(r => context.WhySlow(r.Node) is null)];
         if (candidates is [] && !isSlow)
-            _alarms.Raise(partition, $"{primary} is unhealthy ({fault}), and no healthy in-sync replica can take over");
+            alarms.Raise(partition, $"{primary} is unhealthy ({fault}), and no healthy in-sync replica can take over");
         if (isSlow ? fast is [] : candidates is [])
             return;
 
         // A slow node's partitions are spread over the others, which have already stored all its entries.
         var target = isSlow
             ? fast[partition.Value % fast.Length]
-            : (fast is [] ? candidates : fast).MaxBy(r => ReportOf(partition, r)?.Last);
+            : (fast is [] ? candidates : fast).MaxBy(r => context.ReportOf(partition, r)?.Last);
         _moves[partition] = new Move(view.Epoch, now + MoveTimeout);
-        _context.WakeAt(now + MoveTimeout);
+        context.WakeAt(now + MoveTimeout);
         effects.Add(
             new PolicyEffect.MoveAway(
                 partition,
@@ -65,13 +70,13 @@ internal sealed partial class MonitorPolicy
 
     /// <summary>Without a Monitor, only the primary's own stand-in decides, so that no two choose different targets.</summary>
     private bool MayRelieve(NodeId primary, Instant now) =>
-        (_options.PolicyRole != PolicyRole.StandIn || primary == _options.Self) && _context.MayDecide(now);
+        (context.Options.PolicyRole != PolicyRole.StandIn || primary == context.Options.Self) && context.MayDecide(now);
 
     /// <summary>Why a primary that serves should hand over; null if it need not. One that does not serve is replaced by a failover.</summary>
-    private string? FaultOfPrimary(PartitionId partition, View view) =>
-        ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
+    public string? FaultOfPrimary(PartitionId partition, View view) =>
+        context.ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
         && report.Epoch == view.Epoch
-            ? report.Fault ?? (_context.IsRecovering(view.Primary.Node) ? null : _context.WhySlow(view.Primary.Node))
+            ? report.Fault ?? (context.IsRecovering(view.Primary.Node) ? null : context.WhySlow(view.Primary.Node))
             : null;
 
     /// <summary>
@@ -83,18 +88,18 @@ internal sealed partial class MonitorPolicy
         var until = now;
         if (_moves.TryGetValue(partition, out var asked) && asked.Epoch == view.Epoch)
             until = asked.Until;
-        if (_damping.StaysUntil(partition, view) is { } stays && stays > until)
+        if (damping.StaysUntil(partition, view) is { } stays && stays > until)
             until = stays;
-        if (isSlow && _damping.UnmeasuredUntil(partition) is { } measured && measured > until)
+        if (isSlow && damping.UnmeasuredUntil(partition) is { } measured && measured > until)
             until = measured;
         if (now >= until)
             return true;
-        _context.WakeAt(until);
+        context.WakeAt(until);
         return false;
     }
 
     /// <summary>Forgets the moves whose epoch has ended. The former primary records their duration.</summary>
-    private void NoteMoves(FormationState state)
+    public void OnState(FormationState state)
     {
         foreach (var (partition, move) in _moves.ToArray())
         {
@@ -104,13 +109,13 @@ internal sealed partial class MonitorPolicy
         }
     }
 
-    private void OnMoveEnded(PolicyInput.MoveEnded ended, Instant now)
+    public void OnMoveEnded(PolicyInput.MoveEnded ended, Instant now)
     {
         if (ended.Refusal is not { } reason)
             return; // It succeeded, and the new view will follow.
         if (!_moves.TryGetValue(ended.Partition, out var move) || move.Epoch != ended.Epoch)
             return;
         _moves[ended.Partition] = move with { Until = now + MoveAgainAfter };
-        _alarms.Raise(ended.Partition, $"keeping its unhealthy primary: {reason}");
+        alarms.Raise(ended.Partition, $"keeping its unhealthy primary: {reason}");
     }
 }

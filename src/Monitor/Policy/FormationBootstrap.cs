@@ -5,24 +5,25 @@ using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>Bootstraps a new formation.</summary>
-internal sealed partial class MonitorPolicy
+/// <summary>Proposes a new formation's first state.</summary>
+internal sealed class FormationBootstrap(PolicyContext context, MembershipPlanner members)
 {
     /// <summary>Since when all configured voters have been up; null while one is missing.</summary>
     private Instant? _allVotersSince;
+    private bool _isProposing;
 
     /// <summary>If any node reports a formation, the register is unreachable rather than empty.</summary>
     private NodeId? NodeWithFormation =>
-        _context.Nodes.Values.FirstOrDefault(n => n.Report?.Formation is not null)?.Node;
+        context.Nodes.Values.FirstOrDefault(n => n.Report?.Formation is not null)?.Node;
 
-    private NodeId[] MissingVoters => [.. _options.Voters.Where(voter => _context.ReportOf(voter) is null)];
+    private NodeId[] MissingVoters => [.. context.Options.Voters.Where(voter => context.ReportOf(voter) is null)];
 
-    private void Bootstrap(Instant now, ICollection<PolicyEffect> effects)
+    public void Review(Instant now, ICollection<PolicyEffect> effects)
     {
         if (
-            _options.PolicyRole != PolicyRole.Monitor
-            || _bootstrap
-            || _options.Voters.IsEmpty
+            context.Options.PolicyRole != PolicyRole.Monitor
+            || _isProposing
+            || context.Options.Voters.IsEmpty
             || NodeWithFormation is not null
         )
             return;
@@ -33,26 +34,26 @@ internal sealed partial class MonitorPolicy
             return;
 
         // Data nodes take longer to start with many partitions, and one that misses the bootstrap leads none of them.
-        var givesUpWaitingAt = since + (_options.BootstrapTimeout * (1 + (_options.Partitions / 256)));
+        var givesUpWaitingAt = since + (context.Options.BootstrapTimeout * (1 + (context.Options.Partitions / 256)));
         if (SomeReplicaStarts() && now < givesUpWaitingAt)
         {
-            _context.WakeAt(givesUpWaitingAt);
+            context.WakeAt(givesUpWaitingAt);
             return;
         }
 
         if (FirstState() is not { } create)
         {
-            _context.WakeAt(now + _options.BootstrapTimeout);
+            context.WakeAt(now + context.Options.BootstrapTimeout);
             return;
         }
 
-        _bootstrap = true;
+        _isProposing = true;
         effects.Add(new PolicyEffect.Propose(create));
     }
 
-    private void OnBootstrapForced(PolicyInput.BootstrapForced forced, ICollection<PolicyEffect> effects)
+    public void OnForced(FormationState? state, PolicyInput.BootstrapForced forced, ICollection<PolicyEffect> effects)
     {
-        var refusal = WhyNotBootstrap();
+        var refusal = WhyNotBootstrap(state);
         if (refusal is not null || FirstState() is not { } create)
         {
             effects.Add(new PolicyEffect.Refuse(forced.Token, refusal ?? "no data node is ready with an empty store"));
@@ -64,16 +65,22 @@ internal sealed partial class MonitorPolicy
         effects.Add(new PolicyEffect.Propose(create));
     }
 
-    private string? WhyNotBootstrap()
+    public void OnProposalEnded(Change change)
     {
-        if (_state is not null)
+        if (change is Change.Create)
+            _isProposing = false;
+    }
+
+    private string? WhyNotBootstrap(FormationState? state)
+    {
+        if (state is not null)
             return "the formation already exists";
         if (NodeWithFormation is { } node)
             return $"{node} holds the data of an existing formation";
-        if (_options.Voters.IsEmpty)
+        if (context.Options.Voters.IsEmpty)
             return "this node has no failover.voters, because it joins an existing formation";
         var missing = MissingVoters;
-        return _options.Voters.Length - missing.Length < FormationState.MajorityOf(_options.Voters.Length)
+        return context.Options.Voters.Length - missing.Length < FormationState.MajorityOf(context.Options.Voters.Length)
             ? $"a bootstrap needs a majority of the voters: start {ListFormatting.List(missing, "or")}"
             : null;
     }
@@ -82,13 +89,13 @@ internal sealed partial class MonitorPolicy
     private Change.Create? FirstState()
     {
         // A node with many replicas reports them ready over several heartbeats. It would be left out of the last partitions.
-        if (_context.Nodes.Values.Any(n => _context.IsUp(n.Node) && n.Report is { } report && IsPartlyStarted(report)))
+        if (context.Nodes.Values.Any(n => context.IsUp(n.Node) && n.Report is { } report && IsPartlyStarted(report)))
             return null;
 
         var views = ImmutableSortedDictionary.CreateBuilder<PartitionId, View>();
         // No data node may be configured for as many partitions as this one. All nodes adopt the count that is committed.
-        var hosted = _context.Nodes.Values.Where(n => _context.IsUp(n.Node)).Max(n => n.Report?.Replicas.Length) ?? 0;
-        for (var i = 0; i < Math.Clamp(hosted, 1, _options.Partitions); i++)
+        var hosted = context.Nodes.Values.Where(n => context.IsUp(n.Node)).Max(n => n.Report?.Replicas.Length) ?? 0;
+        for (var i = 0; i < Math.Clamp(hosted, 1, context.Options.Partitions); i++)
         {
             var partition = new PartitionId(i);
             var empty = EmptyReplicas(partition);
@@ -99,9 +106,9 @@ internal sealed partial class MonitorPolicy
             views.Add(partition, new View(new Epoch(1), empty[i % empty.Length], empty));
         }
 
-        var all = CommonCapabilities.Of(_options.Voters, _context.ReportOf);
-        return _members.WithMembers(
-            new Change.Create(_options.NewFormation, _options.Voters, views.ToImmutable())
+        var all = CommonCapabilities.Of(context.Options.Voters, context.ReportOf);
+        return members.WithMembers(
+            new Change.Create(context.Options.NewFormation, context.Options.Voters, views.ToImmutable())
             {
                 // An absent voter may run the last release.
                 Level = all.Level > ProtocolLevel.Minimum ? all.Level : ProtocolLevel.Minimum,
@@ -115,14 +122,14 @@ internal sealed partial class MonitorPolicy
         && report.Replicas.Any(r => r is { Role: ReplicaRole.Starting, Idle.Ticks: 0 });
 
     private bool SomeReplicaStarts() =>
-        _context.Nodes.Values.Any(n =>
+        context.Nodes.Values.Any(n =>
             n.Report is { } report && report.Replicas.Any(r => r.Role == ReplicaRole.Starting)
         );
 
     private ImmutableArray<ReplicaId> EmptyReplicas(PartitionId partition) =>
         [
-            .. _context
-                .Nodes.Values.Where(n => _context.IsUp(n.Node))
+            .. context
+                .Nodes.Values.Where(n => context.IsUp(n.Node))
                 .Select(n => n.Report?.Of(partition))
                 .Where(r => r is { Role: ReplicaRole.Joining } && r.Last == Position.Zero)
                 .Select(r => r!.Replica)

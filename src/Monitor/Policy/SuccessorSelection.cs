@@ -1,0 +1,139 @@
+using System.Globalization;
+using Failover.Core.Consensus;
+using Failover.Core.Replication;
+using Failover.Core.Voting;
+
+namespace Failover.Monitor.Policy;
+
+/// <summary>Ranks the replicas that can succeed a primary. A restarted one is promoted only if its log is the longest, or after a wait.</summary>
+internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms alarms)
+{
+    private readonly Dictionary<PartitionId, (Epoch Epoch, Instant Since)> _recoveryWaits = [];
+
+    public void EndRecoveryWait(PartitionId partition) => _recoveryWaits.Remove(partition);
+
+    /// <summary>
+    /// Confirmed replicas come first, because each has every acknowledged write. Ties prefer replicas that are not isolated, then not
+    /// slow, then the longest log.
+    /// </summary>
+    public IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
+        replicas
+            .OrderBy(r => context.ReportOf(partition, r)!.IsUnconfirmed)
+            .ThenBy(r => context.ReportOf(partition, r)!.Unavailability == UnavailabilityCause.Isolated)
+            .ThenBy(r =>
+                context.ReportOf(partition, r) is { IsUnconfirmed: false } && context.WhySlow(r.Node) is not null
+            )
+            .ThenByDescending(r => Mutant.AnyLogWins ? default : context.ReportOf(partition, r)!.Last);
+
+    /// <summary>The in-sync replicas that may have acknowledged writes which the target lacks.</summary>
+    private ImmutableArray<ReplicaId> MayHaveMore(PartitionId partition, View view, ReplicaId target) =>
+        context.ReportOf(partition, target) is { IsUnconfirmed: true } report
+            ? RecoveryWait.MayHaveMore(view, Mutant.AnyLogWins ? new Position(view.Epoch.Next, 0) : report.Last, node =>
+                context.ReportOf(node)?.Of(partition)
+            )
+            : [];
+
+    public bool WaitsForRecovery(PartitionId partition, View view, ReplicaId target, Instant now)
+    {
+        var awaited = MayHaveMore(partition, view, target);
+        if (awaited.IsEmpty)
+            return false;
+        if (!_recoveryWaits.TryGetValue(partition, out var wait) || wait.Epoch != view.Epoch)
+            _recoveryWaits[partition] = wait = (view.Epoch, now);
+        if (now - wait.Since >= context.Options.RecoveryWait)
+            return false;
+
+        context.WakeAt(wait.Since + context.Options.RecoveryWait);
+        alarms.Raise(
+            partition,
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{target.Node} has restarted and may lack writes; waiting up to {context.Options.RecoveryWait.TotalSeconds:0.###} s for {Names(awaited)}"
+            )
+        );
+        return true;
+    }
+
+    /// <summary>Ties a promotion to the process that reported. Replicas that may contradict the target leave the in-sync set.</summary>
+    public Change.Promote WithRecovery(Change.Promote change, View view)
+    {
+        var skipped = MayHaveMore(change.Partition, view, change.Target);
+        var node = context.ReportOf(change.Target.Node)!;
+        var isUnconfirmed = context.ReportOf(change.Partition, change.Target)!.IsUnconfirmed;
+        var minInSync = node.Profile?.MinInSync ?? 1;
+        ImmutableArray<ReplicaId> lost = [.. change.Lost.Union(skipped)];
+        return change with
+        {
+            TargetRun = node.Incarnation,
+            UnconfirmedAmong = isUnconfirmed ? view.InSync : null,
+            MayLackWrites = isUnconfirmed && (!skipped.IsEmpty || !(node.WasStopped || HasSecondLog(change, view))),
+            Lost = lost,
+            MinInSync = minInSync,
+            Retainable = minInSync == 1 ? [] : lost.RemoveAll(r => HasLostData(change.Partition, r)),
+            Evidence = skipped.IsEmpty
+                ? change.Evidence
+                : change.Evidence.Add(
+                    $"{change.Target.Node} has restarted, and {Names(skipped)} may have writes that it lacks"
+                ),
+        };
+    }
+
+    /// <summary>Whether another in-sync replica has reported a log that the target's could be compared with.</summary>
+    private bool HasSecondLog(Change.Promote change, View view) =>
+        view.InSync.Any(r =>
+            r != change.Target
+            && context.IsUp(r.Node)
+            && context.ReportOf(change.Partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
+        );
+
+    private bool HasLostData(PartitionId partition, ReplicaId replica) =>
+        context.ReportOf(replica.Node)?.Of(partition) is { } report && report.Replica != replica;
+
+    private static string Names(ImmutableArray<ReplicaId> replicas) => string.Join(", ", replicas.Select(r => r.Node));
+
+    public bool CanLead(FormationState state, PartitionId partition, View view, ReplicaId replica, PrimaryFailure down)
+    {
+        if (state.Maintenance.Contains(replica.Node) || !context.IsUp(replica.Node))
+            return false;
+        // The primary itself may be promoted again only if it is alive and has its data, as after a restart.
+        if (
+            replica == view.Primary
+            && (down.ProcessIsGone || context.ReportOf(partition, replica)?.Role != ReplicaRole.Candidate)
+        )
+            return false;
+        return context.ReportOf(partition, replica)
+                is { Fault: null, Role: not (ReplicaRole.Starting or ReplicaRole.Failed) } report
+            && report.Idle < context.HungAfter(replica.Node);
+    }
+
+    /// <summary>Prefers a healthy node that is not in maintenance, unless that could lose writes.</summary>
+    public ReplicaId? BestOf(FormationState state, PartitionId partition, IEnumerable<ReplicaId> replicas)
+    {
+        var view = state.Views[partition];
+        return replicas
+            .Where(r =>
+                context.IsUp(r.Node)
+                && context.ReportOf(partition, r) is { Role: not (ReplicaRole.Starting or ReplicaRole.Failed) }
+            )
+            .OrderBy(r => view.Contains(r) ? MayHaveMore(partition, view, r).Length : 0)
+            .ThenBy(r => state.Maintenance.Contains(r.Node) || context.ReportOf(partition, r)!.Fault is not null)
+            .ThenByDescending(r => context.ReportOf(partition, r)!.Last)
+            .Select(r => (ReplicaId?)r)
+            .FirstOrDefault();
+    }
+
+    /// <summary>The replicas that leave the in-sync set with the failed primary, so that the new one need not wait to find out.</summary>
+    public ImmutableArray<ReplicaId> Lost(PartitionId partition, View view) =>
+        [
+            .. view.InSync.Where(r =>
+                (r == view.Primary && !IsCandidate(partition, r, view))
+                || (context.Nodes.TryGetValue(r.Node, out var o) && o.Assessment.IsDown)
+            ),
+        ];
+
+    private bool IsCandidate(PartitionId partition, ReplicaId replica, View view) =>
+        context.IsUp(replica.Node)
+        && context.ReportOf(partition, replica)
+            is { Role: ReplicaRole.Candidate, Unavailability: not UnavailabilityCause.Isolated } report
+        && report.Epoch == view.Epoch;
+}
