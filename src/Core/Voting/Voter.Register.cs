@@ -44,28 +44,28 @@ internal sealed partial class Voter
     /// replica that can take over. The delay keeps this read out of the way of an ordinary failover.
     /// </summary>
     private bool HasAbandonedState =>
-        _acceptor.State.State?.Version > _state?.Version && HasFailed(_acceptor.State.AcceptedAt.Proposer);
+        _acceptor.State.State?.Version > _context.State?.Version && HasFailed(_acceptor.State.AcceptedAt.Proposer);
 
     /// <summary>A peer that was removed from the formation is forgotten soon after it exits.</summary>
     private bool HasFailed(NodeId proposer) =>
-        _peers.TryGetValue(proposer, out var peer)
-            ? peer.Told is { Assessment.IsDown: true } && !(_now - peer.Health.LastHeartbeat < ReadTimeout / 2)
-            : proposer != _options.Self;
+        _peers.ByNode.TryGetValue(proposer, out var peer)
+            ? peer.Told is { Assessment.IsDown: true } && !(_context.Now - peer.Health.LastHeartbeat < ReadTimeout / 2)
+            : proposer != _context.Options.Self;
 
     private void Send(NodeId to, RegisterMessage message)
     {
-        if (to == _options.Self)
+        if (to == _context.Options.Self)
             _toItself.Enqueue(message);
         else
-            _effects.Add(new VoterEffect.Send(to, message));
+            _context.Effects.Add(new VoterEffect.Send(to, message));
     }
 
     /// <summary>Rate-limited: each reply is a whole state, and would put a busy node further behind.</summary>
     private void AskForState(NodeId peer)
     {
-        if (_now - _askedForStateAt < AskAgainAfter + (_board.LatencyMargin * 2))
+        if (_context.Now - _askedForStateAt < AskAgainAfter + (_context.Board.LatencyMargin * 2))
             return;
-        _askedForStateAt = _now;
+        _askedForStateAt = _context.Now;
         Send(peer, RegisterMessage.StateRequest.Instance);
     }
 
@@ -80,8 +80,8 @@ internal sealed partial class Voter
                 Learn(committed.State);
                 break;
             case RegisterMessage.StateRequest:
-                if (_state is not null)
-                    Send(from, new RegisterMessage.Committed(_state));
+                if (_context.State is not null)
+                    Send(from, new RegisterMessage.Committed(_context.State));
                 break;
             default:
                 // A recovering acceptor sends prepares too. It and the proposer each ignore the other's ballots.
@@ -106,7 +106,7 @@ internal sealed partial class Voter
 
         var wasForgetful = _acceptor.State.Forgetful;
         List<AcceptorEffect> effects = [];
-        _acceptor.Step(input, _now, effects);
+        _acceptor.Step(input, _context.Now, effects);
         foreach (var effect in effects)
         {
             if (effect is AcceptorEffect.AnswerClaims answer)
@@ -116,10 +116,10 @@ internal sealed partial class Voter
         }
 
         if (wasForgetful && !_acceptor.State.Forgetful && input is AcceptorInput.RecoveryResponse)
-            _effects.Add(
+            _context.Effects.Add(
                 new VoterEffect.LogMessage(
                     "membership",
-                    $"{_options.Self} is voting again: it recovered its possible promises and accepted values from the other voters"
+                    $"{_context.Options.Self} is voting again: it recovered its possible promises and accepted values from the other voters"
                 )
             );
         PerformUntilSaving();
@@ -134,11 +134,11 @@ internal sealed partial class Voter
             {
                 case AcceptorEffect.Persist persist:
                     if (!Mutant.TellBeforeSaved)
-                        _writes.Begin(persist.State, _now);
-                    _effects.Add(new VoterEffect.SaveVotes(persist.State));
+                        _writes.Begin(persist.State, _context.Now);
+                    _context.Effects.Add(new VoterEffect.SaveVotes(persist.State));
                     break;
                 case AcceptorEffect.Response { Message: RegisterMessage.Promise promise } answer when haveWaited:
-                    Send(answer.To, promise with { Leases = _acceptor.LeasesAt(_now) });
+                    Send(answer.To, promise with { Leases = _acceptor.LeasesAt(_context.Now) });
                     break;
                 case AcceptorEffect.Response answer:
                     Send(answer.To, answer.Message);
@@ -152,7 +152,7 @@ internal sealed partial class Voter
 
     private void OnVotesSaved()
     {
-        _writes.Complete(_now);
+        _writes.Complete(_context.Now);
         PerformUntilSaving(haveWaited: true);
         while (_writes.TakeHeld() is { } input)
             StepAcceptor(input);
@@ -164,7 +164,9 @@ internal sealed partial class Voter
         _votesLost = true;
         _owed.Clear();
         _writes.Fail();
-        _effects.Add(new VoterEffect.LogMessage("membership", $"{_options.Self} has stopped voting: {reason}"));
+        _context.Effects.Add(
+            new VoterEffect.LogMessage("membership", $"{_context.Options.Self} has stopped voting: {reason}")
+        );
     }
 
     private void ReadFromMajority()
@@ -176,7 +178,7 @@ internal sealed partial class Voter
     private void OnPropose(VoterInput.Propose propose)
     {
         var id = new ProposalId(++_lastProposal);
-        _proposals.Add(id, (propose, _now));
+        _proposals.Add(id, (propose, _context.Now));
         Propose(id, propose.Change, propose.At, propose.Timeout);
     }
 
@@ -194,7 +196,10 @@ internal sealed partial class Voter
             new ProposerInput.Propose(
                 id,
                 change,
-                new ChangeAuthor(at, _options.Self) { Earliest = _board.Wall?.EarliestAt(_now) },
+                new ChangeAuthor(at, _context.Options.Self)
+                {
+                    Earliest = _context.Board.Wall?.EarliestAt(_context.Now),
+                },
                 timeout
             )
         );
@@ -203,7 +208,7 @@ internal sealed partial class Voter
     {
         List<ProposerEffect> effects = [];
         TellProposerOfDisks();
-        _proposer.Step(input, _now, effects);
+        _proposer.Step(input, _context.Now, effects);
         foreach (var effect in effects)
         {
             switch (effect)
@@ -225,9 +230,14 @@ internal sealed partial class Voter
                     _mustRead |= finished.Outcome is ProposalOutcome.Unknown;
                     _proposals.Remove(finished.Id, out var ended);
                     var (proposal, since) = ended;
-                    TellOfViewIfNewer(proposal.ReplyTo, finished.Outcome);
-                    _effects.Add(
-                        new VoterEffect.ProposalEnded(proposal.ReplyTo, proposal.Change, finished.Outcome, _now - since)
+                    _replicas.TellOfViewIfNewer(proposal.ReplyTo, finished.Outcome);
+                    _context.Effects.Add(
+                        new VoterEffect.ProposalEnded(
+                            proposal.ReplyTo,
+                            proposal.Change,
+                            finished.Outcome,
+                            _context.Now - since
+                        )
                     );
                     break;
             }
@@ -238,7 +248,9 @@ internal sealed partial class Voter
     private void NoteUnread(string? why)
     {
         if (why is not null && why != _unread)
-            _effects.Add(new VoterEffect.LogMessage("membership", $"the formation's state cannot be read yet: {why}"));
+            _context.Effects.Add(
+                new VoterEffect.LogMessage("membership", $"the formation's state cannot be read yet: {why}")
+            );
         _unread = why;
     }
 
@@ -255,52 +267,50 @@ internal sealed partial class Voter
         if (state is not null && IsNew(state))
         {
             // Notify the peers first: a client that learns of it here sends requests to the new primary at once.
-            foreach (var node in _peers.Keys)
+            foreach (var node in _peers.ByNode.Keys)
                 Send(node, new RegisterMessage.Committed(state));
             Learn(state);
         }
 
         _mustRead = false;
-        if (IsRead)
+        if (_context.IsRead)
             return;
         // Any committed round reached a majority, so it serves as the initial read.
-        IsRead = true;
-        TellReplicas(WhatWasRead);
-        _effects.Add(new VoterEffect.FormationRead(_state));
-        FollowPlacement();
+        _context.IsRead = true;
+        _replicas.TellAll(_replicas.WhatWasRead);
+        _context.Effects.Add(new VoterEffect.FormationRead(_context.State));
+        _replicas.FollowPlacement();
     }
 
     private bool IsNew(FormationState state) =>
-        (_formation is not { } mine || mine == state.Formation) && !(_state?.Version >= state.Version);
+        (_context.Formation is not { } mine || mine == state.Formation) && !(_context.State?.Version >= state.Version);
 
     private void Learn(FormationState state)
     {
-        if (_formation is { } mine && mine != state.Formation)
+        if (_context.Formation is { } mine && mine != state.Formation)
             Refuse(mine, state.Formation);
-        CheckHistory(state);
+        _assumptions.CheckHistory(state);
         if (!IsNew(state))
             return;
-        if (_formation is null)
+        if (_context.Formation is null)
         {
-            _formation = state.Formation;
-            _effects.Add(new VoterEffect.SaveFormation(state.Formation));
+            _context.Formation = state.Formation;
+            _context.Effects.Add(new VoterEffect.SaveFormation(state.Formation));
         }
 
-        var before = _state;
-        _state = state;
+        var before = _context.State;
+        _context.State = state;
         _askedForStateAt = null;
-        _voters = state.VoterConfiguration;
+        _context.Voters = state.VoterConfiguration;
         if (_limits is null)
-            _board.LimitsArePending = _options.Application != default;
-        _leaseWaits.OnLearned(before, state, _now);
-        // The next heartbeat reports that this node counts these voters, so no replica may still rely on the previous ones.
-        PublishAll();
+            _context.Board.LimitsArePending = _context.Options.Application != default;
+        _leases.OnLearned(before, state);
         StepProposer(new ProposerInput.Learned(state));
         StepAcceptor(new AcceptorInput.Learned(state));
         // Notify the replicas first: other components send requests to a new primary at once.
-        TellOfViews(before, state);
-        _effects.Add(new VoterEffect.StateLearned(state));
-        FollowPlacement();
+        _replicas.TellOfViews(before, state);
+        _context.Effects.Add(new VoterEffect.StateLearned(state));
+        _replicas.FollowPlacement();
     }
 
     /// <summary>Epochs and ballots of two formations are not comparable, so their data must never mix.</summary>
@@ -309,10 +319,10 @@ internal sealed partial class Voter
         if (_refused == other)
             return;
         _refused = other;
-        _effects.Add(
+        _context.Effects.Add(
             new VoterEffect.LogMessage(
                 "membership",
-                $"the data of {_options.Self} belongs to formation {mine}, but other nodes report formation {other}, "
+                $"the data of {_context.Options.Self} belongs to formation {mine}, but other nodes report formation {other}, "
                     + "so it does not participate. To add it as a new node, remove it from that formation's voters and "
                     + "start it with an empty data directory"
             )

@@ -40,27 +40,23 @@ internal sealed record VoterOptions
 /// </summary>
 /// <remarks>
 /// A pure state machine: a single owner drives it, passes in the current time, and executes its effects in order. It combines
-/// <see cref="Acceptor"/>, <see cref="Proposer"/>, <see cref="PeerHealth"/> and <see cref="PrimaryLease"/>.
+/// <see cref="Acceptor"/>, <see cref="Proposer"/>, <see cref="PeerTable"/>, <see cref="LocalLeases"/> and <see cref="LocalReplicas"/>.
 /// </remarks>
 internal sealed partial class Voter
 {
-    private readonly VoterOptions _options;
+    private readonly VoterContext _context;
+    private readonly PeerTable _peers;
+    private readonly LocalReplicas _replicas;
+    private readonly LocalLeases _leases;
+    private readonly AssumptionChecks _assumptions;
     private readonly ReportCache _reports;
-    private readonly SharedNodeStatus _board;
     private readonly LeaseGrants _grants;
     private readonly Acceptor _acceptor;
     private readonly Proposer _proposer;
     private readonly LatencyWatch _latency;
     private readonly DataLinkWatch _dataLinks;
     private readonly HeartbeatSchedule _schedule;
-    private FormationId? _formation;
-    private VoterConfiguration _voters;
-    private FormationState? _state;
     private bool _monitors;
-
-    // Valid during the current step.
-    private Instant _now;
-    private ICollection<VoterEffect> _effects = [];
 
     /// <param name="board">Where this node's replicas publish their status and read their leases.</param>
     /// <param name="recovered">This node's earlier promises and its accepted state, from its disk.</param>
@@ -73,18 +69,18 @@ internal sealed partial class Voter
         Instant now
     )
     {
-        _options = options;
-        _board = board;
-        _reports = new ReportCache(board, options.Detection.HungAfter, UnlessItRests);
-        _leaseWaits = new LeaseWaits(options.Self, board);
-        _formation = formation;
         // The configured list only bootstraps a formation. The voters may have changed since.
-        _voters = recovered.State?.VoterConfiguration ?? options.Voters;
+        var voters = recovered.State?.VoterConfiguration ?? options.Voters;
+        _context = new VoterContext(options, board) { Formation = formation, Voters = voters };
         _schedule = new HeartbeatSchedule(options, now);
+        _peers = new PeerTable(_context, _schedule);
+        _replicas = new LocalReplicas(_context, _peers);
+        _leases = new LocalLeases(_context, _replicas);
+        _assumptions = new AssumptionChecks(_context);
+        _reports = new ReportCache(board, options.Detection.HungAfter, _leases.Review);
         _latency = new LatencyWatch(options, board, now);
-        _dataLinks = new DataLinkWatch(options.Self, board, LivePeerReports);
+        _dataLinks = new DataLinkWatch(options.Self, board, _peers.LivePeerReports);
         _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
-        _itself = new Peer(options.Self, options.Detection);
         // Even an empty voter may have lost its disk just after granting a lease.
         _grants = new LeaseGrants(options.Lease, now);
         _acceptor = new Acceptor(recovered, _grants, options.Self, options.Incarnation, formation);
@@ -94,33 +90,41 @@ internal sealed partial class Voter
             {
                 Self = options.Self,
                 Incarnation = options.Incarnation,
-                VoterConfiguration = _voters,
+                VoterConfiguration = _context.Voters,
                 Formation = formation,
             }
         );
     }
 
     /// <summary>The newest committed state that this node knows.</summary>
-    public FormationState? State => _state;
+    public FormationState? State => _context.State;
 
     /// <summary>Whether this process has read the state from a majority. Until then, nothing acts on it.</summary>
-    public bool IsRead { get; private set; }
+    public bool IsRead => _context.IsRead;
 
     /// <summary>When <see cref="Step"/> must next be called.</summary>
     public Instant NextDeadline
     {
         get
         {
-            var next = Instant.Earliest(_proposer.NextDeadline, _leaseWaits.NextDeadline);
+            var next = Instant.Earliest(_proposer.NextDeadline, _leases.NextDeadline);
             if (!_writes.IsInFlight && !_votesLost)
                 next = Instant.Earliest(next, _acceptor.NextDeadline);
             return next < _schedule.Next ? next.Value : _schedule.Next;
         }
     }
 
+    /// <inheritdoc cref="PeerTable.CopyStatuses"/>
+    public Dictionary<NodeId, PeerStatus> PeerStatuses(Instant now) => _peers.CopyStatuses(now);
+
+    public PeerStatus? StatusOf(NodeId node, Instant now) => _peers.StatusOf(node, now);
+
+    /// <inheritdoc cref="PeerTable.Everybody"/>
+    public IEnumerable<VoterEffect.Observed> Everybody(Instant now) => _peers.Everybody(now);
+
     public void Step(VoterInput input, Instant now, ICollection<VoterEffect> effects)
     {
-        (_now, _effects) = (now, effects);
+        _context.BeginStep(now, effects);
         switch (input)
         {
             case VoterInput.DeadlineReached:
@@ -131,7 +135,7 @@ internal sealed partial class Voter
                 break;
             case VoterInput.LeaseResponsesReceived received:
                 Measure(received.Votes);
-                OnVotes(received.Votes);
+                _leases.OnResponses(received.Votes);
                 break;
             case VoterInput.Received received:
                 OnReceived(received.From, received.Message);
@@ -143,19 +147,19 @@ internal sealed partial class Voter
                 _dataLinks.OnReply(reply.Node, reply.SentAt);
                 break;
             case VoterInput.PeerAdmitted met:
-                PeerOf(met.Node).Incarnation = met.Incarnation;
-                PeerOf(met.Node).Clock = new ClockCheck();
-                PeerOf(met.Node).Health.RoundTrips.ResetLowest();
+                _peers.PeerOf(met.Node).Incarnation = met.Incarnation;
+                _peers.PeerOf(met.Node).Clock = new ClockCheck();
+                _peers.PeerOf(met.Node).Health.RoundTrips.ResetLowest();
                 break;
             case VoterInput.ReplicaStarted started:
-                OnReplicaStarted(started.Partition);
-                OnReplicaSettled(started.Partition);
+                _replicas.OnReplicaStarted(started.Partition);
+                _replicas.OnReplicaSettled(started.Partition);
                 break;
             case VoterInput.ReplicaDeleted deleted:
-                OnReplicaSettled(deleted.Partition);
+                _replicas.OnReplicaSettled(deleted.Partition);
                 break;
             case VoterInput.PeerRemoved forgotten:
-                _peers.Remove(forgotten.Node);
+                _peers.ByNode.Remove(forgotten.Node);
                 _latency.Detector.Forget(forgotten.Node);
                 break;
             case VoterInput.ReplicaChanged:
@@ -167,10 +171,10 @@ internal sealed partial class Voter
                 Beat();
                 break;
             case VoterInput.ClusterReachability reachability:
-                Judge(reachability.Node, health => health.ClusterReachability(reachability.Reachable));
+                _peers.Judge(reachability.Node, health => health.ClusterReachability(reachability.Reachable));
                 break;
             case VoterInput.ActorEnded ended:
-                Judge(ended.Node, health => health.ActorTerminated());
+                _peers.Judge(ended.Node, health => health.ActorTerminated());
                 break;
             case VoterInput.Propose propose:
                 OnPropose(propose);
@@ -189,25 +193,25 @@ internal sealed partial class Voter
         }
 
         while (_toItself.TryDequeue(out var message))
-            OnReceived(_options.Self, message);
+            OnReceived(_context.Options.Self, message);
     }
 
     private void OnDeadline()
     {
-        EndLeaseWaits();
-        if (_proposer.NextDeadline <= _now)
+        _leases.EndLeaseWaits();
+        if (_proposer.NextDeadline <= _context.Now)
             StepProposer(new ProposerInput.DeadlineReached());
-        if (_acceptor.NextDeadline <= _now)
+        if (_acceptor.NextDeadline <= _context.Now)
             StepAcceptor(AcceptorInput.DeadlineReached.Instance);
-        if (_now >= _schedule.Next)
+        if (_context.Now >= _schedule.Next)
         {
-            _latency.OnHeartbeatTimer(_schedule.OnDue(_now));
+            _latency.OnHeartbeatTimer(_schedule.OnDue(_context.Now));
             Beat();
-            JudgeAll();
+            _peers.JudgeAll();
         }
 
         // A node that joins learns the voters from its peers.
-        if ((_mustRead || HasAbandonedState) && !_reading && !_voters.Voters.IsEmpty)
+        if ((_mustRead || HasAbandonedState) && !_reading && !_context.Voters.Voters.IsEmpty)
             ReadFromMajority();
     }
 
@@ -217,49 +221,62 @@ internal sealed partial class Voter
         AdaptToNetwork();
         AgreeOnWallTime();
         NoteSlowDisk();
-        _dataLinks.Review(_state, _now, _effects);
+        _dataLinks.Review(_context.State, _context.Now, _context.Effects);
         var report = Report();
-        var leads = Array.Exists(ClaimsOf(_itself, report), claim => !claim.Released);
-        var before = _itself.Report;
-        if (before?.Replicas != report.Replicas || before.Version != report.Version || IsVerdictImminent())
-            _schedule.OnActivity(_now);
-        var sentAt = _schedule.Advance(leads ? _terms.ValidFor : null, _now);
-        var reportsLatency = _latency.IsReportDue(_now);
+        var leads = Array.Exists(ClaimsOf(_peers.Self, report), claim => !claim.Released);
+        var before = _peers.Self.Report;
+        if (before?.Replicas != report.Replicas || before.Version != report.Version || _peers.IsVerdictImminent())
+            _schedule.OnActivity(_context.Now);
+        var sentAt = _schedule.Advance(leads ? _context.Terms.ValidFor : null, _context.Now);
+        var reportsLatency = _latency.IsReportDue(_context.Now);
         var latency = reportsLatency
             ? _latency.TakeReport(
-                _peers.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)),
-                AddedDelay(),
-                _now
+                _peers.ByNode.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)),
+                _peers.AddedDelay(),
+                _context.Now
             )
             : null;
-        _effects.Add(new VoterEffect.Beat(new Heartbeat(report, sentAt) { Terms = _terms, Latency = latency }));
-        ShowToAcceptor(_itself, report, _terms, _now);
-        _itself.Report = report;
-        TellOfItself();
+        _context.Effects.Add(
+            new VoterEffect.Beat(new Heartbeat(report, sentAt) { Terms = _context.Terms, Latency = latency })
+        );
+        ShowToAcceptor(_peers.Self, report, _context.Terms, _context.Now);
+        _peers.Self.Report = report;
+        _peers.TellOfItself();
         if (before?.Replicas != report.Replicas)
-            TellWhoIsGone(before, report);
+            _replicas.TellWhoIsGone(before, report);
         if (reportsLatency)
             ReportSlowNodes();
     }
 
     private NodeReport Report() =>
-        new(_options.Self, _options.Incarnation, _formation, _state?.Version ?? 0, _monitors, _reports.At(_now))
+        new(
+            _context.Options.Self,
+            _context.Options.Incarnation,
+            _context.Formation,
+            _context.State?.Version ?? 0,
+            _monitors,
+            _reports.At(_context.Now)
+        )
         {
-            SupportedLevels = _options.SupportedLevels,
-            Signs = _board.Signs,
-            IsStopping = _board.IsStopping,
-            WasStopped = _board.WasStopped,
-            Counters = _board.Counters,
-            DataLimit = _board.DataLimit,
-            Timing = new NodeTiming(_options.Lease.Interval, _options.Detection.Misses, _options.Detection.HungAfter),
+            SupportedLevels = _context.Options.SupportedLevels,
+            Signs = _context.Board.Signs,
+            IsStopping = _context.Board.IsStopping,
+            WasStopped = _context.Board.WasStopped,
+            Counters = _context.Board.Counters,
+            DataLimit = _context.Board.DataLimit,
+            Timing = new NodeTiming(
+                _context.Options.Lease.Interval,
+                _context.Options.Detection.Misses,
+                _context.Options.Detection.HungAfter
+            ),
             HasNoVotes = _acceptor.State.Forgetful || _votesLost,
             SyncTime = SyncTime,
-            Settings = _options.Settings,
-            Profile = _options.Profile,
-            HasCluster = _board.HasCluster,
+            Settings = _context.Options.Settings,
+            Profile = _context.Options.Profile,
+            HasCluster = _context.Board.HasCluster,
             RequestsLinkCheck = _dataLinks.RequestsCheck,
             WorkingLinks = _dataLinks.Working,
-            Alarms = _board.Alarms,
-            Warnings = _warnings,
+            Alarms = _context.Board.Alarms,
+            Warnings = _assumptions.Warnings,
         };
 }

@@ -113,7 +113,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         if (!effects.Exists(e => e is VoterEffect.Observed or VoterEffect.Beat))
             return;
         var now = Now;
-        var peerStatuses = _voter.Voter.CopyStatuses(now);
+        var peerStatuses = _voter.Voter.PeerStatuses(now);
         _setup.PeerStatuses.Publish(peerStatuses);
         _setup.PeerLimits.Update(peerStatuses, now);
     }
