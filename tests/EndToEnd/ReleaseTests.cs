@@ -16,18 +16,35 @@ public sealed class ReleaseTests
             "b218f3a",
             async formation =>
             {
-                async Task<bool> HasLevel(int level) =>
-                    (await formation.Http.GetFromJsonAsync<JsonElement>($"{formation.Node("app1").Http}/cluster"))
-                        .GetProperty("level")
-                        .GetInt32() == level;
-
-                await Until(() => HasLevel(4), "the level is the lowest that this release supports");
+                await formation.Until("app1", cluster => cluster.Level() == 4, "the minimum level", MaxWait);
                 (await formation.Run("upgrade")).Succeeded();
-                await Until(() => HasLevel(5), "the level is the newest");
+                await formation.Until("app1", cluster => cluster.Level() == 5, "the newest level", MaxWait);
             },
             "--set",
             "failover.upgrade=Manual"
         );
+
+    [Fact]
+    public async Task A_majority_opens_an_older_formation_and_the_missing_node_joins_later()
+    {
+        await using var formation = await StoredRelease.Start("3f90a65", stored =>
+        {
+            stored.Configure([.. stored.Settings, "failover.monitor.recovery-wait=1s"]);
+            return stored.StartNodes("monitor1", "app1");
+        });
+
+        await formation.Until("app1", cluster => cluster.Level() == 4, "the minimum level", MaxWait);
+        await Until(async () => (await formation.Run("put", "after", "1")).ExitCode == 0, "a write succeeds");
+        await formation.StartNode("app2");
+
+        await formation.Whole(MaxWait);
+        await formation.Until("app2", cluster => cluster.Level() == 5, "the newest level", MaxWait);
+        await using var file = StoredRelease.Open("3f90a65.json.gz");
+        var expected = (await JsonSerializer.DeserializeAsync<Dictionary<string, JsonElement>>(file))!;
+        using var map = JsonDocument.Parse(await formation.StateOf("app2"));
+        Assert.Equal(expected.Count + 1, map.RootElement.EnumerateObject().Count());
+        Assert.Equal(await formation.StateOf("app1"), await formation.StateOf("app2"));
+    }
 
     [Fact]
     public Task Data_of_the_second_release_opens_whole_with_its_log_pipeline() =>

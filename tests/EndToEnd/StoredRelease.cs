@@ -7,7 +7,11 @@ namespace Failover.EndToEnd;
 internal static class StoredRelease
 {
     /// <summary>Starts a formation on the data directories of a release.</summary>
-    public static async Task<LocalFormation> Start(string release, params string[] options)
+    public static Task<LocalFormation> Start(string release, params string[] options) =>
+        Start(release, formation => formation.Up(options));
+
+    /// <param name="start">Starts the nodes once the data is in place.</param>
+    public static async Task<LocalFormation> Start(string release, Func<LocalFormation, Task> start)
     {
         var formation = await LocalFormation.Start();
         try
@@ -17,7 +21,7 @@ internal static class StoredRelease
                 Directory.Delete(directory, recursive: true);
             await using (var archive = Open($"{release}.tar.gz"))
                 await TarFile.ExtractToDirectoryAsync(archive, formation.Directory, overwriteFiles: true);
-            await formation.Up(options);
+            await start(formation);
             return formation;
         }
         catch
