@@ -44,7 +44,7 @@ public sealed class ArchitectureTests
         "Services Sites",
         "Api",
         "Dns Gateway Http Redis",
-        "Hosting Threads"
+        "Hosting"
     )]
     public void A_folder_uses_only_the_layers_below_it(string project, params string[] layers)
     {
