@@ -14,8 +14,8 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
     /// <summary>The primary's commit position, capped at <see cref="_verified"/>.</summary>
     private long _toApply;
 
-    /// <summary>The primary waits for an acknowledgement of this sequence; 0 if it waits for none.</summary>
-    private long _ackOwed;
+    /// <summary>The sequence whose acknowledgement the primary awaits; null if there is none. It is 0 for a probe of an empty log.</summary>
+    private long? _ackOwed;
     private IncomingSnapshot? _snapshot;
     private IncomingChunks? _chunks;
 
@@ -85,9 +85,9 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
     public void AcknowledgeStored()
     {
         var stored = Math.Min(_data.Persisted.Sequence, _verified);
-        if (_ackOwed == 0 || stored < _ackOwed)
+        if (!(stored >= _ackOwed))
             return;
-        _ackOwed = 0;
+        _ackOwed = null;
         SendToPrimary(
             new ReplicaMessage.Ack(context.Epoch, Self, stored)
             {
@@ -141,7 +141,7 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
         switchover.RecordPhases();
         if (replicate.Confirm || replicate.Entries.Length > 0)
         {
-            _ackOwed = Math.Max(_ackOwed, last);
+            _ackOwed = Math.Max(_ackOwed ?? 0, last);
             AcknowledgeStored();
         }
     }
@@ -238,7 +238,8 @@ internal sealed class StandbyState(ReplicaContext context, SwitchoverState switc
     private void Restore(Snapshot snapshot)
     {
         (_snapshot, _toApply) = (null, 0);
-        _verified = _ackOwed = snapshot.At.Sequence;
+        _verified = snapshot.At.Sequence;
+        _ackOwed = _verified > 0 ? _verified : null;
         context.Restore(snapshot);
     }
 

@@ -4,6 +4,15 @@ namespace Failover.Core.Tests.Replication;
 public sealed class FollowerTests : ReplicaStories
 {
     [Fact]
+    public void An_empty_standby_answers_a_probe_so_that_a_lost_first_barrier_is_sent_again()
+    {
+        GivenStarted();
+        Reads(ViewOf(1, ReplicaB, ReplicaA));
+
+        Spelled.Equal([AckTo(B, 1, 0)], Receives(B, Replicate(1, Position.Zero, [], 0, confirm: true)));
+    }
+
+    [Fact]
     public void Entries_are_acknowledged_only_when_the_storage_holds_them()
     {
         GivenStandby();
