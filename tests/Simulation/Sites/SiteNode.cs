@@ -12,6 +12,9 @@ internal sealed class SiteNode : ISiteHost
     private readonly Guid _witness;
     private readonly SiteDriver _driver;
 
+    /// <summary>The longest hold that the active site has had in this term. The coordinator forgets a hold once it has expired.</summary>
+    private (long? Term, TimeSpan Silence) _longest;
+
     public SiteNode(SitesWorld world, SiteMachine site, SharedNodeStatus board)
     {
         (_world, _site) = (world, site);
@@ -52,6 +55,8 @@ internal sealed class SiteNode : ISiteHost
 
     public void Perform(SiteEffect effect)
     {
+        var term = _site.State?.Site?.Term;
+        _longest = (term, term == _longest.Term ? _longest.Silence.AtLeast(Coordinator.Silence) : Coordinator.Silence);
         switch (effect)
         {
             case SiteEffect.AskOther ask:
@@ -73,7 +78,7 @@ internal sealed class SiteNode : ISiteHost
                 break;
             case SiteEffect.Propose { Change: Change.TakeSite take }
                 when take.Reason.Contains("unreachable", StringComparison.Ordinal):
-                _world.CheckAutomaticTakeover(_site, Coordinator.Silence);
+                _world.CheckAutomaticTakeover(_site, _longest.Silence);
                 break;
             case SiteEffect.ReadWitness read:
                 AskWitness(read.AskedAt, null);
