@@ -135,7 +135,8 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
         var primary = (_state ?? state).ViewOf(looked.Partition)?.Primary.Node;
         foreach (var (node, limits) in state.Limits)
         {
-            if (node == primary || (_state is null && state.Voters.Contains(node)))
+            // A process that has just started does not know who led before the current primary.
+            if (node == primary || _state is null)
                 _ledAt[node] = now;
             if (
                 node != looked.Self
