@@ -27,15 +27,14 @@ public sealed class ReleaseTests
     [Fact]
     public async Task A_majority_opens_an_older_formation_and_the_missing_node_joins_later()
     {
+        // Only app2 is in sync in this fixture.
         await using var formation = await StoredRelease.Start("3f90a65", stored =>
-        {
-            stored.Configure([.. stored.Settings, "failover.monitor.recovery-wait=1s"]);
-            return stored.StartNodes("monitor1", "app1");
-        });
+            stored.StartNodes("monitor1", "app2")
+        );
 
-        await formation.Until("app1", cluster => cluster.Level() == 4, "the minimum level", MaxWait);
+        await formation.Until("app2", cluster => cluster.Level() == 4, "the minimum level", MaxWait);
         await Until(async () => (await formation.Run("put", "after", "1")).ExitCode == 0, "a write succeeds");
-        await formation.StartNode("app2");
+        await formation.StartNode("app1");
 
         await formation.Whole(MaxWait);
         await formation.Until("app2", cluster => cluster.Level() == 5, "the newest level", MaxWait);

@@ -20,7 +20,8 @@ internal sealed partial class GuidePage(string location, string text)
         );
 
     /// <summary>The commands of the numbered step that begins with this title in bold.</summary>
-    public string Step(string title) => Part(title, $@"^\d+\. \*\*{Regex.Escape(title)}\.?\*\*", end: @"^\S").Commands;
+    public string Step(string title) =>
+        Part(title, $@"^\d+\. \*\*{Regex.Escape(title)}\.?\*\*", end: @"^\d+\. |^### ").Commands;
 
     private GuidePage Part(string name, string start, string end) =>
         Regex.Matches(text, $@"(?ms){start}.*?(?={end}|\z)") is [var part]
