@@ -200,15 +200,15 @@ internal sealed partial class World
                         IsLeft(v) && MachineOf(v) is { Process: not null, Acceptor.Forgetful: false }
                     )
                 )
-            && state.Views.Values.All(v =>
-                v.InSync.Count(r => IsLeft(r.Node)) >= InSyncMinimum.Of(Scenario.MinInSync, state.CopyCount)
-            );
+            && PossibleStates(state)
+                .SelectMany(possible => possible.Views.Values)
+                .All(v => v.InSync.Count(r => IsLeft(r.Node)) >= InSyncMinimum.Of(Scenario.MinInSync, state.CopyCount));
     }
 
     /// <summary>The committed state, and those that may follow it because they are accepted somewhere or being proposed.</summary>
     private IEnumerable<FormationState> PossibleStates(FormationState newest) =>
         Machines
-            .SelectMany(m => m.Process?.VoterChanges ?? [])
+            .SelectMany(m => m.Process is { } process ? process.PendingEvictions.Concat(process.VoterChanges) : [])
             .Select(change => (change.ApplyTo(newest, new ChangeAuthor(default, default)) as ChangeResult.Next)?.State)
             .Concat(Machines.Select(m => m.Acceptor.State))
             .OfType<FormationState>()

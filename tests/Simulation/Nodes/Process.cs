@@ -101,6 +101,9 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
     /// <summary>The changes of voters that this node's deciders have proposed, and whose proposals have not ended.</summary>
     public IEnumerable<Change.OfVoters> VoterChanges => _voterChanges;
 
+    /// <inheritdoc cref="Voter.PendingEvictions"/>
+    public IEnumerable<Change> PendingEvictions => _voter.Voter.PendingEvictions;
+
     public TimeSpan StartedAt { get; }
 
     public bool HasLostVotes { get; private set; }
