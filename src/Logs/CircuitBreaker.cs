@@ -159,7 +159,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
 }
 
 /// <summary>An operation that has been failing for a while.</summary>
-/// <param name="What">What is impossible as a result.</param>
+/// <param name="What">The operation that fails as a result.</param>
 /// <param name="Reason">The underlying error message.</param>
 internal sealed record PersistentError(string What, DateTimeOffset Since, string Reason)
 {

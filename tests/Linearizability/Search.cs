@@ -10,7 +10,7 @@ internal sealed class Search(Operation[] operations, int maxStates)
     /// <summary>Many unanswered operations make the search exponential. It gives up before it runs out of memory.</summary>
     private readonly long _maxStates = maxStates + (50L * operations.Length);
 
-    private readonly int[] _outstandingGrants = OutstandingGrants(operations);
+    private readonly int[] _predecessors = Predecessors(operations);
     private readonly int[] _unansweredFrom = UnansweredFrom(operations);
     private readonly HashSet<(Done, MapState)> _seen = [];
     private readonly bool[] _done = new bool[operations.Length];
@@ -58,7 +58,7 @@ internal sealed class Search(Operation[] operations, int maxStates)
         var horizon = FirstReturn();
         for (var i = Candidate(from); i < operations.Length && operations[i].InvokedAt <= horizon; i = Candidate(i + 1))
         {
-            if (_done[i] || (_outstandingGrants[i] is >= 0 and var earlier && !_done[earlier]))
+            if (_done[i] || (_predecessors[i] is >= 0 and var earlier && !_done[earlier]))
                 continue;
 
             // An unanswered operation that changes nothing explains nothing.
@@ -139,19 +139,19 @@ internal sealed class Search(Operation[] operations, int maxStates)
     /// For each operation, the one that must take effect first, or -1. Answered operations keep the order of their pipeline.
     /// Identical unanswered ones are used earliest first; otherwise every subset of them would be tried.
     /// </summary>
-    private static int[] OutstandingGrants(Operation[] operations)
+    private static int[] Predecessors(Operation[] operations)
     {
         Dictionary<object, int> last = [];
-        var outstandingGrants = new int[operations.Length];
+        var predecessors = new int[operations.Length];
         foreach (var (i, operation) in operations.Index())
         {
             object? chain = operation.ReturnedAt is null ? string.Concat(operation.Accesses) : operation.Pipeline;
-            outstandingGrants[i] = chain is null ? -1 : last.GetValueOrDefault(chain, -1);
+            predecessors[i] = chain is null ? -1 : last.GetValueOrDefault(chain, -1);
             if (chain is not null)
                 last[chain] = i;
         }
 
-        return outstandingGrants;
+        return predecessors;
     }
 
     /// <summary>For each index, the first unanswered operation from there on.</summary>

@@ -7,7 +7,7 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Replication;
 
-/// <summary>What all parts of a <see cref="Replica"/> share: its view, role and data, and the time and effects of the current step.</summary>
+/// <summary>The state shared by the parts of a <see cref="Replica"/>: its view, role and data, and the time and effects of the current step.</summary>
 internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, PublishedLease lease)
 {
     private ICollection<ReplicaEffect> _effects = [];

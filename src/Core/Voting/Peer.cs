@@ -3,7 +3,7 @@ using Failover.Core.Detection;
 
 namespace Failover.Core.Voting;
 
-/// <summary>What a voter knows of one node.</summary>
+/// <summary>A voter's record of one node.</summary>
 internal sealed class Peer(NodeId node, DetectionOptions options)
 {
     public PeerHealth Health { get; } = new(node, options);

@@ -3,7 +3,7 @@ using Failover.Core.Leases;
 
 namespace Failover.Core.Voting;
 
-/// <summary>What all parts of a <see cref="Voter"/> share: what it knows of the formation, and the time and effects of the current step.</summary>
+/// <summary>The state shared by the parts of a <see cref="Voter"/>: its view of the formation, and the time and effects of the current step.</summary>
 internal sealed class VoterContext(VoterOptions options, SharedNodeStatus board)
 {
     public VoterOptions Options => options;

@@ -3,7 +3,7 @@ using Failover.Core.Voting;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>What all parts of a <see cref="MonitorPolicy"/> share: the state of each node, the options, and the next deadline.</summary>
+/// <summary>The state shared by the parts of a <see cref="MonitorPolicy"/>: the state of each node, the options, and the next deadline.</summary>
 internal sealed class PolicyContext(PolicyOptions options)
 {
     private readonly Dictionary<NodeId, PolicyInput.NodeObserved> _nodes = [];

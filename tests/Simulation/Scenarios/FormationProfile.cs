@@ -18,11 +18,11 @@ internal sealed class FormationProfile(string name, string description, Action<S
 
     public override IEnumerable<string> Explain(ulong seed, string? mutant, Outcome outcome)
     {
-        var min = Shrinker.Shrink(Draw(seed), mutant, outcome);
+        var shortest = Shrinker.Shrink(Draw(seed), mutant, outcome);
         return
         [
-            $"shortest schedule found: {min.Clients} clients, {min.Faults.Count} faults",
-            .. min.Faults.Select(fault => $"  {fault}"),
+            $"shortest schedule found: {shortest.Clients} clients, {shortest.Faults.Count} faults",
+            .. shortest.Faults.Select(fault => $"  {fault}"),
         ];
     }
 
