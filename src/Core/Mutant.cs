@@ -1,7 +1,7 @@
 namespace Failover.Core;
 
 /// <summary>
-/// Deliberate bugs that the tests must catch; tests/Simulation/MutantTable.cs describes each one. Only the simulator's build
+/// Deliberate bugs that the tests must catch; tests/simulation/Simulation/MutantTable.cs describes each one. Only the simulator's build
 /// can enable them. In a production build every member is always false.
 /// </summary>
 internal static class Mutant
