@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using Failover.Node.Tests.Redis;
 
 namespace Failover.EndToEnd.Queues;
 

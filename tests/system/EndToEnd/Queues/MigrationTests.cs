@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using Failover.Node.Tests.Redis;
 using Failover.Testing;
 
 namespace Failover.EndToEnd.Queues;

@@ -1,5 +1,3 @@
-using Failover.Node.Tests.Redis;
-
 namespace Failover.EndToEnd.Queues;
 
 /// <summary>Blocked clients and subscribers at different nodes, through failovers.</summary>

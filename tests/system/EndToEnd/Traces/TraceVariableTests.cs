@@ -1,5 +1,4 @@
 using System.Net;
-using Failover.Node.Tests.Redis;
 
 namespace Failover.EndToEnd.Traces;
 

@@ -4,14 +4,6 @@ namespace Failover.Node.Tests.Configuration;
 
 public sealed class SettingsTests
 {
-    private static readonly string[] Enough =
-    [
-        "failover.node=app1",
-        "failover.voters=[app1, app2, monitor1]",
-        "failover.data-dir=data/app1",
-        "akka.cluster.roles=[data]",
-    ];
-
     [Fact]
     public void The_reference_has_a_default_for_all_that_is_not_required()
     {
@@ -239,8 +231,7 @@ public sealed class SettingsTests
     public void A_list_in_place_of_a_value_or_the_reverse_still_starts_but_is_reported(string setting, string alarm) =>
         Assert.StartsWith(alarm, Assert.Single(Read(setting).Ignored), StringComparison.Ordinal);
 
-    internal static NodeSettings Read(params string[] settings) =>
-        NodeSettings.From(ConfigurationLoader.Load(null, [.. Enough, .. settings]));
+    internal static NodeSettings Read(params string[] settings) => MinimalSettings.With(settings);
 
     private static string Refused(string setting) => Assert.Throws<SettingsException>(() => Read(setting)).Message;
 }
