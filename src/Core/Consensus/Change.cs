@@ -1,16 +1,14 @@
-using System.Diagnostics;
 using Failover.Core.Membership;
+using Failover.Core.Sites;
 
 namespace Failover.Core.Consensus;
 
 /// <summary>
 /// A conditional change of the formation state. It may be applied to a later state than its proposer saw, so each change carries its
-/// preconditions.
+/// preconditions. The <c>Rules</c> types check them and compute the next state.
 /// </summary>
-internal abstract partial record Change
+internal closed record Change
 {
-    private Change() { }
-
     /// <summary>The operator who requested it, if any.</summary>
     internal string? By { get; init; }
 
@@ -40,29 +38,28 @@ internal abstract partial record Change
     /// <summary>The history line that names the operator.</summary>
     internal static ImmutableArray<string> EvidenceOf(string? by) => by is null ? [] : [$"requested by {by}"];
 
-    private ChangeResult Decide(FormationState? current, ChangeAuthor author) =>
-        (this, current) switch
-        {
-            (Confirm, _) => new ChangeResult.Unchanged(current),
-            (Create create, null) => create.Initial(author),
-            (Create, _) => new ChangeResult.Refused("the formation already exists"),
-            (_, null) => new ChangeResult.Refused("no formation exists yet"),
-            (RaiseLevel change, { } state) => change.Apply(state, author),
-            (RequireSignatures, { } state) => RequireSignatures.Apply(state, author),
-            (RecordLimits change, { } state) => change.Apply(state),
-            (RecordSlowness change, { } state) => change.Apply(state, author),
-            (RaiseEpochs change, { } state) => change.Apply(state, author),
-            (OfMembers change, { } state) => change.Apply(state, author),
-            (SetPaused change, { } state) => change.Apply(state, author),
-            (SetMaintenance change, { } state) => change.Apply(state, author),
-            (OfVoters change, { } state) => change.Apply(state, author),
-            (SettleVoters, { } state) => SettleVoters.Apply(state),
-            (OfView change, { } state) => change.Apply(state, author),
-            (RecordPhases change, { } state) => change.Apply(state),
-            (JoinSites change, { } state) => change.Apply(state, author),
-            (OfSite change, { } state) => change.Apply(state, author),
-            _ => throw new UnreachableException($"Unhandled change: {this}"),
-        };
+    private ChangeResult Decide(FormationState? state, ChangeAuthor author) =>
+        state is null
+            ? this switch
+            {
+                Confirm => new ChangeResult.Unchanged(null),
+                Create change => FormationRules.Bootstrap(change, author),
+                _ => new ChangeResult.Refused("no formation exists yet"),
+            }
+            : this switch
+            {
+                Confirm => new ChangeResult.Unchanged(state),
+                Create => new ChangeResult.Refused("the formation already exists"),
+                OfFormation change => FormationRules.Apply(change, state, author),
+                OfView change => ViewRules.Apply(change, state, author),
+                RecordPhases change => ViewRules.AddPhases(change, state),
+                RaiseEpochs change => ViewRules.RaiseFloors(change.Floor, state, author),
+                OfMembers change => MemberRules.Apply(change, state, author),
+                OfVoters change => VoterRules.Begin(change, state, author),
+                SettleVoters => VoterRules.Settle(state),
+                JoinSites change => SiteRules.Join(change, state, author),
+                OfSite change => SiteRules.Apply(change, state, author),
+            };
 
     /// <summary>Changes nothing: a linearizable read of the register.</summary>
     public sealed record Confirm : Change;
@@ -85,65 +82,45 @@ internal abstract partial record Change
             ImmutableSortedDictionary<NodeId, MemberRecord>.Empty;
 
         internal int Copies { get; init; }
+    }
 
-        internal ChangeResult Initial(ChangeAuthor author)
+    /// <summary>A change of the formation's settings, or of what it notes about a node.</summary>
+    public closed record OfFormation : Change;
+
+    /// <summary>All members support this level. Irreversible: older releases are rejected from now on.</summary>
+    public sealed record RaiseLevel(ProtocolLevel To) : OfFormation
+    {
+        /// <summary>Identifies the voter list that was checked. A voter added since then may run an older release.</summary>
+        internal long? VotersSince { get; init; }
+    }
+
+    /// <summary>All members sign their messages.</summary>
+    public sealed record RequireSignatures : OfFormation;
+
+    /// <summary>Switches automatic failover off or on.</summary>
+    public sealed record SetPaused(bool Paused) : OfFormation;
+
+    /// <summary>Excludes a node from the candidates for primary, or includes it again.</summary>
+    public sealed record SetMaintenance(NodeId Node, bool Enabled) : OfFormation;
+
+    /// <summary>A node replaces its own limits. This is routine, so the history omits it.</summary>
+    public sealed record RecordLimits(NodeId Node, NodeLimits Limits) : OfFormation;
+
+    /// <summary>Notes in the history that a node is slow, or has recovered. Nothing depends on the entry.</summary>
+    /// <param name="Evidence">Null if the node has recovered.</param>
+    public sealed record RecordSlowness(NodeId Node, string? Evidence) : OfFormation
+    {
+        public bool IsIn(FormationState state)
         {
-            var empty = new FormationState(Formation, 0, Voters, Views, false, [], [])
-            {
-                Level = Level,
-                IsSigned = IsSigned,
-                Members = Members,
-                Copies = Copies,
-            };
-            var first = Views.Count == 1 ? Views.Values.First().Primary.Node : (NodeId?)null;
-            return new ChangeResult.Next(
-                empty.Next(author, DecisionKind.Created, "a new formation", epoch: new Epoch(1), to: first)
+            var last = state.History.LastOrDefault(entry =>
+                entry.Kind is DecisionKind.NodeSlow or DecisionKind.NodeSlowCleared && entry.To == Node
             );
+            return (last?.Kind == DecisionKind.NodeSlow) == (Evidence is not null);
         }
     }
 
     /// <summary>A change of one partition's view. It is refused if the epoch has changed.</summary>
-    public abstract record OfView(PartitionId Partition, Epoch Epoch) : Change
-    {
-        internal ChangeResult Apply(FormationState state, ChangeAuthor author)
-        {
-            if (state.ViewOf(Partition) is not { } view)
-                return new ChangeResult.Refused($"there is no partition {Partition}");
-            if (IsIn(state, author))
-                return new ChangeResult.Unchanged(state);
-            if (view.Epoch != Epoch)
-                return new ChangeResult.Refused($"partition {Partition} is in epoch {view.Epoch}, not {Epoch}");
-            return Apply(state, view, author);
-        }
-
-        private protected abstract ChangeResult Apply(FormationState state, View view, ChangeAuthor author);
-
-        /// <summary>Whether this change was already applied, in a round whose replies were lost.</summary>
-        private protected virtual bool IsIn(FormationState state, ChangeAuthor author) => false;
-
-        private protected ChangeResult Committed(
-            FormationState state,
-            View next,
-            ChangeAuthor author,
-            DecisionKind kind,
-            NodeId? from,
-            NodeId? to,
-            string reason,
-            ImmutableArray<string> evidence
-        ) =>
-            new ChangeResult.Next(
-                (state with { Views = state.Views.SetItem(Partition, next) }).Next(
-                    author,
-                    kind,
-                    reason,
-                    Partition,
-                    next.Epoch,
-                    from,
-                    to,
-                    evidence
-                )
-            );
-    }
+    public closed record OfView(PartitionId Partition, Epoch Epoch) : Change;
 
     /// <summary>Makes another replica the primary, in the next epoch.</summary>
     /// <param name="Kind">
@@ -179,79 +156,9 @@ internal abstract partial record Change
         /// <summary>Those of <see cref="Lost"/> that may return with their data. They stay as far as the minimum needs them.</summary>
         internal ImmutableArray<ReplicaId> Retainable { get; init; } = [];
 
-        private protected override ChangeResult Apply(FormationState state, View view, ChangeAuthor author)
-        {
-            // The policy decided this before it learned of the pause, which the operator was told is in effect.
-            if (state.Paused && Kind == DecisionKind.Failover)
-                return new ChangeResult.Refused("automatic failover is paused");
-            var inSync = view.Contains(Target);
-            if (!inSync && Kind != DecisionKind.Forced)
-                return new ChangeResult.Refused($"{Target} is not in sync");
-            if (!inSync && !state.Places(Target.Node, view))
-                return new ChangeResult.Refused($"{Target.Node} no longer holds partition {Partition}");
-            if (
-                state.Maintenance.Contains(Target.Node)
-                && Kind is not (DecisionKind.Forced or DecisionKind.ForcedInSync)
-            )
-                return new ChangeResult.Refused($"{Target.Node} is in maintenance");
-            if (
-                inSync
-                && UnconfirmedAmong is { } known
-                && !view.InSync.All(known.Contains)
-                && !Mutant.PromoteUncompared
-            )
-                return new ChangeResult.Refused("another replica has since joined the in-sync set");
-            // A replica that was not in sync shares no history with the others: they must all resynchronize.
-            var survivors = inSync ? Survivors(state, view) : [Target];
-            var previous =
-                !inSync || MayLackWrites ? AboveLostVersions(state, view, author.Earliest ?? author.At) : view;
-            var next = state.After(previous, Target, survivors) with { PrimaryRun = TargetRun };
-            if ((!inSync || UnconfirmedAmong is not null) && !Mutant.TrustCommitMark)
-                next = next.AsUnclean();
-            return Committed(state, next, author, Kind, view.Primary.Node, Target.Node, Reason, Evidence);
-        }
-
-        /// <summary>
-        /// A retained replica stays eligible, but the new primary cannot commit its barrier until that replica returns or another
-        /// replaces it. So a partition without a spare copy retains none, and serves reads.
-        /// </summary>
-        private ImmutableArray<ReplicaId> Survivors(FormationState state, View view)
-        {
-            var leaving = view.InSync.Where(r => r != Target && Lost.Contains(r)).ToArray();
-            var (copies, remaining) = (state.CopyCount, view.InSync.Length - leaving.Length);
-            var minimum = InSyncMinimum.Of(MinInSync, copies);
-            var needed = copies > minimum && !Mutant.DropEligible ? minimum - remaining : 0;
-            return view.InSync.RemoveRange(leaving.Except(leaving.Where(Retainable.Contains).Take(needed)));
-        }
-
-        /// <summary>A following site issues no versions.</summary>
-        private static View AboveLostVersions(FormationState state, View view, WallTime now)
-        {
-            if (state.Site is { IsActive: false } || Mutant.ReissueVersions)
-                return view;
-            var floor = RestoredEpochs.Above(view.IsBelowFloor ? view.Floor : view.Epoch, now);
-            return view with { Floor = floor, WritableFrom = floor };
-        }
-
         /// <summary>Whether both have the same effect, ignoring reasons and evidence.</summary>
         public bool IsSameAs(Promote other) =>
             (Partition, Epoch, Target, Kind) == (other.Partition, other.Epoch, other.Target, other.Kind);
-
-        private protected override bool IsIn(FormationState state, ChangeAuthor author)
-        {
-            var view = state.Views[Partition];
-            if (view.Epoch <= Epoch)
-                return false;
-            var own = state.History.Where(entry => entry.Partition == Partition && entry.Epoch > Epoch).ToArray();
-            // After a decision about many partitions the history may not list this one. Then the view shows the outcome.
-            return own.All(entry => !IsPromotion(entry.Kind)) && state.Views.Count > HistoryFolding.MaxSimilar
-                ? (view.Epoch == Epoch.Next || view.Epoch == view.WritableFrom)
-                    && view.Primary == Target
-                    && view.PrimaryRun == TargetRun
-                : own.Any(entry =>
-                    (entry.Kind, entry.To, entry.At, entry.By) == (Kind, Target.Node, author.At, author.By)
-                );
-        }
     }
 
     /// <summary>Adds a replica that has every acknowledged write to the in-sync set.</summary>
@@ -259,21 +166,6 @@ internal abstract partial record Change
     {
         /// <summary>The placement version under which the replica was known to be in sync.</summary>
         internal long PlacedAt { get; init; }
-
-        private protected override ChangeResult Apply(FormationState state, View view, ChangeAuthor author) =>
-            view.Contains(Replica) ? new ChangeResult.Unchanged(state)
-            : (view.PlacedAt != PlacedAt || !state.Places(Replica.Node, view)) && !Mutant.AddUnplaced
-                ? new ChangeResult.Refused("the placement changed concurrently")
-            : Committed(
-                state,
-                view.With(Replica),
-                author,
-                DecisionKind.InSyncAdded,
-                null,
-                Replica.Node,
-                $"{Replica.Node} has caught up",
-                []
-            );
     }
 
     /// <summary>The primary stops waiting for a replica.</summary>
@@ -282,86 +174,103 @@ internal abstract partial record Change
     {
         /// <summary>How many replicas must remain. The set may have shrunk since the primary last saw it.</summary>
         internal int MinInSync { get; init; } = 1;
-
-        private protected override ChangeResult Apply(FormationState state, View view, ChangeAuthor author)
-        {
-            if (view.Primary == Replica)
-                return new ChangeResult.Refused("a primary cannot leave its own in-sync set");
-            if (view.Contains(Replica) && view.InSync.Length <= MinInSync)
-                return new ChangeResult.Refused($"fewer than {MinInSync} replicas would be in sync");
-            return view.Contains(Replica)
-                ? Committed(
-                    state,
-                    view.Without(Replica),
-                    author,
-                    DecisionKind.InSyncRemoved,
-                    Replica.Node,
-                    null,
-                    Reason,
-                    []
-                )
-                : new ChangeResult.Unchanged(state);
-        }
     }
 
-    /// <summary>Switches automatic failover off or on.</summary>
-    public sealed record SetPaused(bool Paused) : Change
+    /// <summary>The same primary begins a new epoch, after a change of its site's role, a log replacement or a restore.</summary>
+    /// <param name="Alone">The other replicas leave the in-sync set and must resynchronize.</param>
+    public sealed record BeginEpoch(PartitionId Partition, Epoch Epoch, bool Alone) : OfView(Partition, Epoch)
     {
-        internal ChangeResult Apply(FormationState state, ChangeAuthor author) =>
-            state.Paused == Paused
-                ? new ChangeResult.Unchanged(state)
-                : new ChangeResult.Next(
-                    (state with { Paused = Paused }).Next(author, Paused ? DecisionKind.Paused : DecisionKind.Resumed)
-                );
-    }
-
-    /// <summary>Excludes a node from the candidates for primary, or includes it again.</summary>
-    public sealed record SetMaintenance(NodeId Node, bool Enabled) : Change
-    {
-        internal ChangeResult Apply(FormationState state, ChangeAuthor author) =>
-            state.Maintenance.Contains(Node) == Enabled
-                ? new ChangeResult.Unchanged(state)
-                : new ChangeResult.Next(
-                    (
-                        state with
-                        {
-                            Maintenance = Enabled ? state.Maintenance.Add(Node) : state.Maintenance.Remove(Node),
-                        }
-                    ).Next(
-                        author,
-                        Enabled ? DecisionKind.MaintenanceEnabled : DecisionKind.MaintenanceDisabled,
-                        to: Node
-                    )
-                );
+        /// <inheritdoc cref="View.PrimaryRun"/>
+        internal Incarnation Run { get; init; }
     }
 
     /// <summary>Adds the phase durations to a promotion's history entry, once the new primary can acknowledge writes.</summary>
-    public sealed record RecordPhases(PartitionId Partition, Epoch Epoch, PhaseTimes Phases) : Change
-    {
-        internal ChangeResult Apply(FormationState state)
-        {
-            for (var i = state.History.Length - 1; i >= 0; i--)
-            {
-                var entry = state.History[i];
-                if (entry.Partition != Partition || entry.Epoch != Epoch || !IsPromotion(entry.Kind))
-                    continue;
-                return entry.Phases is not null
-                    ? new ChangeResult.Unchanged(state)
-                    : new ChangeResult.Next(
-                        state with
-                        {
-                            Version = state.Version + 1,
-                            History = state.History.SetItem(i, entry with { Phases = Phases }),
-                        }
-                    );
-            }
+    public sealed record RecordPhases(PartitionId Partition, Epoch Epoch, PhaseTimes Phases) : Change;
 
-            return new ChangeResult.Refused("that promotion is no longer in the history");
-        }
+    /// <summary>Asks every primary to begin an epoch of at least <paramref name="Floor"/>. Logs and in-sync sets stay as they are.</summary>
+    public sealed record RaiseEpochs(Epoch Floor) : Change;
+
+    /// <summary>A change of the members, or of the replicas that they hold.</summary>
+    public closed record OfMembers : Change;
+
+    /// <summary>Admits a running node, or updates its zone and roles. This is routine, so the history omits it.</summary>
+    public sealed record RecordMember(NodeId Node, NodeProfile Profile) : OfMembers;
+
+    /// <summary>An operator adds a node, removes one, or does both to replace one.</summary>
+    public sealed record ChangeMembers((NodeId Node, NodeProfile Profile)? Add, NodeId? Remove) : OfMembers
+    {
+        /// <summary>The state in which the removal was checked. It is refused if another member has begun to leave since.</summary>
+        public FormationState? Checked { get; init; }
     }
 
-    private static bool IsPromotion(DecisionKind kind) =>
-        kind is DecisionKind.Failover or DecisionKind.Switchover or DecisionKind.Forced or DecisionKind.ForcedInSync;
+    /// <summary>The node has received its replicas.</summary>
+    public sealed record FinishJoin(NodeId Node) : OfMembers;
+
+    /// <summary>Nothing depends on the node any more, so it may be shut down.</summary>
+    public sealed record FinishRemoval(NodeId Node) : OfMembers;
+
+    /// <param name="Copies">0: one on every data node.</param>
+    public sealed record SetCopies(int Copies) : OfMembers;
+
+    /// <summary>Executes the steps whose conditions still hold. The planner proposes the others again if they are still needed.</summary>
+    public sealed record Place(ImmutableArray<PlacementStep> Steps, string Reason) : OfMembers;
+
+    /// <summary>The first step of a voter change: from now on majorities of both lists are needed.</summary>
+    public closed record OfVoters(NodeId Node) : Change;
+
+    public sealed record AddVoter(NodeId Node) : OfVoters(Node);
+
+    /// <summary>The node stops voting, but keeps its data and its other roles.</summary>
+    public sealed record RemoveVoter(NodeId Node) : OfVoters(Node);
+
+    /// <summary>
+    /// The next step of a voter change: first invalidate the leases that count only the previous list, then drop that list.
+    /// </summary>
+    public sealed record SettleVoters : Change;
+
+    /// <summary>The formation becomes one of two sites.</summary>
+    /// <param name="Pair">Null if this is the first site.</param>
+    public sealed record JoinSites(string Name, long Term, string Active, FormationId? Pair) : Change
+    {
+        /// <inheritdoc cref="SiteState.Witness"/>
+        internal AgreedWitness? Witness { get; init; }
+
+        /// <inheritdoc cref="SiteState.OddTerms"/>
+        internal bool? OddTerms { get; init; }
+    }
+
+    /// <summary>A change of <see cref="FormationState.Site"/>. It is refused unless the formation is one of two sites.</summary>
+    public closed record OfSite : Change;
+
+    /// <summary>Grants the active site a lease. If the term is newer, this site becomes a follower.</summary>
+    public sealed record GrantSite(string To, long Term, FormationId Pair) : OfSite
+    {
+        /// <inheritdoc cref="SiteState.Witness"/>
+        internal AgreedWitness? Witness { get; init; }
+
+        /// <summary>The requesting node's <c>site.takeover-after</c>; null if it sent none.</summary>
+        internal TimeSpan? Duration { get; init; }
+
+        /// <inheritdoc cref="SiteState.OtherStopsWithin"/>
+        internal TimeSpan? StopsWithin { get; init; }
+    }
+
+    /// <summary>This site becomes active.</summary>
+    /// <param name="IfGrants">The expected grant count: a newer grant cancels the takeover. Null skips the check.</param>
+    public sealed record TakeSite(long Term, long? IfGrants, string Reason) : OfSite
+    {
+        /// <summary>Replaces the agreed witness, in a forced takeover.</summary>
+        internal AgreedWitness? Witness { get; init; }
+    }
+
+    /// <summary>One step of a witness change. It counts as a grant, which cancels a takeover through the previous witness.</summary>
+    public sealed record AgreeOnWitness(long Term, AgreedWitness? From, AgreedWitness To) : OfSite;
+
+    /// <summary>Drops an expired site lease, which a restarted node would otherwise wait for again.</summary>
+    public sealed record ReleaseHold(SiteLease Hold) : OfSite;
+
+    /// <summary>The active site hands over: it stops serving, and the other site may begin the next term.</summary>
+    public sealed record CedeSite(string To) : OfSite;
 }
 
 /// <param name="At">The proposer's wall clock.</param>
@@ -370,16 +279,4 @@ internal sealed record ChangeAuthor(WallTime At, NodeId By)
 {
     /// <summary>A lower bound on the wall time that one wrong clock cannot raise; null if the proposer has none.</summary>
     internal WallTime? Earliest { get; init; }
-}
-
-internal abstract record ChangeResult
-{
-    private ChangeResult() { }
-
-    public sealed record Next(FormationState State) : ChangeResult;
-
-    /// <summary>The state already satisfies the change.</summary>
-    public sealed record Unchanged(FormationState? State) : ChangeResult;
-
-    public sealed record Refused(string Reason) : ChangeResult;
 }
