@@ -80,6 +80,11 @@ internal sealed class WarmUp
             typeof(PartitionLog),
             typeof(ObserverActor),
             typeof(Replication.DataActor),
+            typeof(Replication.BlockedClients),
+            typeof(Replication.ChangePublisher),
+            typeof(Replication.RedisExecutors),
+            typeof(Replication.ReplyFlowControl),
+            typeof(Replication.ReplySender),
             typeof(Router),
         ];
         foreach (
@@ -94,7 +99,7 @@ internal sealed class WarmUp
         )
             RuntimeHelpers.PrepareMethod(method.MethodHandle);
         ReplicaChannel.WarmUp();
-        Replication.DataActor.WarmUp();
+        Replication.ReplySender.WarmUp();
         new PartitionLog(system).Write(Partition, "", "", _ => { });
 
         NodeInfo[] nodes = [Node("a"), Node("b")];

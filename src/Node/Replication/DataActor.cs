@@ -5,11 +5,9 @@ using Failover.Core.Drivers;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
 using Failover.Node.Feed;
-using Failover.Node.Membership;
 using Failover.Node.Metrics;
 using Failover.Redis.Blocking;
-using Failover.Redis.Commands;
-using Failover.Redis.Server;
+using Failover.Redis.Execution;
 
 namespace Failover.Node.Replication;
 
@@ -17,23 +15,28 @@ namespace Failover.Node.Replication;
 /// Hosts one <see cref="Replica"/>. Its inputs are requests, replication messages, storage results and views; its outputs are log writes,
 /// messages and replies.
 /// </summary>
-internal sealed partial class DataActor : ReceiveActor, IReplicaHost
+internal sealed class DataActor : ReceiveActor, IReplicaHost
 {
-    /// <summary>Larger values go through Akka.Remote, which enforces the frame size.</summary>
-    private const int MaxDirectValueBytes = 16 * 1024;
+    /// <summary>Routers retry a request after this time, so an older copy can be dropped.</summary>
+    public static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly DataSetup _setup;
     private readonly ReplicaDriver _driver;
     private readonly Replica _replica;
     private readonly ReplicaStore? _store;
     private readonly StoreMetrics _size;
-    private readonly Dictionary<long, ReplyTarget> _replyTargets = [];
-    private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly IActorRef _self = Context.Self;
-    private readonly DeadlineTimer _timer;
-    private readonly PartitionFeed _feed;
     private readonly Checkpoints? _checkpoints;
-    private long _tokens;
+    private readonly ReplyFlowControl _flowControl;
+    private readonly ReplySender _replies;
+    private readonly BlockedClients _blocked;
+    private readonly ChangePublisher _changes;
+    private readonly RedisExecutors _executors;
+    private readonly DeadlineTimer _timer;
+    private readonly Queue<ReplicaInput> _batched = new();
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ActorSystem _system = Context.System;
+    private readonly IActorRef _self = Context.Self;
+    private long _lastCommit;
 
     /// <param name="content">Cleared here, or the actor's <see cref="Props"/> would keep the recovered data alive forever.</param>
     public DataActor(DataSetup setup, ReplicaStore? store, StrongBox<RecoveredReplica?> content)
@@ -50,14 +53,16 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             setup.Board.LeaseOf(setup.Options.Partition),
             setup.Clock.Now
         );
-        _replica.Changes = this;
         _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
-        _waiting = new WaitQueues(() => Now);
-        _sweep = new DeadlineTimer(Context.System.Scheduler, setup.Clock, _self, new Sweep());
-        _feed = setup.Feed.History.Attach(setup.Options.Partition, _replica.LastApplied, key =>
+        _flowControl = new ReplyFlowControl(setup.Clock, Context, Submit);
+        _replies = new ReplySender(setup, _flowControl, Context);
+        _blocked = new BlockedClients(_replica, _replies, setup.Clock, Context);
+        var feed = setup.Feed.History.Attach(setup.Options.Partition, _replica.LastApplied, key =>
             _self.Ask<PartitionListing>(new ListItems(key), TimeSpan.FromMinutes(1))
         );
-        _replica.Executor = _executor = NewExecutor(isDetached: false);
+        _replica.Changes = _changes = new ChangePublisher(_replica, feed, _blocked.Queues, setup);
+        _executors = new RedisExecutors(setup, _blocked.Queues, _self);
+        _replica.Executor = _executors.OnLoop;
         _driver = new ReplicaDriver(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
         _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
@@ -67,32 +72,21 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         Receive<ReplicaInput.Persisted>(AtEndOfTurn, _ => setup.Local.Loop is not null);
         Receive<ReplicaInput.DetachedEnded>(OnDetachedEnded);
         Receive<ReplicaInput>(Drive);
-        Receive<SiteRequestMessage>(m => Drive(m.Make(TokenFor(Sender, 0))));
+        Receive<SiteRequestMessage>(m => Drive(m.Make(_replies.Track(Sender, 0))));
         Receive<Request.Read>(m => Drive(new ReplicaInput.Read(TokenFor(m), m.Key)));
-        Receive<Request.Peek>(m => Reply(Sender, m.Id, _replica.ReadKey(m.Key, Current().Time)));
+        Receive<Request.Peek>(m => _replies.Send(Sender, m.Id, _replica.ReadKey(m.Key, UpToDate().Time)));
         Receive<Request.ReadMap>(m => Drive(new ReplicaInput.ReadAll(TokenFor(m))));
-        Receive<Request.CopyMap>(m => SendMap(Sender, m.Id, Current().Committed));
-        Receive<Request.Switchover>(m => Drive(Asked(m)));
+        Receive<Request.CopyMap>(m => _replies.SendMap(Sender, m.Id, UpToDate().Committed));
+        Receive<Request.Switchover>(m => Drive(ToInput(m)));
         Receive<RequestPart>(m => Context.ActorOf(Props.Create(() => new PartCollector(false))).Forward(m));
-        Receive<Sweep>(OnSweep);
-        Receive<ReplySent>(OnReplySent);
+        Receive<BlockedClients.Sweep>(_blocked.OnSweep);
+        Receive<ReplyFlowControl.Sent>(_flowControl.OnSent);
         Receive<CheckpointDue>(_ => _checkpoints?.Request());
         Receive<Checkpoints.Ended>(OnCheckpointEnded);
         Receive<ListItems>(m =>
-            Sender.Tell(PartitionListing.Of(_replica.Entries, Current().Time, _replica.LastApplied, m.Key))
+            Sender.Tell(PartitionListing.Of(_replica.Entries, UpToDate().Time, _replica.LastApplied, m.Key))
         );
     }
-
-    /// <param name="Actor">Null for this node's router.</param>
-    /// <param name="Bytes">The size of a forwarded request. Local ones count as their clients' buffers.</param>
-    private readonly record struct ReplyTarget(
-        IActorRef? Actor,
-        long Id,
-        Instant Since,
-        bool IsProbe,
-        bool IsRead,
-        int Bytes
-    );
 
     private sealed record ListItems(Bytes? Key);
 
@@ -108,6 +102,13 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     TimeSpan IReplicaHost.LastSyncTime => _store?.LastSyncTime ?? TimeSpan.Zero;
 
+    private Action DriveNext =>
+        field ??= () =>
+        {
+            if (_batched.TryDequeue(out var next))
+                Drive(next);
+        };
+
     protected override void PreStart()
     {
         _driver.Begin();
@@ -117,20 +118,16 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     protected override void PostStop()
     {
         _setup.Local.Replicas[_setup.Options.Partition.Value] = null;
-        StopReporting();
+        _changes.Stop();
         _batched.Clear();
         _timer.At(null);
-        _sweep.At(null);
+        _blocked.Stop();
         _driver.End();
         _size.Set(0, 0);
-        _setup.Limits.Memory.AddForwarded(-_replyTargets.Values.Sum(replyTo => (long)replyTo.Bytes));
-        _replyTargets.Clear();
+        _replies.Stop();
         _setup.Options.Memory?.Dispose();
         _store?.Dispose();
     }
-
-    /// <summary>Loads the generic code for <see cref="_replyTargets"/>, which a standby first needs when it is promoted.</summary>
-    public static void WarmUp() => new Dictionary<long, ReplyTarget> { { 0, default } }.Remove(0, out _);
 
     public bool Is(IActorRef actor) => _self.Equals(actor);
 
@@ -138,8 +135,88 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
     public void WakeReplica(Instant at) => _timer.At(at);
 
+    /// <summary>Submits a request from this node's router, which gets the reply through <see cref="LocalRoutes"/>.</summary>
+    public void Submit(Request.Write request) => Submit(request, sender: null);
+
+    /// <summary>Handles an input after the requests of this turn, so that a batch which it starts includes them.</summary>
+    public void AtEndOfTurn(ReplicaInput input)
+    {
+        if (_setup.Local.Loop is not { } loop)
+        {
+            _self.Tell(input);
+            return;
+        }
+
+        _batched.Enqueue(input);
+        loop.Batch(DriveNext);
+    }
+
+    /// <inheritdoc cref="Replica.TryRead"/>
+    public RequestOutcome? TryRead(Command read)
+    {
+        var start = Now;
+        _executors.OnLoop.Partitions = _setup.Board.Count;
+        var outcome = _replica.TryRead(read, start);
+        if (outcome is not null)
+            _setup.Metrics.Read(Now - start, "linearizable");
+        return outcome;
+    }
+
+    /// <summary>Submits a request from another node's router.</summary>
+    public void OnForwarded(Request.Write request, IActorRef sender)
+    {
+        // The router retries a dropped request.
+        if (
+            _setup.Limits.Memory.HasCapacityForForwarded(request.Command.Size) && !_flowControl.TryHold(request, sender)
+        )
+            Submit(request, sender);
+    }
+
+    /// <summary>On the event loop. The counts include expired keys that have not been deleted yet.</summary>
+    public (long Keys, long Expiring) CountKeys(int database) =>
+        UpToDate().Entries.Database(database) is { } table ? (table.Count, table.Expiring) : default;
+
+    private void Submit(Request.Write request, IActorRef? sender)
+    {
+        if (Polls.IsPoll(request.Command))
+            _blocked.OnPoll(request, sender);
+        else if (Polls.TicketOf(request.Command) is { } ticket)
+            SubmitInTurn(ticket, request, sender);
+        else
+            Enqueue(request, sender);
+    }
+
+    /// <summary>A separate method, so that other requests do not allocate its closure.</summary>
+    private void SubmitInTurn(Ticket ticket, Request.Write request, IActorRef? sender) =>
+        _blocked.SubmitInTurn(ticket, () => Enqueue(request, sender));
+
+    private void Enqueue(Request.Write request, IActorRef? sender)
+    {
+        var command = request.Command;
+        var token = _replies.Track(
+            sender,
+            request.Id,
+            isRead: command.IsRead,
+            bytes: sender is null ? 0 : command.Size
+        );
+        _executors.OnLoop.Partitions = _setup.Board.Count;
+        Drive(
+            new ReplicaInput.Write(token, command, request.Session, request.Term)
+            {
+                Deadline = request.Deadline,
+                IsAbandoned = request.IsAbandoned,
+            }
+        );
+    }
+
+    private void OnDetachedEnded(ReplicaInput.DetachedEnded ended)
+    {
+        _blocked.OnDetachedEnded(ended.Request.Request.Command);
+        Drive(ended);
+    }
+
     /// <summary>For a stale read, which must see this primary's acknowledged writes, and no expired keys.</summary>
-    private Replica Current()
+    private Replica UpToDate()
     {
         if (_replica.HasUnappliedBatch)
             Drive(ReplicaInput.ApplyAnswered.Instance);
@@ -148,16 +225,9 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     }
 
     private RequestToken TokenFor(Request request) =>
-        TokenFor(Sender, request.Id, request is Request.Read { IsProbe: true });
+        _replies.Track(Sender, request.Id, request is Request.Read { IsProbe: true });
 
-    private RequestToken TokenFor(IActorRef? replyTo, long id, bool isProbe = false, bool isRead = false, int bytes = 0)
-    {
-        var token = new RequestToken(++_tokens);
-        _replyTargets.Add(token.Value, new ReplyTarget(replyTo, id, _setup.Clock.Now, isProbe, isRead, bytes));
-        return token;
-    }
-
-    private ReplicaInput.Switchover Asked(Request.Switchover switchover) =>
+    private ReplicaInput.Switchover ToInput(Request.Switchover switchover) =>
         new(TokenFor(switchover), switchover.To, switchover.Reason)
         {
             Evidence = switchover.Evidence,
@@ -170,13 +240,13 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         {
             _driver.Tell(input);
         }
-        catch (Exception broken)
+        catch (Exception error)
         {
-            GiveUp(broken);
+            Fail(error);
         }
 
-        _feed.Publish();
-        ServeWaiting();
+        _changes.Publish();
+        _blocked.Serve();
 
         // A write is only queued for its batch. Nothing changes until the batch is flushed.
         if (input is ReplicaInput.Write)
@@ -190,10 +260,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
     /// An invariant is broken, so the replica stops serving, and the node keeps reporting why. It is never restarted in place, because its
     /// state may be the cause.
     /// </summary>
-    private void GiveUp(Exception broken)
+    private void Fail(Exception error)
     {
-        _log.Error(broken, "the replica of partition {0} has failed: {1}", _setup.Options.Partition, broken.Message);
-        _driver.Tell(new ReplicaInput.StorageFailed(broken.Message));
+        _log.Error(error, "the replica of partition {0} has failed: {1}", _setup.Options.Partition, error.Message);
+        _driver.Tell(new ReplicaInput.StorageFailed(error.Message));
     }
 
     public void Perform(ReplicaEffect effect)
@@ -208,11 +278,11 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _setup.Metrics.Batch(append.Entries.Length);
                 _store!.Append(append.Entries, append.Committed);
                 break;
-            case ReplicaEffect.Response answer:
-                Answer(answer.Token, answer.Outcome);
+            case ReplicaEffect.Response response:
+                _replies.Complete(response.Token, response.Outcome);
                 break;
             case ReplicaEffect.RunDetached detached:
-                RunDetached(detached.Request);
+                _executors.RunDetached(detached.Request);
                 break;
             case ReplicaEffect.ScheduleFlush when _replica.HasUnappliedBatch && _setup.Local.Loop is { } loop:
                 // The loop sends the replies, applies the batch, reads further requests, and then starts the next batch.
@@ -231,14 +301,14 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
                 _checkpoints!.OnInstalled(install.Snapshot);
                 break;
             case ReplicaEffect.Became became:
-                OnBecame(became.Role);
-                Announce(Doing(became.Role), $"in epoch {became.Epoch}");
+                _changes.OnRoleChanged(became.Role);
+                LogRole(Describe(became.Role), $"in epoch {became.Epoch}");
                 break;
             case ReplicaEffect.Propose or ReplicaEffect.ReleaseLease:
                 // The voter handles these.
                 break;
             case ReplicaEffect.Serving serving:
-                Announce(
+                LogRole(
                     "serves",
                     $"as primary of epoch {serving.Epoch}, {serving.SincePromotion.TotalMilliseconds:0.0} ms after it learned of its promotion"
                 );
@@ -252,10 +322,10 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             case ReplicaEffect.KeepTail kept:
                 _log.Warning("{0}", _setup.Tails.Keep(kept.Tail));
                 break;
-            case ReplicaEffect.LogMessage noted:
+            case ReplicaEffect.LogMessage logged:
                 PartitionLog
-                    .Of(_context.System)
-                    .Write(_setup.Options.Partition, $"{noted.Message}, in", noted.Message, line =>
+                    .Of(_system)
+                    .Write(_setup.Options.Partition, $"{logged.Message}, in", logged.Message, line =>
                         _log.Warning("{0}", line)
                     );
                 break;
@@ -264,7 +334,21 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
         }
     }
 
-    private static string Doing(ReplicaRole role) =>
+    private void Send(ReplicaEffect.Send send)
+    {
+        var envelope = new ReplicaEnvelope(_setup.Options.Partition, _setup.Options.Self.Node, send.Message);
+        if (_setup.Local.Notices is { } notices)
+        {
+            if (_replica.Commit != _lastCommit)
+                notices.Committed(envelope.Partition, Now);
+            _lastCommit = _replica.Commit;
+            notices.Send(send.To, envelope);
+        }
+        else
+            _setup.Directory.Send(send.To, envelope);
+    }
+
+    private static string Describe(ReplicaRole role) =>
         role switch
         {
             ReplicaRole.Starting => "starts",
@@ -278,79 +362,12 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
             _ => throw new System.Diagnostics.UnreachableException($"Unhandled role: {role}"),
         };
 
-    private void Announce(string doing, string detail)
+    private void LogRole(string action, string detail)
     {
-        var (summary, partition) = ($"{_setup.Options.Self.Node} {doing}", _setup.Options.Partition);
+        var (summary, partition) = ($"{_setup.Options.Self.Node} {action}", _setup.Options.Partition);
         PartitionLog
-            .Of(_context.System)
+            .Of(_system)
             .Announce(_log, "role", partition, summary, $"{summary} partition {partition} {detail}");
-    }
-
-    private void Answer(RequestToken token, RequestOutcome outcome)
-    {
-        if (!_replyTargets.Remove(token.Value, out var replyTo))
-            return;
-        if (replyTo.Bytes > 0)
-            _setup.Limits.Memory.AddForwarded(-replyTo.Bytes);
-        if (replyTo.IsRead && outcome is RequestOutcome.Written)
-            _setup.Metrics.Read(Now - replyTo.Since, "linearizable");
-        else if (!replyTo.IsProbe)
-            Measure(outcome, _setup.Clock.Now - replyTo.Since);
-        if (replyTo is { IsProbe: true, Actor: { } prober })
-            prober.Tell(new Response(replyTo.Id, outcome), _self);
-        else
-            Reply(replyTo.Actor, replyTo.Id, outcome);
-    }
-
-    private void Reply(IActorRef? receiver, long id, RequestOutcome outcome)
-    {
-        if (receiver is null)
-            _setup.Local.Router?.Tell(new RouterInput.Answered(id, outcome));
-        else if (
-            outcome is RequestOutcome.Written { Result: CommandResult.Reply { Bytes: var reply } }
-            && PartSender.IsLargeReply(reply.Length)
-        )
-            SendLargeReply(receiver, id, reply);
-        else if (outcome is RequestOutcome.ReadMany all)
-            SendMap(receiver, id, all.Entries);
-        else if (
-            outcome
-                is not (
-                    RequestOutcome.Written
-                    or RequestOutcome.ReadOne { Value: null or { Json.Length: <= MaxDirectValueBytes } }
-                )
-            || !_setup.Directory.TryAnswer(receiver, new Response(id, outcome))
-        )
-            receiver.Tell(new Response(id, outcome), _self);
-    }
-
-    private void Measure(RequestOutcome outcome, TimeSpan time)
-    {
-        switch (outcome)
-        {
-            case RequestOutcome.Written { Result: Core.Store.CommandResult.VersionMismatch }:
-                _setup.Metrics.Write(time, "conflict");
-                break;
-            case RequestOutcome.Written:
-                _setup.Metrics.Write(time, "ok");
-                _setup.Metrics.Processed();
-                break;
-            case RequestOutcome.ReadOne or RequestOutcome.ReadMany:
-                _setup.Metrics.Read(time, "linearizable");
-                break;
-            case RequestOutcome.Refused:
-                _setup.Metrics.Write(time, "refused");
-                break;
-        }
-    }
-
-    /// <summary>A local receiver gets the map by reference, because any thread may read it. A remote one gets it in parts.</summary>
-    private void SendMap(IActorRef receiver, long id, Core.Store.StoredMap map)
-    {
-        if (receiver.Path.Address.HasLocalScope)
-            receiver.Tell(new Response(id, new RequestOutcome.ReadMany(map)));
-        else
-            _context.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
     }
 
     private void OnCheckpointEnded(Checkpoints.Ended ended)
@@ -363,32 +380,3 @@ internal sealed partial class DataActor : ReceiveActor, IReplicaHost
 
 /// <summary>A request to copy the log from or to the other site. The reply is a <see cref="Response"/>.</summary>
 internal sealed record SiteRequestMessage(Func<RequestToken, ReplicaInput.SiteRequest> Make);
-
-/// <summary>The dependencies of a replica's actor.</summary>
-/// <param name="Timeout">How long one proposal may take.</param>
-internal sealed record DataSetup(
-    ReplicaOptions Options,
-    PeerDirectory Directory,
-    MonotonicClock Clock,
-    SharedNodeStatus Board,
-    IActorRef Voter,
-    FailoverMetrics Metrics,
-    TimeSpan Timeout,
-    CheckpointPolicy SnapshotAfter,
-    TailFiles Tails
-)
-{
-    /// <summary>How often an idle replica reports that it is alive. Any other activity also counts.</summary>
-    public TimeSpan SignOfLifeEvery { get; init; } = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Called when the partition has moved away, to have the actor stopped and its data deleted.</summary>
-    public Action Retired { get; init; } = () => { };
-
-    public LocalRoutes Local { get; init; } = new();
-
-    public required RedisLimits Limits { get; init; }
-
-    public PubSub PubSub { get; init; } = new();
-
-    public ChangeFeed Feed { get; init; } = new(TimeProvider.System);
-}
