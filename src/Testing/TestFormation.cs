@@ -89,7 +89,7 @@ public sealed class TestFormation : IAsyncDisposable
         var partition = PartitionOf(lease, Journal.State!);
         var switchover = new Operation.Switchover(partition, to is null ? null : new NodeId(to.Name));
         var answer = await primary
-            .Run.Service.Operate(switchover, Options.Timeout, CancellationToken.None)
+            .Run.Service.Admin.Operate(switchover, Options.Timeout, CancellationToken.None)
             .ConfigureAwait(false);
         var done = answer.Value
             ?? throw new InvalidOperationException($"the switchover was refused: {answer.Refusal?.Detail}");

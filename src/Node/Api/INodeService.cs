@@ -97,21 +97,20 @@ internal interface INodeService
     /// <summary>The partitions, in groups that each fit into this node's memory for snapshots. Empty until it has joined.</summary>
     IReadOnlyList<SnapshotGroup> SnapshotGroups { get; }
 
-    /// <summary>Executes an operator's command. Returns the resulting state, or why it was refused.</summary>
-    Task<ServiceResult<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation);
-
     /// <summary>Prepares a watch.</summary>
     Task<ServiceResult<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation);
 
-    ServiceResult<MembersDocument> Members { get; }
+    IAdminService Admin { get; }
 
-    ServiceResult<RecoveryPlan> Recovery { get; }
+    /// <inheritdoc cref="IAdminService.Operate"/>
+    Task<ServiceResult<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation) =>
+        Admin.Operate(operation, timeout, cancellation);
 
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;
 
     /// <summary>Publishes these counters to the other nodes with the next heartbeat.</summary>
-    void Tell(Core.Voting.NodeCounters counters);
+    void PublishCounters(Core.Voting.NodeCounters counters);
 
     /// <summary>Calls <paramref name="observer"/> with every event from now on, until the result is disposed.</summary>
     IDisposable Observe(Action<NodeEvent> observer);

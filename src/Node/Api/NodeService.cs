@@ -1,30 +1,36 @@
-using Akka.Actor;
 using Failover.Core.Replication;
-using Failover.Core.Store;
 using Failover.Node.Feed;
 using Failover.Node.Metrics;
 using Failover.Node.Routing;
+using Failover.Redis.Routing;
 
 namespace Failover.Node.Api;
 
-/// <summary>Executes client requests through the node's actors.</summary>
-internal sealed partial class NodeService(NodeContext parts, NodeObserver observer) : INodeService
+/// <summary>Executes clients' reads and writes through the node's actors, and reports the node's status.</summary>
+internal sealed class NodeService(NodeContext context, RouterClient router, NodeObserver observer) : INodeService
 {
-    private readonly TopologyCache _topology = new(parts);
+    /// <summary>A client that numbers its own requests may have this many in flight.</summary>
+    private const int ClientWindow = 128;
 
-    public NodeId Self => parts.Self;
+    private readonly TopologyCache _topology = new(context);
+    private readonly ActorLoop _loop = LoopDispatcher.LoopOf(context.System, LoopDispatcher.Data);
+    private readonly MapReader _maps = new(context, router);
+
+    public NodeId Self => context.Self;
+
+    public required IAdminService Admin { get; init; }
 
     public Sites.SiteService? Sites { get; init; }
 
-    public ReplicaSources Sources { get; } = new(parts);
+    public ReplicaSources Sources { get; } = new(context);
 
-    public NodeSnapshot Current => NodeSnapshotBuilder.Of(parts);
+    public NodeSnapshot Current => NodeSnapshotBuilder.Of(context);
 
-    public string Reached => parts.Positions.Mark(parts.Board.Count);
+    public string Reached => context.Positions.Mark(context.Board.Count);
 
     public string? ReachedIn(PartitionId partition) =>
-        parts.Board.Count > LogPositions.MaxInOneMark && HasJoined
-            ? parts.Positions.Mark(partition, parts.Board.Count)
+        context.Board.Count > LogPositions.MaxInOneMark && HasJoined
+            ? context.Positions.Mark(partition, context.Board.Count)
             : null;
 
     public Topology? Topology => _topology.Current;
@@ -35,98 +41,264 @@ internal sealed partial class NodeService(NodeContext parts, NodeObserver observ
 
     public bool IsIsolated => Isolation.IsIsolated;
 
-    public void Tell(Core.Voting.NodeCounters counters) => parts.Board.Counters = counters;
+    public bool HasJoined => context.StateCache.State is not null;
+
+    public Task StateKnown => context.StateCache.StateKnown;
+
+    public int KnownPartitions => context.StateCache.Partitions ?? 0;
+
+    public IReadOnlyList<SnapshotGroup> SnapshotGroups => MemoryWatch.SnapshotGroups(context);
+
+    public void PublishCounters(Core.Voting.NodeCounters counters) => context.Board.Counters = counters;
 
     public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
 
-    public async Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation)
-    {
-        try
-        {
-            return await parts.StateCache.PartitionsKnown.WaitAsync(timeout, cancellation).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return new RequestError(
-                RefusalReason.NoPrimary,
-                $"{Self} has not joined a formation yet: is a majority of the voters running?"
-            );
-        }
-    }
+    public Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
+        router.CountPartitions(timeout, cancellation);
 
     public async Task<ServiceResult<Watcher>> Watch(KeyFilter filter, TimeSpan timeout, CancellationToken cancellation)
     {
         var (partitions, refusal) = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
         if (refusal is not null)
             return refusal;
-        return new Watcher(Sources, parts.Feed.Time, filter, parts.StateCache.Formation, partitions);
+        return new Watcher(Sources, context.Feed.Time, filter, context.StateCache.Formation, partitions);
     }
 
-    private int Partitions =>
-        parts.StateCache.Partitions ?? throw new InvalidOperationException("The partition count is unknown.");
-
-    /// <summary>Holds a request until its key can be routed.</summary>
-    /// <returns>The remaining timeout.</returns>
-    private async ValueTask<ServiceResult<TimeSpan>> UntilRoutable(TimeSpan timeout, CancellationToken cancellation)
+    public Bytes? TryRead(PartitionId partition, Command.Execute read)
     {
-        if (parts.StateCache.Partitions is not null)
-            return timeout;
-        var end = parts.Clock.Now + timeout;
-        var counted = await CountPartitions(timeout, cancellation).ConfigureAwait(false);
-        return counted.Refusal is { } refusal ? refusal : (end - parts.Clock.Now).AtLeast(TimeSpan.Zero);
+        var trace = RequestTrace.Begin();
+        trace?.Attempt(context.Self);
+        var outcome = context.Local.Replicas[partition.Value]?.TryRead(read);
+        if (outcome is not RequestOutcome.Written { Result: CommandResult.Reply reply })
+            return default(Bytes?);
+        trace?.End(RequestKind.Read, partition, new RoutingResult.Outcome(outcome));
+        return reply.Bytes;
     }
 
-    private bool IsKnown(NodeId node) =>
-        parts.Directory.Find(node) is not null || parts.StateCache.State?.Voters.Contains(node) == true;
+    public void Execute(
+        PartitionId partition,
+        Command command,
+        TimeSpan timeout,
+        Action<ServiceResult<Bytes>> done,
+        Requester? requester = null
+    ) => router.Execute(partition, command, timeout, done, requester);
 
-    /// <summary>Whether the failure detector considers the node alive.</summary>
-    private bool IsAlive(NodeId node) =>
-        parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
-
-    /// <summary>Whether the node is a good choice for a primary: alive, not slow, and without faults.</summary>
-    private bool IsFit(NodeId node) =>
-        IsAlive(node)
-        && parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Report: { } report, Slowness: not { IsOutlier: true } }
-        && report.Replicas.All(r => r.Fault is null);
-
-    private async Task<ServiceResult<RequestOutcome>> Submit(Submission submission, CancellationToken cancellation)
+    public async Task<ServiceResult<KeyPage>> ListKeys(
+        PartitionId partition,
+        Command.ListKeys request,
+        TimeSpan timeout
+    )
     {
-        submission.Trace = RequestTrace.Begin();
-        parts.Router.Tell(submission, ActorRefs.NoSender);
-        var answer = await (
-            cancellation.CanBeCanceled ? submission.Answer.WaitAsync(cancellation) : submission.Answer
-        ).ConfigureAwait(false);
-        return Translate(answer, submission.Partition);
+        var done = new TaskCompletionSource<ServiceResult<Bytes>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Execute(partition, request, timeout, done.SetResult);
+        var (page, refusal) = await done.Task.ConfigureAwait(false);
+        return refusal is null ? KeyPage.Decode(page) : refusal;
     }
 
-    private ServiceResult<RequestOutcome> Translate(RoutingResult answer, PartitionId partition)
+    public Task<(long Keys, long Expiring)[]> CountLocal(int[] partitions)
     {
-        return answer switch
+        var done = new TaskCompletionSource<(long, long)[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _loop.Post(() =>
         {
-            RoutingResult.Outcome { Value: RequestOutcome.Refused refused } => new RequestError(
-                ReasonFor(refused.Kind),
-                refused.Reason
-            )
+            var counts = new (long Keys, long Expiring)[Databases.Count];
+            foreach (var replica in partitions.Select(partition => context.Local.Replicas[partition]))
             {
-                Site = parts.StateCache.State?.Site?.Active,
-            },
-            RoutingResult.Outcome done => done.Value,
-            RoutingResult.Map map => new RequestOutcome.ReadMany(map.Join()),
-            RoutingResult.TimedOut late => new RequestError(
-                RefusalReason.NoPrimary,
-                LostData.Of(parts, partition) ?? late.Why
+                for (var i = 0; i < counts.Length && replica?.CountKeys(i) is var (keys, expiring); i++)
+                    counts[i] = (counts[i].Keys + keys, counts[i].Expiring + expiring);
+            }
+            done.SetResult(counts);
+        });
+        return done.Task;
+    }
+
+    public async Task<ServiceResult<WriteDone>> Write(
+        Command command,
+        ClientStamp? session,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        (timeout, var unroutable) = await router.UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
+        if (PartitionOf(command) is not { } partition)
+            return new RequestError(
+                RefusalReason.Conflict,
+                "the update's keys span multiple partitions; keys that share a {tag} share a partition"
+            );
+        var stamp = session is null
+            ? null
+            : new SessionStamp(
+                session.Client,
+                session.Request,
+                Math.Max(0, session.Request - ClientWindow),
+                session.SinceIn(partition)
+            );
+        // A service's term applies only to its own partition: epochs of different partitions are unrelated.
+        var term =
+            Client.WriteFence.Current.Value is { } own && own.Partition == partition.Value
+                ? new Epoch(own.Epoch)
+                : (Epoch?)null;
+        var result = await router
+            .Submit(
+                new Submission(RequestKind.Write, partition, timeout, e => new Request.Write(
+                    e.Id,
+                    partition,
+                    command,
+                    e.Stamp,
+                    term
+                )
+                {
+                    Deadline = e.AttemptDeadline,
+                })
+                {
+                    Stamp = stamp,
+                    Size = command.Size,
+                },
+                cancellation
+            )
+            .ConfigureAwait(false);
+        return result switch
+        {
+            // The node's own session was evicted, so it cannot be proved that no earlier attempt was executed.
+            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } when session is null =>
+                new RequestError(
+                    RefusalReason.NoPrimary,
+                    "the client session was evicted by other writers while this write was in flight: it may or may not have been executed"
+                ),
+            { Value: RequestOutcome.Written { Result: CommandResult.SessionExpired } } => new RequestError(
+                RefusalReason.SessionExpired,
+                $"the result of request {session!.Request} of client '{session.Client}' is no longer stored: it was not executed now, but may have been executed earlier"
             ),
-            _ => throw new System.Diagnostics.UnreachableException($"Unhandled answer: {answer}"),
+            { Value: RequestOutcome.Written { Result: CommandResult.RequestReused } } => new RequestError(
+                RefusalReason.RequestReused,
+                $"request number {session?.Request} of client '{session?.Client}' was already used for a different request: nothing was executed; give each request a unique number"
+            ),
+            { Value: RequestOutcome.Written written } => new WriteDone(written.Result, written.Epoch),
+            { Refusal: { } refusal } => refusal,
+            _ => throw new InvalidOperationException($"unexpected response to a write: {result.Value}"),
         };
     }
 
-    private static RefusalReason ReasonFor(RefusalKind kind) =>
-        kind switch
+    public async Task<ServiceResult<StoredValue?>> Read(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var ((value, large), refusal) = await Find(key, stale, timeout, cancellation).ConfigureAwait(false);
+        return new(large?.Find(key) ?? value, refusal);
+    }
+
+    public async Task<ServiceResult<(StoredValue? Value, StoredMap? Large)>> Find(
+        Bytes key,
+        bool stale,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        (timeout, var unroutable) = await router.UntilRoutable(timeout, cancellation).ConfigureAwait(false);
+        if (unroutable is not null)
+            return unroutable;
+        var partition = HashSlot.PartitionOf(key, router.Partitions);
+        if (!stale)
+            return await ReadFrom(node: null, partition, key, timeout, cancellation).ConfigureAwait(false);
+
+        // The replica may stop during the read, so fall back to the primary.
+        var end = context.Clock.Now + timeout;
+        if (Sources.Of(partition.Value).Take(1).ToArray() is [var nearest])
         {
-            RefusalKind.Overloaded => RefusalReason.Overloaded,
-            RefusalKind.StandbySite => RefusalReason.StandbySite,
-            RefusalKind.Full => RefusalReason.Full,
-            RefusalKind.NotEnoughReplicas => RefusalReason.NotEnoughReplicas,
-            _ => RefusalReason.Conflict,
+            var maxWait = timeout.AtMost(context.ReplicaTimeout);
+            var read = await ReadFrom(nearest, partition, key, maxWait, cancellation).ConfigureAwait(false);
+            if (read.Refusal is null)
+                return read;
+        }
+
+        var left = (end - context.Clock.Now).AtLeast(TimeSpan.Zero);
+        return await ReadFrom(node: null, partition, key, left, cancellation).ConfigureAwait(false);
+    }
+
+    public async Task<ServiceResult<StoredMap>> ReadAll(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var (maps, refusal) = await ReadPartitions(replica, timeout, cancellation).ConfigureAwait(false);
+        return maps is null ? refusal! : maps.Aggregate((whole, part) => whole.With(part));
+    }
+
+    public Task<ServiceResult<StoredMap[]>> ReadPartitions(
+        string replica,
+        TimeSpan timeout,
+        CancellationToken cancellation,
+        PartitionId[]? partitions = null
+    ) => _maps.ReadPartitions(replica, timeout, cancellation, partitions);
+
+    /// <param name="node">Null: the primary, linearizably.</param>
+    private async Task<ServiceResult<(StoredValue?, StoredMap?)>> ReadFrom(
+        NodeId? node,
+        PartitionId partition,
+        Bytes key,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var submission = new Submission(RequestKind.Read, partition, timeout, e =>
+            node is null ? new Request.Read(e.Id, partition, key) : new Request.Peek(e.Id, partition, key)
+        )
+        {
+            Node = node,
         };
+        var result = await router.Submit(submission, cancellation).ConfigureAwait(false);
+        return result switch
+        {
+            { Value: RequestOutcome.ReadOne one } => new ServiceResult<(StoredValue?, StoredMap?)>(
+                (one.Value, null),
+                null
+            ),
+            { Value: RequestOutcome.ReadMany large } => new ServiceResult<(StoredValue?, StoredMap?)>(
+                (null, large.Entries.LiveItems.Any() ? large.Entries : null),
+                null
+            ),
+            { Refusal: { } refusal } => refusal,
+            _ => throw new InvalidOperationException($"unexpected response to a read: {result.Value}"),
+        };
+    }
+
+    /// <summary>The partition that holds all of a command's keys; null if they span several.</summary>
+    private PartitionId? PartitionOf(Command command)
+    {
+        switch (command)
+        {
+            case Command.Put put:
+                return HashSlot.PartitionOf(put.Key, router.Partitions);
+            case Command.Delete delete:
+                return HashSlot.PartitionOf(delete.Key, router.Partitions);
+            case Command.Add add:
+                return HashSlot.PartitionOf(add.Key, router.Partitions);
+            case Command.Import import:
+                return PartitionOf(ImportedItem.ReadAll(import.Items).Select(item => item.Content.Key));
+            case Command.Update update:
+                return PartitionOf(update.Entries.Select(e => e.Key));
+            case Command.Transaction transaction:
+                return PartitionOf(
+                    transaction.Expected.Select(e => e.Key).Concat(transaction.Changes.Select(e => e.Key))
+                );
+            default:
+                return new PartitionId(0);
+        }
+    }
+
+    private PartitionId? PartitionOf(IEnumerable<Bytes> keys)
+    {
+        var partitions = keys.Select(key => HashSlot.PartitionOf(key, router.Partitions)).Distinct().Take(2).ToArray();
+        return partitions switch
+        {
+            [] => new PartitionId(0),
+            [var one] => one,
+            _ => null,
+        };
+    }
 }

@@ -134,7 +134,7 @@ internal sealed class GatewayActor : ReceiveActor
             Request.CopyMap m => await ReadAll(m.Replica ?? _service.Self.Value).ConfigureAwait(false),
             Request.Switchover m => Outcome(
                 await _service
-                    .Operate(new Operation.Switchover(null, m.To) { By = caller }, Timeout, default)
+                    .Admin.Operate(new Operation.Switchover(null, m.To) { By = caller }, Timeout, default)
                     .ConfigureAwait(false),
                 done => new RequestOutcome.SwitchedOver(done!.Epoch, done.Primary!.Value)
             ),

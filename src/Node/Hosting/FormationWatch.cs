@@ -15,7 +15,7 @@ internal sealed partial class FormationWatch(
     AccessTokens tokens,
     HttpAddress http,
     FailoverMetrics metrics,
-    MetricsHistory hour,
+    MetricsHistory history,
     IHostApplicationLifetime lifetime,
     ILogger<FormationWatch> log,
     TimeProvider time
@@ -74,33 +74,33 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private static Task<bool> Probe(NodeContext parts, PartitionId partition)
+    private static Task<bool> Probe(NodeContext context, PartitionId partition)
     {
         var read = new ProbeRead(partition);
-        parts.Router.Tell(read, ActorRefs.NoSender);
+        context.Router.Tell(read, ActorRefs.NoSender);
         return read.Answered;
     }
 
     private void Detect()
     {
-        var parts = host.Actors.Parts;
-        var detector = _detector ??= new(new ReadProbes(partition => Probe(parts, partition)), settings.Partitions);
-        var (state, now) = (parts.StateCache.State, parts.Clock.Now);
-        var evidence = new PartitionDiagnostics(
-            parts.Self,
+        var context = host.Actors.Context;
+        var detector = _detector ??= new(new ReadProbes(partition => Probe(context, partition)), settings.Partitions);
+        var (state, now) = (context.StateCache.State, context.Clock.Now);
+        var diagnostics = new PartitionDiagnostics(
+            context.Self,
             state,
             state?.VoterConfiguration ?? settings.Voters,
-            parts.PeerStatuses.Peers
+            context.PeerStatuses.Peers
         )
         {
-            HoldsSiteLease = parts.Board.SiteHeldUntil > now,
+            HoldsSiteLease = context.Board.SiteHeldUntil > now,
             RecoveryTimeout = settings.RecoveryWait,
         };
-        detector.Step(evidence, parts.Board.LatencyMargin, now, parts.Clock.WallNow);
+        detector.Step(diagnostics, context.Board.LatencyMargin, now, context.Clock.WallNow);
         // First, so that a client is not refused after a health check has passed.
-        UpdateIsolation(evidence, detector.Outages, now);
-        parts.Board.Outages = detector.Outages;
-        parts.Feed.Faults = WatchFaults(parts.Board);
+        UpdateIsolation(diagnostics, detector.Outages, now);
+        context.Board.Outages = detector.Outages;
+        context.Feed.Faults = WatchFaults(context.Board);
 
         foreach (var outage in detector.Outages ?? [])
         {
@@ -116,10 +116,10 @@ internal sealed partial class FormationWatch(
         }
     }
 
-    private void UpdateIsolation(PartitionDiagnostics evidence, IReadOnlyList<Outage>? outages, Instant now)
+    private void UpdateIsolation(PartitionDiagnostics diagnostics, IReadOnlyList<Outage>? outages, Instant now)
     {
         var wasIsolated = host.Isolation.IsIsolated;
-        host.Isolation.Step(evidence, outages, now);
+        host.Isolation.Step(diagnostics, outages, now);
         if (host.Isolation.IsIsolated && !wasIsolated)
             LogIsolated();
         host.Redis.Refresh();
@@ -148,12 +148,12 @@ internal sealed partial class FormationWatch(
     {
         var files = host.Actors.Tails.Kept;
         metrics.TailFiles(files.Count);
-        var shortage = MemoryWatch.Shortage(host.Actors.Parts);
+        var shortage = MemoryWatch.Shortage(host.Actors.Context);
         if (shortage is not null && !_isShort)
             LogShortage(shortage);
         _isShort = shortage is not null;
-        var split = host.Actors.Parts.Directory.SplitAlarm;
-        host.Actors.Parts.Board.Alarms =
+        var split = host.Actors.Context.Directory.SplitAlarm;
+        host.Actors.Context.Board.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
             .. settings.Ignored,
@@ -165,18 +165,18 @@ internal sealed partial class FormationWatch(
                 split,
                 http.Certificate?.Problem,
             }.OfType<string>(),
-            .. TransportAlarms.Of(host.Actors.Parts.System).Current,
+            .. TransportAlarms.Of(host.Actors.Context.System).Current,
         ];
     }
 
     private void Sample()
     {
         var node = host.Service;
-        var (memory, parts) = (host.Actors.Memory, host.Actors.Parts);
-        memory.Set(MemoryUse.Watches, parts.Feed.History.Size);
-        node.Tell(metrics.Sample(memory));
-        var follows = parts.StateCache.State?.Site is { IsActive: false };
-        hour.Look(NodeSnapshotBuilder.AllAnswer(parts), () => node.Current, follows, time.GetUtcNow());
+        var (memory, context) = (host.Actors.Memory, host.Actors.Context);
+        memory.Set(MemoryUse.Watches, context.Feed.History.Size);
+        node.PublishCounters(metrics.Sample(memory));
+        var follows = context.StateCache.State?.Site is { IsActive: false };
+        history.Look(NodeSnapshotBuilder.AllAnswer(context), () => node.Current, follows, time.GetUtcNow());
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Task} failed, and will be retried")]

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -21,50 +20,27 @@ using Failover.Node.Services;
 using Failover.Node.Sites;
 using Failover.Redis.Commands;
 using Failover.Redis.Server;
-using Microsoft.Extensions.Logging;
 
 namespace Failover.Node.Hosting;
 
 /// <summary>
-/// A node's actors, created in dependency order: voter, replicas, Monitor, router. The directory announces the node, so it comes last, when
-/// all others have subscribed.
+/// Wires a node's actors in dependency order: voter, replicas, Monitor, router. The directory comes last, in <see cref="NodeAnnouncer"/>.
 /// </summary>
 internal sealed partial class NodeActors : IDisposable
 {
-    /// <summary>How long one proposal to the register may take.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly PrimaryServices _services;
     private readonly NodeSettings _settings;
-    private readonly NodeDirectory _disk;
-    private readonly ReplicaDisk _replicaDisk;
-    private readonly ActorSystem _system;
-    private readonly FailoverMetrics _metrics;
+    private readonly NodeRuntime _runtime;
     private readonly ILogger _log;
-    private readonly MonotonicClock _clock = new(TimeProvider.System);
-    private readonly SharedNodeStatus _board;
-    private readonly PeerStatusTable _peerStatuses = new();
-    private readonly LogPositions _positions;
     private readonly ChangeFeed _feed;
-    private readonly FormationStateCache _stateCache = new();
     private readonly LocalRoutes _local;
-    private readonly PeerDirectory _directory;
+    private readonly ReplicaDisk _replicaDisk;
     private readonly HostedReplicas _replicas;
-    private readonly ActorLoop _loop;
-    private readonly IActorRef _voter;
-    private readonly HeartbeatListener _probe;
-    private readonly IActorRef _standIn;
-    private readonly IActorRef _router;
-    private readonly IActorRef _vital;
     private readonly IActorRef _partitionHost;
-    private readonly ConcurrentQueue<IActorRef> _listeners = [];
-    private readonly RemoteSiteStatus _siteStatus = new();
-    private readonly TailFiles _tails;
-    private readonly AcceptorStore _memory;
-    private readonly SecretSource _secrets;
-    private readonly CancellationTokenSource _stopCopying = new();
-    private readonly OtherSite? _otherSite;
-    private readonly ConcurrentQueue<IActorRef> _applications = [];
+    private readonly IActorRef _voter;
+    private readonly HeartbeatListener _heartbeats;
+    private readonly SiteLifecycle? _site;
 
     /// <exception cref="StorageException">The node's files cannot be read.</exception>
     /// <exception cref="SettingsException">The heartbeat port cannot be bound, or an operator's program is missing.</exception>
@@ -80,97 +56,118 @@ internal sealed partial class NodeActors : IDisposable
         LoadProgress? loading = null
     )
     {
-        _httpCertificate = httpCertificate;
-        _services = services;
         _settings = settings;
-        _disk = disk;
-        _system = system;
-        _metrics = metrics;
+        _log = loggers.CreateLogger<NodeActors>();
+        _runtime = new NodeRuntime(settings, disk, system, metrics, _log);
+        var (board, directory, stateCache) = (_runtime.Board, _runtime.Directory, _runtime.StateCache);
         Memory = memory ?? new NodeMemory(settings.Memory);
         RedisLimits = RedisConnections.LimitsOf(settings, Memory);
         _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
         PubSub = new PubSub { IsCluster = settings.Redis.IsCluster };
-        _log = loggers.CreateLogger<NodeActors>();
-        _board = new SharedNodeStatus(NodeSettings.MaxPartitions)
-        {
-            Count = 0,
-            WasStopped = disk.WasStopped,
-            DataLimit = settings.Memory[MemoryUse.Data],
-        };
-        _positions = new LogPositions(_board, _peerStatuses);
-        _directory = new PeerDirectory(system);
         var dataLoop = LoopDispatcher.LoopOf(system, LoopDispatcher.Data);
         _local = new LocalRoutes
         {
             Loop = dataLoop,
-            Notices = new CommitNotices(dataLoop, _directory),
+            Notices = new CommitNotices(dataLoop, directory),
             MaxCollectedBytes = settings.Memory[MemoryUse.Snapshots] / 4,
         };
         loading ??= new(settings.Memory);
         _replicaDisk = new ReplicaDisk(settings, disk, metrics, _local, loading, _log);
-        FinishRecovery();
-        _memory = new AcceptorStore(disk);
-        if (_memory.Votes.State is { } stored && stored.Formation == _memory.Formation)
-            _stateCache.LearnPartitions(stored);
-        _otherSite = settings.Site is null ? null : new OtherSite(settings.Site);
-        _secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
-        _board.Signs = !_secrets.Current.IsEmpty;
-        if (!_board.Signs && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost)))
+        var membership = new MembershipLifecycle(_runtime);
+        membership.FinishRecovery(_replicaDisk);
+        var votes = new AcceptorStore(disk);
+        var remembered = votes.Votes.State?.Formation == votes.Formation ? votes.Votes.State : null;
+        if (remembered is not null)
+            stateCache.LearnPartitions(remembered);
+        _site = settings.Site is null ? null : new SiteLifecycle(_runtime, settings.Site);
+        Secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
+        board.Signs = !Secrets.Current.IsEmpty;
+        if (!board.Signs && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost)))
             LogNoSecret(settings.AnnouncedProbeHost);
-        _tails = new TailFiles(Path.Combine(settings.DataDirectory, "tails"));
+        Tails = new TailFiles(Path.Combine(settings.DataDirectory, "tails"));
         // With two sites, neither acknowledges anything until it holds the site lease.
         if (settings.Site is not null)
-            _board.SiteHeldUntil = null;
+            board.SiteHeldUntil = null;
         Observer = new NodeObserver(settings.Node, TimeProvider.System);
 
-        _vital = system.ActorOf(Props.Create(() => new CriticalActorWatcher()), "vital");
-        StartCritical(Props.Create(() => new ObserverActor(Observer, _stateCache, metrics)), "observer");
-        _loop = LoopDispatcher.LoopOf(system);
-        StartCritical(Props.Create(() => new RemovalWatch(settings.Node)), "removal-watch");
+        _runtime.StartCritical(Props.Create(() => new ObserverActor(Observer, stateCache, metrics)), "observer");
+        membership.WatchForRemoval();
         _replicas = new HostedReplicas(
             settings,
             system,
             _replicaDisk,
-            _board,
+            board,
             _local,
-            _stateCache,
+            stateCache,
             SetupOf,
             StartFollowers,
             _log
         );
         lock (_replicas.Changing)
         {
-            _partitionHost = StartCritical(_replicas.Actor, "partition-host");
-            _voter = StartVoter();
-            _probe = ListenForProbes();
-            _replicas.HostFirstReplicas(_voter, _memory);
+            _partitionHost = _runtime.StartCritical(_replicas.Actor, "partition-host");
+            _voter = StartVoter(votes, ApplicationLifecycle.LimitsOf(settings, services));
+            _heartbeats = ListenForHeartbeats();
+            Application = new ApplicationLifecycle(_runtime, _voter, services, httpCertificate);
+            _replicas.HostFirstReplicas(_voter, votes);
         }
 
         ReplicaChannel.Of(system).Received = _replicas.Deliver;
         ReplicaChannel.Of(system).Asked = _replicas.Deliver;
         if (settings.Health is { } health)
-            StartHealthChecks(health);
-        _standIn = StartMonitoring();
-        _router = StartCritical(
+            Application.StartHealthChecks(health);
+        var standIn = StartMonitoring();
+        var positions = new LogPositions(board, _runtime.PeerStatuses);
+        var router = _runtime.StartCritical(
             Props
                 .Create(() =>
                     new RouterActor(
                         settings.Node,
                         disk.Incarnation,
-                        _directory,
-                        _clock,
-                        _positions.Of,
-                        _peerStatuses.ClockOf,
+                        directory,
+                        _runtime.Clock,
+                        positions.Of,
+                        _runtime.PeerStatuses.ClockOf,
                         _local
                     )
                 )
                 .WithDispatcher(LoopDispatcher.Data),
             ActorNames.Router
         );
-        if (settings.Site is { } site)
-            Sites = StartSite(site);
+        Context = new NodeContext(
+            settings.Node,
+            system,
+            _runtime.Clock,
+            directory,
+            board,
+            _runtime.PeerStatuses,
+            positions,
+            _feed,
+            stateCache,
+            _voter,
+            router,
+            standIn,
+            _replicas.Find,
+            ReplicaTimeout: TimeSpan.FromSeconds(2)
+        )
+        {
+            HasLease = services.HasLease,
+            Remembered = remembered,
+            ConfiguredVoters = settings.Voters,
+            IsDurable = settings.Replication.Durable,
+            BeginRecovery = membership.BeginRecovery,
+            Local = _local,
+            Memory = Memory,
+            DataDirectory = settings.DataDirectory,
+        };
+        Announcer = new NodeAnnouncer(_runtime, _voter, _heartbeats, votes, Secrets, membership, httpCertificate);
+        if (_site is not null)
+            Sites = _site.Start(Context, Tails);
         else if (settings.HasData)
-            StartCritical(Props.Create(() => new MissingSiteWatch(_board, _directory, _voter)), "missing-site-watch");
+            _runtime.StartCritical(
+                Props.Create(() => new MissingSiteWatch(board, directory, _voter)),
+                "missing-site-watch"
+            );
     }
 
     /// <summary>Null if there is no second site.</summary>
@@ -182,120 +179,85 @@ internal sealed partial class NodeActors : IDisposable
     public NodeMemory Memory { get; }
     public RedisLimits RedisLimits { get; }
 
-    public TailFiles Tails => _tails;
-
-    public SecretSource Secrets => _secrets;
-
-    public NodeContext Parts =>
-        new(
-            _settings.Node,
-            _system,
-            _clock,
-            _directory,
-            _board,
-            _peerStatuses,
-            _positions,
-            _feed,
-            _stateCache,
-            _voter,
-            _router,
-            _standIn,
-            _replicas.Find,
-            ReplicaTimeout: TimeSpan.FromSeconds(2)
-        )
-        {
-            HasLease = _services.HasLease,
-            Remembered = _memory.Votes.State?.Formation == _memory.Formation ? _memory.Votes.State : null,
-            ConfiguredVoters = _settings.Voters,
-            IsDurable = _settings.Replication.Durable,
-            BeginRecovery = BeginRecovery,
-            Local = _local,
-            Memory = Memory,
-            DataDirectory = _settings.DataDirectory,
-        };
-
-    private SiteService StartSite(SiteSettings site)
-    {
-        var parts = Parts;
-        var setup = new SiteSetup(
-            site,
-            _otherSite!,
-            _siteStatus,
-            _board,
-            _clock,
-            _voter,
-            () => SiteService.Report(site.Name, parts),
-            _stateCache
-        );
-        var actor = StartCritical(Props.Create(() => new SiteActor(setup)), "site");
-        return new SiteService(site, _siteStatus, _tails, parts, actor);
-    }
+    public TailFiles Tails { get; }
+    public SecretSource Secrets { get; }
+    public NodeContext Context { get; }
+    public ApplicationLifecycle Application { get; }
+    public NodeAnnouncer Announcer { get; }
 
     public void Dispose()
     {
-        _stopCopying.Cancel();
-        _otherSite?.Dispose();
-        _probe.Dispose();
-        _secrets.Dispose();
+        _site?.Dispose();
+        _heartbeats.Dispose();
+        Secrets.Dispose();
         _replicaDisk.Dispose();
     }
 
-    /// <summary>Starts an actor whose termination stops the node. Replicas are not critical: the others continue without one.</summary>
-    private IActorRef StartCritical(Props props, string name)
-    {
-        var actor = _system.ActorOf(props, name);
-        _vital.Tell(new CriticalActorWatcher.Needed(actor));
-        _listeners.Enqueue(actor);
-        return actor;
-    }
-
-    private IActorRef StartVoter()
+    private IActorRef StartVoter(AcceptorStore votes, NodeLimits application)
     {
         var setup = new VoterSetup(
             new VoterOptions
             {
                 Self = _settings.Node,
-                Incarnation = _disk.Incarnation,
+                Incarnation = _runtime.Disk.Incarnation,
                 Voters = _settings.Voters,
                 Lease = _settings.Lease,
-                Application = ApplicationLimits,
+                Application = application,
                 Settings = ComparedSettings.Of(_settings),
                 Profile = _settings.Profile,
                 Detection = _settings.Detection,
             },
-            _memory,
-            _board,
-            _peerStatuses,
+            votes,
+            _runtime.Board,
+            _runtime.PeerStatuses,
             new PeerLimitUpdater(_settings.Node, Memory),
-            _directory,
-            _clock,
-            _loop,
+            _runtime.Directory,
+            _runtime.Clock,
+            LoopDispatcher.LoopOf(_runtime.System),
             _replicas.Find,
-            _metrics
+            _runtime.Metrics
         )
         {
             PartitionHost = _partitionHost,
         };
-        return StartCritical(
+        return _runtime.StartCritical(
             Props.Create(() => new HeartbeatActor(setup)).WithDispatcher(LoopDispatcher.Heartbeats),
             ActorNames.Voter
         );
     }
 
-    private HeartbeatListener ListenForProbes()
+    private HeartbeatListener ListenForHeartbeats()
     {
         if (!IPAddress.TryParse(_settings.ProbeHost, out var address))
             throw new SettingsException($"failover.probe.host must be an IP address, not \"{_settings.ProbeHost}\"");
         try
         {
-            return new HeartbeatListener(address, _settings.ProbePort, _voter, _loop, MessageAuthenticator.Of(_system));
-        }
-        catch (SocketException failed)
-        {
-            throw new SettingsException(
-                $"probe port {_settings.ProbePort} on {_settings.ProbeHost} cannot be used: {failed.Message}"
+            return new HeartbeatListener(
+                address,
+                _settings.ProbePort,
+                _voter,
+                LoopDispatcher.LoopOf(_runtime.System),
+                MessageAuthenticator.Of(_runtime.System)
             );
         }
+        catch (SocketException error)
+        {
+            throw new SettingsException(
+                $"probe port {_settings.ProbePort} on {_settings.ProbeHost} cannot be used: {error.Message}"
+            );
+        }
+    }
+
+    /// <summary>These run on every data node, whether or not it has a replica of the partition.</summary>
+    private void StartFollowers(PartitionId partition)
+    {
+        Func<IActorRef?> replica = () => _replicas.Find(partition);
+        _runtime.System.ActorOf(
+            Props.Create(() => new ReplicaAddress(replica)).WithDispatcher(LoopDispatcher.Data),
+            ActorNames.Data(partition)
+        );
+        Application.Follow(partition);
+        _site?.StartCopier(partition, _replicas.Find);
     }
 
     private DataSetup SetupOf(PartitionId partition, DataId data)
@@ -305,7 +267,7 @@ internal sealed partial class NodeActors : IDisposable
         {
             Self = new ReplicaId(_settings.Node, data),
             Partition = partition,
-            Run = _disk.Incarnation,
+            Run = _runtime.Disk.Incarnation,
             Durable = replication.Durable,
             MinInSync = replication.MinInSync,
             ReplicaTimeout = replication.ReplicaTimeout,
@@ -314,14 +276,14 @@ internal sealed partial class NodeActors : IDisposable
         };
         return new DataSetup(
             options,
-            _directory,
-            _clock,
-            _board,
+            _runtime.Directory,
+            _runtime.Clock,
+            _runtime.Board,
             _voter,
-            _metrics,
-            Timeout,
+            _runtime.Metrics,
+            ProposalTimeout,
             replication.SnapshotAfter,
-            _tails
+            Tails
         )
         {
             Local = _local,
@@ -354,35 +316,28 @@ internal sealed partial class NodeActors : IDisposable
                 UpgradesItself = _settings.IsUpgradeAutomatic,
             },
             _voter,
-            _clock,
-            (node, partition) => _directory.Actor(node, ActorNames.Data(partition)),
-            Timeout
+            _runtime.Clock,
+            (node, partition) => _runtime.Directory.Actor(node, ActorNames.Data(partition)),
+            ProposalTimeout
         );
-        StartCritical(ClusterCollector.Props(_voter), "cluster-collector");
-        StartCritical(TerminationCollector.Props(_settings.Node, _voter), "termination-collector");
-        StartCritical(DeadMemberRemover.Props(_settings.Node, _voter, _clock), "dead-member-remover");
+        _runtime.StartCritical(ClusterCollector.Props(_voter), "cluster-collector");
+        _runtime.StartCritical(TerminationCollector.Props(_settings.Node, _voter), "termination-collector");
+        _runtime.StartCritical(DeadMemberRemover.Props(_settings.Node, _voter, _runtime.Clock), "dead-member-remover");
         if (_settings.MayMonitor)
         {
             var singleton = ClusterSingletonManager.Props(
                 MonitorActor.Props(setup, PolicyRole.Monitor),
                 PoisonPill.Instance,
-                ClusterSingletonManagerSettings.Create(_system).WithRole(NodeInfo.MonitorRole)
+                ClusterSingletonManagerSettings.Create(_runtime.System).WithRole(NodeInfo.MonitorRole)
             );
-            _system.ActorOf(singleton, ActorNames.Monitor);
+            _runtime.System.ActorOf(singleton, ActorNames.Monitor);
         }
 
-        return StartCritical(
+        return _runtime.StartCritical(
             MonitorActor.Props(setup, _settings.HasData ? PolicyRole.StandIn : PolicyRole.Operator),
             ActorNames.StandIn
         );
     }
-
-    [LoggerMessage(
-        EventId = 4,
-        Level = LogLevel.Warning,
-        Message = "other nodes know this node by the newer incarnation {Known}: restarting with a higher incarnation"
-    )]
-    private partial void LogOutgrown(Incarnation known);
 
     [LoggerMessage(
         EventId = 6,

@@ -39,6 +39,7 @@ internal sealed partial class NodeHost(
     private ActorSystem? _system;
     private NodeActors? _actors;
     private NodeService? _service;
+    private AdminService? _admin;
     private Task<Done>? _stopping;
     private object? _stoppingGate;
 
@@ -109,8 +110,18 @@ internal sealed partial class NodeHost(
                 loading
             );
         foreach (var actor in application.Provider.GetServices<PrimaryActorType>())
-            _actors.StartProxy(actor, application.Provider.GetRequiredService<Akka.Hosting.ActorRegistry>());
-        _service = new NodeService(_actors.Parts, _actors.Observer) { Sites = _actors.Sites, Isolation = Isolation };
+            _actors.Application.StartProxy(
+                actor,
+                application.Provider.GetRequiredService<Akka.Hosting.ActorRegistry>()
+            );
+        var router = new RouterClient(_actors.Context);
+        _admin = new AdminService(_actors.Context, router, hasSite: _actors.Sites is not null);
+        _service = new NodeService(_actors.Context, router, _actors.Observer)
+        {
+            Admin = _admin,
+            Sites = _actors.Sites,
+            Isolation = Isolation,
+        };
         Redis = new RedisConnections(
             _service,
             settings,
@@ -123,12 +134,12 @@ internal sealed partial class NodeHost(
         var sources = _service.Sources;
         _system.ActorOf(Props.Create<WatchServer>(new Func<WatchRequest, LocalWatch>(sources.Local)), WatchServer.Name);
         if (settings.Redis.Port > 0)
-            _system.ActorOf(PeerMessages.Connect(_actors.Parts, _actors.PubSub), PeerMessages.Name);
+            _system.ActorOf(PeerMessages.Connect(_actors.Context, _actors.PubSub), PeerMessages.Name);
         _system.ActorOf(Props.Create<QuarantineWatch>(), "quarantine-watch");
         var cluster = Akka.Cluster.Cluster.Get(_system);
         (_system.Scheduler as TimerThread)?.IsClusterSettled = new SettledCluster(
             () => cluster.State,
-            _actors.Parts.PeerStatuses
+            _actors.Context.PeerStatuses
         ).IsSettled;
         var gossip = settings.Config.GetTimeSpan("akka.cluster.gossip-interval");
         Func<bool> allLive = () => _service.Current.Nodes.All(node => node.Reachability == "reachable");
@@ -147,12 +158,12 @@ internal sealed partial class NodeHost(
     {
         LogListens(http.Url);
 
-        await _actors!.Introduce(http.Url, cancellationToken);
+        await _actors!.Announcer.AnnounceStart(http.Url, cancellationToken);
     }
 
     public Task StoppingAsync(CancellationToken cancellationToken) => StopServing();
 
-    /// <summary>Nothing: Akka.Hosting leaves the cluster and ends the actor system.</summary>
+    /// <summary>Akka.Hosting leaves the cluster and terminates the actor system.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken)
@@ -176,11 +187,11 @@ internal sealed partial class NodeHost(
     private async Task<Done> Stop()
     {
         ShutdownWatchdog.EndWithin(ShutdownWatchdog.Orderly);
-        if (IsAsked)
-            _actors!.NoteStop();
+        if (IsStopRequested)
+            _actors!.Announcer.AnnounceStop();
         // A switchover needs a running actor system.
         if (!_system!.WhenTerminated.IsCompleted)
-            await HandOver();
+            await GiveUpRoles();
         // Ends the event streams, and stops the application if the cluster initiated the shutdown.
         lifetime.StopApplication();
         using var timeout = new CancellationTokenSource(ShutdownLimits.Requests);
@@ -190,21 +201,21 @@ internal sealed partial class NodeHost(
     }
 
     /// <summary>Whether the shutdown was requested. A stop by the host sets no reason.</summary>
-    private bool IsAsked =>
+    private bool IsStopRequested =>
         CoordinatedShutdown.Get(_system!).ShutdownReason
             is null
                 or CoordinatedShutdown.ClrExitReason
                 or CoordinatedShutdown.ClusterLeavingReason
         && !_system!.WhenTerminated.IsCompleted;
 
-    private async Task HandOver()
+    private async Task GiveUpRoles()
     {
         var isRemoved = Ending == ExitReason.Removed;
         var timeout = isRemoved ? RemovedTimeout : settings.Replication.SwitchoverTimeout;
-        var late = Task.Delay(isRemoved ? RemovedTimeout : Timeout.InfiniteTimeSpan);
-        await await Task.WhenAny(_service!.HandOverAll(timeout), _system!.WhenTerminated, late);
+        var deadline = Task.Delay(isRemoved ? RemovedTimeout : Timeout.InfiniteTimeSpan);
+        await await Task.WhenAny(_admin!.SwitchOverAll(timeout), _system!.WhenTerminated, deadline);
         if (!_system.WhenTerminated.IsCompleted)
-            await _actors!.TakeApplicationDown();
+            await _actors!.Application.DemoteAll();
     }
 
     private ActorSystem StartSystem()
@@ -213,9 +224,9 @@ internal sealed partial class NodeHost(
         {
             return services.GetRequiredService<NodeSystem>().Actors;
         }
-        catch (Exception failed) when (Cause<SettingsException>(failed) is { } wrong)
+        catch (Exception failed) when (Cause<SettingsException>(failed) is { } invalid)
         {
-            throw new SettingsException(wrong.Message);
+            throw new SettingsException(invalid.Message);
         }
         catch (Exception failed) when (Cause<SocketException>(failed) is { } error)
         {

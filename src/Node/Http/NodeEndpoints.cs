@@ -20,8 +20,8 @@ internal static class NodeEndpoints
 {
     public static void MapNodes(this IEndpointRouteBuilder api)
     {
-        api.MapGet("/nodes", (INodeService node) => node.Members.OrProblem());
-        api.MapGet("/recovery", (INodeService node) => Document(node.Self, node.Recovery.OrProblem()))
+        api.MapGet("/nodes", (INodeService node) => node.Admin.Members.OrProblem());
+        api.MapGet("/recovery", (INodeService node) => Document(node.Self, node.Admin.Recovery.OrProblem()))
             .ProducesProblem(409);
 
         var changes = api.MapGroup("").AsCommands().ProducesProblem(404).ProducesProblem(409);

@@ -48,10 +48,10 @@ internal static class OperationEndpoints
     {
         var (services, aborted) = (request.HttpContext.RequestServices, request.HttpContext.RequestAborted);
         var settings = services.GetRequiredService<NodeSettings>();
-        var node = services.GetRequiredService<INodeService>();
+        var admin = services.GetRequiredService<INodeService>().Admin;
         var timeout = RequestHeaders.Timeout(request, settings.Http.RequestTimeout);
         var done = (
-            await node.Operate(operation with { By = AccessGuard.Caller(request.HttpContext) }, timeout, aborted)
+            await admin.Operate(operation with { By = AccessGuard.Caller(request.HttpContext) }, timeout, aborted)
         ).OrProblem();
         return new OperationAnswer(done.Version, done.Epoch.Value, done.Primary?.Value, done.Message);
     }

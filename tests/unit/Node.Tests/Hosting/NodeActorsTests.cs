@@ -39,7 +39,7 @@ public sealed class NodeActorsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_node_is_met_before_the_heartbeat_listens_or_it_would_never_be_dialled()
+    public async Task No_peer_is_admitted_before_the_heartbeat_actor_subscribes_or_it_would_never_be_dialed()
     {
         using var busy = new ManualResetEventSlim();
         LoopDispatcher.LoopOf(_system).Post(() => busy.Wait(Timeout));
@@ -47,11 +47,11 @@ public sealed class NodeActorsTests : IAsyncLifetime
         var services = new PrimaryServices([], null!, TimeProvider.System, NullLogger<PrimaryServices>.Instance);
         using var actors = new NodeActors(_settings, _disk, _system, metrics, services, NullLoggerFactory.Instance);
 
-        var introduced = actors.Introduce(new Uri("http://127.0.0.1:1"), CancellationToken.None);
-        Assert.False(introduced.IsCompleted);
-        Assert.Empty(actors.Parts.Directory.Nodes);
+        var announced = actors.Announcer.AnnounceStart(new Uri("http://127.0.0.1:1"), CancellationToken.None);
+        Assert.False(announced.IsCompleted);
+        Assert.Empty(actors.Context.Directory.Nodes);
 
         busy.Set();
-        await introduced.WaitAsync(Timeout);
+        await announced.WaitAsync(Timeout);
     }
 }

@@ -6,7 +6,7 @@ using Failover.Node.Tests.Feed;
 namespace Failover.Node.Tests.Http;
 
 /// <summary>A node without actors: one map in memory, answers and snapshots as the test sets them.</summary>
-internal sealed class FakeService : INodeService
+internal sealed class FakeService : INodeService, IAdminService
 {
     private readonly Lock _gate = new();
     private readonly FedMap _map = new(new ChangeFeed(TimeProvider.System));
@@ -25,6 +25,8 @@ internal sealed class FakeService : INodeService
         }
         set;
     } = Formations.Serving();
+
+    public IAdminService Admin => this;
 
     public ServiceResult<MembersDocument> Members { get; set; } =
         new RequestError(RefusalReason.NoPrimary, "not known");
@@ -293,7 +295,7 @@ internal sealed class FakeService : INodeService
         );
     }
 
-    public void Tell(Core.Voting.NodeCounters figures) { }
+    public void PublishCounters(Core.Voting.NodeCounters counters) { }
 
     public Task<ServiceResult<int>> CountPartitions(TimeSpan timeout, CancellationToken cancellation) =>
         Task.FromResult<ServiceResult<int>>(KnownPartitions);

@@ -5,24 +5,26 @@ using Failover.Node.Routing;
 namespace Failover.Node.Api;
 
 /// <summary>Prepares the formation for an import: see <see cref="RestoredEpochs"/>.</summary>
-internal sealed partial class NodeService
+internal sealed class RestoreOperation(NodeContext context, bool hasSite)
 {
-    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private Epoch ClockEpoch => RestoredEpochs.At(parts.Clock.WallNow);
+    private readonly RegisterClient _register = new(context);
+
+    private Epoch ClockEpoch => RestoredEpochs.At(context.Clock.WallNow);
 
     /// <returns>The floor that all partitions have reached.</returns>
-    private async Task<ServiceResult<OperationDone>> Restore(
+    public async Task<ServiceResult<OperationDone>> Run(
         long highestVersion,
         string? by,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        var end = parts.Clock.Now + timeout;
-        if (!await Until(known => known.Site is not null || Sites is null).ConfigureAwait(false))
+        var end = context.Clock.Now + timeout;
+        if (!await Until(known => known.Site is not null || !hasSite).ConfigureAwait(false))
             return new RequestError(RefusalReason.NoPrimary, "the formation has not started yet");
-        var state = parts.StateCache.State!;
+        var state = context.StateCache.State!;
         if (state.Site is { IsActive: false } standby)
             return new RequestError(RefusalReason.StandbySite, $"site {standby.Active} is active")
             {
@@ -33,22 +35,24 @@ internal sealed partial class NodeService
         // This formation's own versions may be slightly ahead of the clock.
         if (
             highestVersion >= floor.Value
-            && !state.Views.Keys.Any(p => parts.Positions.Of(p)?.Version >= highestVersion)
+            && !state.Views.Keys.Any(p => context.Positions.Of(p)?.Version >= highestVersion)
         )
             return new RequestError(
                 RefusalReason.Conflict,
-                $"version {highestVersion} in the backup is {((highestVersion - floor.Value) / 1_000_000) + 1} s ahead of the clock of {Self}: correct the clock, or wait"
+                $"version {highestVersion} in the backup is {((highestVersion - floor.Value) / 1_000_000) + 1} s ahead of the clock of {context.Self}: correct the clock, or wait"
             );
         floor = new Epoch(Math.Max(floor.Value, highestVersion));
         var message = $"epochs and versions continue from {floor}";
-        var raised = await Propose(new Change.RaiseEpochs(floor) { By = by }, message, timeout).ConfigureAwait(false);
+        var raised = await _register
+            .Commit(new Change.RaiseEpochs(floor) { By = by }, message, timeout)
+            .ConfigureAwait(false);
         if (raised.Value is not { } done)
             return raised;
         if (!await Until(known => known.Views.Values.All(v => v.Epoch >= floor)).ConfigureAwait(false))
             return new RequestError(RefusalReason.NoPrimary, "not all partitions have started a new epoch");
         // A site's term begins up to two seconds ahead of the clock. Wait, so that the next restore's floor is higher.
         var ahead = TimeSpan.FromMicroseconds(
-            parts.StateCache.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
+            context.StateCache.State!.Views.Values.Max(v => v.Epoch).Value - ClockEpoch.Value
         );
         await Task.Delay(ahead.AtLeast(TimeSpan.Zero).AtMost(TimeSpan.FromSeconds(2)), cancellation)
             .ConfigureAwait(false);
@@ -56,11 +60,11 @@ internal sealed partial class NodeService
 
         async Task<bool> Until(Func<FormationState, bool> holds)
         {
-            while (parts.StateCache.State is not { } known || !holds(known))
+            while (context.StateCache.State is not { } known || !holds(known))
             {
-                if (parts.Clock.Now > end)
+                if (context.Clock.Now > end)
                     return false;
-                await Task.Delay(PollEvery, cancellation).ConfigureAwait(false);
+                await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
             }
 
             return true;

@@ -1,0 +1,247 @@
+using Akka.Actor;
+using Failover.Core.Consensus;
+using Failover.Core.Replication;
+using Failover.Core.Voting;
+using Failover.Monitor.Policy;
+using Failover.Node.Routing;
+
+namespace Failover.Node.Api;
+
+/// <summary>The operations that choose primaries: switchover, forced failover, bootstrap and rebalance. Thread-safe.</summary>
+internal sealed class PrimaryOperations(NodeContext context, RouterClient router)
+{
+    /// <summary>A rebalance takes at most this many steps, so only some of the partitions are paused at a time.</summary>
+    private const int RebalanceSteps = 8;
+
+    /// <summary>Switches this node's primaries over to standbys before it stops. Does not wait for dead nodes.</summary>
+    public async Task SwitchOverAll(TimeSpan timeout)
+    {
+        if (context.StateCache.State is not { } state)
+            return;
+        var switchovers =
+            from view in state.Views
+            where
+                view.Value.Primary.Node == context.Self
+                && view.Value.InSync.Any(r => r.Node != context.Self && context.IsAlive(r.Node))
+            select SwitchOver(view.Key, null, $"{context.Self} is stopping", null, timeout, CancellationToken.None);
+        await Task.WhenAll(switchovers).ConfigureAwait(false);
+    }
+
+    public async Task<ServiceResult<OperationDone>> SwitchOver(
+        PartitionId partition,
+        NodeId? to,
+        string reason,
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        if (to is { } target && !context.IsKnown(target))
+            return new RequestError(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
+        var result = await router
+            .Submit(
+                new Submission(RequestKind.Switchover, partition, timeout, e => new Request.Switchover(
+                    e.Id,
+                    partition,
+                    e.Node,
+                    reason
+                )
+                {
+                    Evidence = Change.EvidenceOf(by),
+                })
+                {
+                    Node = to ?? ChooseSuccessor(partition),
+                },
+                cancellation
+            )
+            .ConfigureAwait(false);
+        return result switch
+        {
+            { Value: RequestOutcome.SwitchedOver done } => new OperationDone(
+                context.StateCache.State?.Version ?? 0,
+                done.Epoch,
+                done.Primary,
+                $"{done.Primary} is primary of partition {partition} in epoch {done.Epoch}"
+            ),
+            { Refusal: { } refusal } => refusal,
+            _ => throw new InvalidOperationException($"unexpected response to a switchover: {result.Value}"),
+        };
+    }
+
+    /// <summary>Without a partition, it applies to all that wait for recovery, or else to partition 0.</summary>
+    public async Task<ServiceResult<OperationDone>> ForceFailover(
+        Operation.ForceFailover force,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var partitions = force.Partition is { } named ? [named] : WaitingForRecovery();
+        if (partitions.Length <= 1)
+            return await ForceFailover(partitions.FirstOrDefault(), force, timeout, cancellation).ConfigureAwait(false);
+
+        var results = await Task.WhenAll(partitions.Select(p => ForceFailover(p, force, timeout, cancellation)))
+            .ConfigureAwait(false);
+        List<OperationDone> done = [];
+        return Collect(results, done, partitions.Length, "partitions were failed over") is { } refusal
+            ? refusal
+            : Summarize(done);
+    }
+
+    public async Task<ServiceResult<OperationDone>> Bootstrap(
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    ) =>
+        await AskStandIn(new ForceBootstrap(by), timeout, cancellation).ConfigureAwait(false) switch
+        {
+            FailoverForced.Done done => RegisterClient.Done(done.State, message: "a new formation was bootstrapped"),
+            FailoverForced.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
+            _ => NoDecision(timeout),
+        };
+
+    public async Task<ServiceResult<OperationDone>> Rebalance(
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        if (context.StateCache.State is not { } state)
+            return new RequestError(RefusalReason.NoPrimary, "the formation's state is not known yet");
+        var plan = Rebalancing.Plan(state, context.IsFit, partition => context.HasLease(partition, state.Views.Count));
+        if (plan.Moves.IsEmpty)
+            return RegisterClient.Done(
+                state,
+                message: $"the primaries are spread as evenly as the in-sync sets allow: {plan.Spread}"
+            );
+
+        var until = context.Clock.Now + timeout;
+        List<OperationDone> done = [];
+        foreach (var step in plan.Moves.Chunk((plan.Moves.Length + RebalanceSteps - 1) / RebalanceSteps))
+        {
+            var left = until - context.Clock.Now;
+            ServiceResult<OperationDone>[] results =
+                left <= TimeSpan.Zero
+                    ? [new RequestError(RefusalReason.NoPrimary, $"timed out after {timeout.TotalSeconds:0.#} s")]
+                    : await Task.WhenAll(step.Select(move => Move(move, by, left, cancellation))).ConfigureAwait(false);
+            if (Collect(results, done, plan.Moves.Length, "primaries were moved") is { } refusal)
+                return refusal;
+        }
+
+        return Summarize(done);
+    }
+
+    /// <summary>Picks a healthy successor. Null leaves the choice to the primary, which does not know the standbys' faults.</summary>
+    private NodeId? ChooseSuccessor(PartitionId partition)
+    {
+        if (context.StateCache.State is not { } state || state.ViewOf(partition) is not { } view)
+            return null;
+        var others = view.InSync.Select(r => r.Node).Where(n => n != view.Primary.Node).ToArray();
+        var fit = others.Where(n => context.IsFit(n) && !state.Maintenance.Contains(n)).ToArray();
+        return fit.Length > 0 && fit.Length < others.Length ? fit[0] : null;
+    }
+
+    private PartitionId[] WaitingForRecovery() =>
+        [
+            .. from view in context.StateCache.State?.Views ?? ImmutableSortedDictionary<PartitionId, View>.Empty
+            let awaited = RecoveryWait.Awaited(view.Value, node =>
+                context.IsAlive(node) ? context.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Of(view.Key) : null
+            )
+            where !awaited.IsEmpty
+            select view.Key,
+        ];
+
+    private async Task<ServiceResult<OperationDone>> ForceFailover(
+        PartitionId partition,
+        Operation.ForceFailover force,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
+    {
+        var request = new ForceFailover(partition, force.AcceptDataLoss) { By = force.By };
+        var ended = await AskStandIn(request, timeout, cancellation).ConfigureAwait(false);
+        return ended switch
+        {
+            null => NoDecision(timeout),
+            FailoverForced.Done done => RegisterClient.Done(done.State, partition),
+            FailoverForced.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
+            FailoverForced.Healthy => await SwitchOver(
+                    partition,
+                    null,
+                    "an operator asked for a failover",
+                    force.By,
+                    timeout,
+                    cancellation
+                )
+                .ConfigureAwait(false),
+            _ => throw new System.Diagnostics.UnreachableException($"Unhandled end: {ended}"),
+        };
+    }
+
+    /// <returns>Null if it did not decide in time.</returns>
+    private async Task<FailoverForced?> AskStandIn(object request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await context.StandIn.Ask<FailoverForced>(request, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private static RequestError NoDecision(TimeSpan timeout) =>
+        new(
+            RefusalReason.NoPrimary,
+            $"no decision within {timeout.TotalSeconds:0.#} s: is a majority of the voters running?"
+        );
+
+    /// <summary>Adds the successful results to <paramref name="done"/>.</summary>
+    /// <returns>The first error, prefixed with the progress of the whole operation.</returns>
+    private static RequestError? Collect(
+        ServiceResult<OperationDone>[] results,
+        List<OperationDone> done,
+        int total,
+        string what
+    )
+    {
+        done.AddRange(results.Select(result => result.Value).OfType<OperationDone>());
+        return results.Select(result => result.Refusal).OfType<RequestError>().FirstOrDefault() is { } refusal
+            ? refusal with
+            {
+                Detail = $"{done.Count} of {total} {what}: {refusal.Detail}",
+            }
+            : null;
+    }
+
+    /// <summary>Lists the primary changes if there are few; otherwise counts them per node.</summary>
+    private static OperationDone Summarize(List<OperationDone> done) =>
+        done[^1] with
+        {
+            Message = string.Join(
+                "; ",
+                done.Count <= RebalanceSteps
+                    ? done.Select(d => d.Message)
+                    : done.CountBy(d => d.Primary.ToString()!)
+                        .OrderBy(node => node.Key, StringComparer.Ordinal)
+                        .Select(node =>
+                            $"{node.Key} took over {node.Value} {(node.Value == 1 ? "partition" : "partitions")}"
+                        )
+            ),
+        };
+
+    /// <summary>Executes one move. Refuses if the epoch has changed since the plan was made.</summary>
+    private async Task<ServiceResult<OperationDone>> Move(
+        PrimaryMove move,
+        string? by,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    ) =>
+        context.StateCache.State?.ViewOf(move.Partition)?.Epoch == move.Epoch
+            ? await SwitchOver(move.Partition, move.To, "an operator asked for a rebalance", by, timeout, cancellation)
+                .ConfigureAwait(false)
+            : new RequestError(
+                RefusalReason.Conflict,
+                $"the primary of partition {move.Partition} changed concurrently; retry"
+            );
+}
