@@ -5,33 +5,33 @@ namespace Failover.Messages;
 
 internal static class HandshakeCodec
 {
-    public static IntroductionPb ToWire(HandshakeMessage message)
+    public static HandshakePb ToWire(HandshakeMessage message)
     {
         var (node, handshake) = message;
-        var wire = new IntroductionPb
+        var wire = new HandshakePb
         {
             Node = ToWire(node),
             AnswerWanted = handshake.AnswerWanted,
             Voters = { handshake.From.Voters.Select(v => v.Value) },
             OldestLevel = handshake.From.SupportedLevels.Oldest.Value,
             NewestLevel = handshake.From.SupportedLevels.Newest.Value,
-            TakesPart = handshake.From.IsAdmitted,
+            IsAdmitted = handshake.From.IsAdmitted,
             Waits = handshake.From.Waits,
         };
         if (handshake.From.Formation is { } formation)
             wire.Formation = CommandCodec.ToWire(formation.Value);
         if (handshake.Rejection is { } refusal)
         {
-            wire.Objection = new() { Kind = (int)refusal.Kind, Detail = refusal.Detail };
+            wire.Rejection = new() { Kind = (int)refusal.Kind, Detail = refusal.Detail };
             if (refusal.Known is { } known)
-                wire.Objection.Known = known.Value;
+                wire.Rejection.Known = known.Value;
         }
 
         return wire;
     }
 
     /// <param name="isTrusted">See <see cref="Handshake.IsTrusted"/>.</param>
-    public static HandshakeMessage FromWire(IntroductionPb wire, bool isTrusted)
+    public static HandshakeMessage FromWire(HandshakePb wire, bool isTrusted)
     {
         var node = FromWire(wire.Node);
         var peer = new PeerIdentity(node.Node, node.Incarnation, node.Address)
@@ -39,7 +39,7 @@ internal static class HandshakeCodec
             Formation = wire.Formation.IsEmpty ? null : new FormationId(CommandCodec.FromWire(wire.Formation)),
             Voters = [.. wire.Voters.Select(v => new NodeId(v))],
             SupportedLevels = new(new(wire.OldestLevel), new(wire.NewestLevel)),
-            IsAdmitted = wire.TakesPart,
+            IsAdmitted = wire.IsAdmitted,
             Waits = wire.Waits,
         };
         return new HandshakeMessage(
@@ -47,7 +47,7 @@ internal static class HandshakeCodec
             new Handshake(peer, wire.AnswerWanted)
             {
                 IsTrusted = isTrusted,
-                Rejection = wire.Objection is { } rejection
+                Rejection = wire.Rejection is { } rejection
                     ? new Rejection(
                         (RejectionKind)rejection.Kind,
                         rejection.Detail,

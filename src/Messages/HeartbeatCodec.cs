@@ -22,7 +22,9 @@ internal static class HeartbeatCodec
     private static readonly MemoryUse[] MemoryUses = Enum.GetValues<MemoryUse>();
 
     /// <summary>Skips the authentication trailer, which is an unknown field.</summary>
-    private static readonly MessageParser<ProbeFramePb> Parser = ProbeFramePb.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<HeartbeatFramePb> Parser = HeartbeatFramePb.Parser.WithDiscardUnknownFields(
+        true
+    );
 
     /// <summary>Encodes a length-prefixed frame.</summary>
     public static byte[] Encode(Heartbeat heartbeat) => Encode(heartbeat, null);
@@ -34,7 +36,7 @@ internal static class HeartbeatCodec
         {
             SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
             Terms = heartbeat.Terms is { } terms
-                ? new() { RelianceTicks = terms.ValidFor.Ticks, DurationTicks = terms.Duration.Ticks }
+                ? new() { ValidForTicks = terms.ValidFor.Ticks, DurationTicks = terms.Duration.Ticks }
                 : null,
             Latency = heartbeat.Latency is { } latency ? ToWire(latency) : null,
         };
@@ -42,7 +44,7 @@ internal static class HeartbeatCodec
             (wire.RepeatedBy, wire.BaseTicks) = (known.Report.Incarnation.Value, known.SentAt.SinceStart.Ticks);
         else
             AddReport(wire, heartbeat.Report, known);
-        return Encode(new ProbeFramePb { Heartbeat = wire });
+        return Encode(new HeartbeatFramePb { Heartbeat = wire });
     }
 
     /// <inheritdoc cref="Encode(Heartbeat)"/>
@@ -51,14 +53,14 @@ internal static class HeartbeatCodec
     /// <inheritdoc cref="Encode(Heartbeat, Heartbeat)"/>
     internal static byte[] Encode(LeaseResponses responses, LeaseResponses? known)
     {
-        var wire = new VotesPb
+        var wire = new LeaseResponsesPb
         {
             Voter = responses.Voter.Value,
             Run = responses.Run.Value,
             SentAtTicks = responses.SentAt.SinceStart.Ticks,
         };
         if (responses.ValidFor is { } validFor)
-            wire.RelianceTicks = validFor.Ticks;
+            wire.ValidForTicks = validFor.Ticks;
         if (responses.Wall is { } wall)
             wire.WallMilliseconds = wall.UnixMilliseconds;
         if (responses.AnsweredAt is { } answeredAt)
@@ -67,12 +69,12 @@ internal static class HeartbeatCodec
             wire.BaseTicks = known.SentAt.SinceStart.Ticks;
         foreach (var answer in wire.HasBaseTicks ? [] : responses.Answers)
             wire.Answers.Add(ToWire(answer));
-        return Encode(new ProbeFramePb { Votes = wire });
+        return Encode(new HeartbeatFramePb { Responses = wire });
     }
 
     /// <inheritdoc cref="Encode(Heartbeat)"/>
     public static byte[] Encode(RegisterEnvelope envelope) =>
-        Encode(new ProbeFramePb { Register = RegisterCodec.ToWire(envelope) });
+        Encode(new HeartbeatFramePb { Register = RegisterCodec.ToWire(envelope) });
 
     /// <summary>The message kind in a frame's authentication trailer.</summary>
     private const byte Kind = (byte)'P';
@@ -105,33 +107,33 @@ internal static class HeartbeatCodec
             var wire = Parser.ParseFrom(body);
             return wire.FrameCase switch
             {
-                ProbeFramePb.FrameOneofCase.Heartbeat => new Heartbeat(
+                HeartbeatFramePb.FrameOneofCase.Heartbeat => new Heartbeat(
                     ReportOf(wire.Heartbeat, known),
                     At(wire.Heartbeat.SentAtTicks)
                 )
                 {
                     Terms = wire.Heartbeat.Terms is { } terms
-                        ? new LeaseTerms(new(terms.RelianceTicks), new(terms.DurationTicks))
+                        ? new LeaseTerms(new(terms.ValidForTicks), new(terms.DurationTicks))
                         : null,
                     Latency = wire.Heartbeat.Latency is { } latency ? FromWire(latency) : null,
                 },
-                ProbeFramePb.FrameOneofCase.Votes => new LeaseResponses(
-                    new(wire.Votes.Voter),
-                    At(wire.Votes.SentAtTicks),
-                    wire.Votes.HasBaseTicks
+                HeartbeatFramePb.FrameOneofCase.Responses => new LeaseResponses(
+                    new(wire.Responses.Voter),
+                    At(wire.Responses.SentAtTicks),
+                    wire.Responses.HasBaseTicks
                         ? known.AnswersOf(
-                            ProcessId.Of(new(wire.Votes.Voter), new(wire.Votes.Run)),
-                            At(wire.Votes.BaseTicks)
+                            ProcessId.Of(new(wire.Responses.Voter), new(wire.Responses.Run)),
+                            At(wire.Responses.BaseTicks)
                         )
-                        : [.. wire.Votes.Answers.Select(FromWire)]
+                        : [.. wire.Responses.Answers.Select(FromWire)]
                 )
                 {
-                    Run = new(wire.Votes.Run),
-                    Wall = wire.Votes.HasWallMilliseconds ? new WallTime(wire.Votes.WallMilliseconds) : null,
-                    ValidFor = wire.Votes.HasRelianceTicks ? new TimeSpan(wire.Votes.RelianceTicks) : null,
-                    AnsweredAt = wire.Votes.HasAnsweredAtTicks ? At(wire.Votes.AnsweredAtTicks) : null,
+                    Run = new(wire.Responses.Run),
+                    Wall = wire.Responses.HasWallMilliseconds ? new WallTime(wire.Responses.WallMilliseconds) : null,
+                    ValidFor = wire.Responses.HasValidForTicks ? new TimeSpan(wire.Responses.ValidForTicks) : null,
+                    AnsweredAt = wire.Responses.HasAnsweredAtTicks ? At(wire.Responses.AnsweredAtTicks) : null,
                 },
-                ProbeFramePb.FrameOneofCase.Register => RegisterCodec.FromWire(wire.Register),
+                HeartbeatFramePb.FrameOneofCase.Register => RegisterCodec.FromWire(wire.Register),
                 _ => throw new InvalidDataException("unknown probe frame kind"),
             };
         }
@@ -164,7 +166,7 @@ internal static class HeartbeatCodec
         : wire.HasRepeatedBy ? known.Repeat(new(wire.RepeatedBy), At(wire.BaseTicks))
         : known.Complete(FromWire(wire.Report), At(wire.BaseTicks));
 
-    private static byte[] Encode(ProbeFramePb frame)
+    private static byte[] Encode(HeartbeatFramePb frame)
     {
         var bytes = new byte[HeaderBytes + frame.CalculateSize()];
         BinaryPrimitives.WriteInt32BigEndian(bytes, bytes.Length - HeaderBytes);
@@ -254,7 +256,7 @@ internal static class HeartbeatCodec
         if (report.Formation is { } formation)
             wire.Formation = CommandCodec.ToWire(formation.Value);
         if (report.Counters is { } counters)
-            wire.Figures = new NodeFiguresPb
+            wire.Counters = new NodeCountersPb
             {
                 Writes = counters.Writes,
                 WriteTicks = counters.WriteTime.Ticks,
@@ -263,8 +265,8 @@ internal static class HeartbeatCodec
             };
         foreach (var share in (hasShares ? report.Counters?.Memory : null) ?? [])
         {
-            wire.Figures.MemoryKib.Add(share.Used >> 10);
-            wire.Figures.MemoryKib.Add(share.Limit >> 10);
+            wire.Counters.MemoryKib.Add(share.Used >> 10);
+            wire.Counters.MemoryKib.Add(share.Limit >> 10);
         }
 
         foreach (var replica in report.Replicas)
@@ -302,7 +304,7 @@ internal static class HeartbeatCodec
             Timing = wire.Timing is { IntervalTicks: > 0, Misses: > 0 } timing
                 ? new NodeTiming(new(timing.IntervalTicks), timing.Misses, new(timing.HungAfterTicks))
                 : null,
-            Counters = wire.Figures is { } counters
+            Counters = wire.Counters is { } counters
                 ? new NodeCounters(counters.Writes, new TimeSpan(counters.WriteTicks), counters.Data, counters.MaxData)
                 {
                     Memory = SharesOf(counters.MemoryKib),
@@ -334,11 +336,11 @@ internal static class HeartbeatCodec
             Released = report.Released,
             IdleTicks = report.Idle.Ticks,
             Unconfirmed = report.IsUnconfirmed,
-            Obstacle = (int)report.Unavailability,
+            Unavailability = (int)report.Unavailability,
             Size = report.Size,
         };
         if (report.Fault is { } fault)
-            wire.Trouble = fault;
+            wire.Fault = fault;
         return wire;
     }
 
@@ -352,11 +354,11 @@ internal static class HeartbeatCodec
             wire.Commit,
             wire.Released,
             new(wire.IdleTicks),
-            wire.HasTrouble ? wire.Trouble : null
+            wire.HasFault ? wire.Fault : null
         )
         {
             IsUnconfirmed = wire.Unconfirmed,
-            Unavailability = (UnavailabilityCause)wire.Obstacle,
+            Unavailability = (UnavailabilityCause)wire.Unavailability,
             Size = wire.Size,
         };
 }

@@ -16,7 +16,7 @@ internal static class RegisterCodec
             RegisterMessage.Conflict m => Of(RegisterKindPb.RegisterConflict, m.Ballot, m.Promised),
             RegisterMessage.Leased m => Of(RegisterKindPb.RegisterLeased, m.Ballot),
             RegisterMessage.Committed m => Of(RegisterKindPb.RegisterCommitted, Ballot.None, state: m.State),
-            RegisterMessage.StateRequest => Of(RegisterKindPb.RegisterWanted, Ballot.None),
+            RegisterMessage.StateRequest => Of(RegisterKindPb.RegisterStateRequest, Ballot.None),
             _ => throw new ArgumentException($"Unhandled message: {envelope.Message}", nameof(envelope)),
         };
         (wire.From, wire.Token) = (envelope.From.Value, envelope.Token);
@@ -24,7 +24,7 @@ internal static class RegisterCodec
         {
             wire.Leases.AddRange(promise.Leases.Select(ToWire));
             wire.Forgetful = promise.Forgetful;
-            wire.Founded = promise.IsBootstrapped;
+            wire.Bootstrapped = promise.IsBootstrapped;
         }
 
         if (envelope.Message is RegisterMessage.Leased leased)
@@ -47,7 +47,7 @@ internal static class RegisterCodec
             )
             {
                 Forgetful = wire.Forgetful,
-                IsBootstrapped = wire.Founded,
+                IsBootstrapped = wire.Bootstrapped,
             },
             RegisterKindPb.RegisterAccept => new RegisterMessage.Accept(ballot, state),
             RegisterKindPb.RegisterAccepted => new RegisterMessage.Accepted(ballot),
@@ -60,7 +60,7 @@ internal static class RegisterCodec
             RegisterKindPb.RegisterCommitted => new RegisterMessage.Committed(
                 state ?? throw new ArgumentException("the committed state is missing", nameof(wire))
             ),
-            RegisterKindPb.RegisterWanted => RegisterMessage.StateRequest.Instance,
+            RegisterKindPb.RegisterStateRequest => RegisterMessage.StateRequest.Instance,
             _ => throw new ArgumentException("unknown register message kind", nameof(wire)),
         };
         return new RegisterEnvelope(new(wire.From), message) { Token = wire.Token };

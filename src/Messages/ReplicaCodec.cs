@@ -81,7 +81,7 @@ internal static class ReplicaCodec
             case ReplicaMessage.Part m:
                 wire.Part = new()
                 {
-                    Parcel = m.TransferId,
+                    TransferId = m.TransferId,
                     Length = m.Length,
                     Offset = m.Offset,
                     Content = CommandCodec.Wrap(m.Content),
@@ -91,7 +91,7 @@ internal static class ReplicaCodec
                 wire.PartTaken = new()
                 {
                     From = CommandCodec.ToWire(m.From),
-                    Parcel = m.TransferId,
+                    TransferId = m.TransferId,
                     Held = m.Held,
                 };
                 break;
@@ -100,7 +100,7 @@ internal static class ReplicaCodec
                 {
                     Previous = CommandCodec.ToWire(m.Previous),
                     At = CommandCodec.ToWire(m.At),
-                    Parcel = m.TransferId,
+                    TransferId = m.TransferId,
                     Rest = CommandCodec.Wrap(m.Rest),
                     Delta = true,
                     Commit = m.Commit,
@@ -163,7 +163,7 @@ internal static class ReplicaCodec
             ),
             ReplicaEnvelopePb.MessageOneofCase.Part => new ReplicaMessage.Part(
                 epoch,
-                wire.Part.Parcel,
+                wire.Part.TransferId,
                 wire.Part.Length,
                 wire.Part.Offset,
                 CommandCodec.Unwrap(wire.Part.Content)
@@ -171,14 +171,14 @@ internal static class ReplicaCodec
             ReplicaEnvelopePb.MessageOneofCase.PartTaken => new ReplicaMessage.PartTaken(
                 epoch,
                 CommandCodec.FromWire(wire.PartTaken.From),
-                wire.PartTaken.Parcel,
+                wire.PartTaken.TransferId,
                 wire.PartTaken.Held
             ),
             ReplicaEnvelopePb.MessageOneofCase.Placed => new ReplicaMessage.Placed(
                 epoch,
                 CommandCodec.FromWire(wire.Placed.Previous),
                 CommandCodec.FromWire(wire.Placed.At),
-                wire.Placed.Parcel,
+                wire.Placed.TransferId,
                 CommandCodec.Unwrap(wire.Placed.Rest),
                 wire.Placed.Commit
             ),

@@ -100,38 +100,38 @@ internal static class RequestCodec
         };
     }
 
-    public static AnswerPb ToWire(Response answer)
+    public static ResponsePb ToWire(Response answer)
     {
-        var wire = new AnswerPb { Id = answer.Id };
+        var wire = new ResponsePb { Id = answer.Id };
         switch (answer.Outcome)
         {
             case RequestOutcome.NotPrimary:
-                wire.Kind = AnswerKindPb.AnswerNotPrimary;
+                wire.Kind = ResponseKindPb.ResponseNotPrimary;
                 break;
             case RequestOutcome.Written m:
                 (wire.Kind, wire.Result, wire.Epoch) = (
-                    AnswerKindPb.AnswerWritten,
+                    ResponseKindPb.ResponseWritten,
                     CommandCodec.ToWire(m.Result),
                     m.Epoch.Value
                 );
                 break;
             case RequestOutcome.ReadOne m:
-                wire.Kind = AnswerKindPb.AnswerRead;
+                wire.Kind = ResponseKindPb.ResponseRead;
                 if (m.Value is { } value)
                     wire.Entry = CommandCodec.ToWire(KeyValuePair.Create(default(Bytes), value));
                 break;
             case RequestOutcome.SwitchedOver m:
                 (wire.Kind, wire.Epoch, wire.Primary) = (
-                    AnswerKindPb.AnswerSwitchedOver,
+                    ResponseKindPb.ResponseSwitchedOver,
                     m.Epoch.Value,
                     m.Primary.Value
                 );
                 break;
             case RequestOutcome.Refused m:
-                (wire.Kind, wire.Refusal, wire.Reason) = (AnswerKindPb.AnswerRefused, (int)m.Kind, m.Reason);
+                (wire.Kind, wire.Refusal, wire.Reason) = (ResponseKindPb.ResponseRefused, (int)m.Kind, m.Reason);
                 break;
             case RequestOutcome.Expired m:
-                (wire.Kind, wire.Primary) = (AnswerKindPb.AnswerExpired, m.Node.Value);
+                (wire.Kind, wire.Primary) = (ResponseKindPb.ResponseExpired, m.Node.Value);
                 (wire.Run, wire.NowTicks) = (m.Run.Value, m.Now.SinceStart.Ticks);
                 break;
             default:
@@ -142,22 +142,25 @@ internal static class RequestCodec
         return wire;
     }
 
-    public static Response FromWire(AnswerPb wire) =>
+    public static Response FromWire(ResponsePb wire) =>
         new(
             wire.Id,
             wire.Kind switch
             {
-                AnswerKindPb.AnswerNotPrimary => RequestOutcome.NotPrimary.Instance,
-                AnswerKindPb.AnswerWritten => new RequestOutcome.Written(
+                ResponseKindPb.ResponseNotPrimary => RequestOutcome.NotPrimary.Instance,
+                ResponseKindPb.ResponseWritten => new RequestOutcome.Written(
                     CommandCodec.FromWire(wire.Result),
                     new(wire.Epoch)
                 ),
-                AnswerKindPb.AnswerRead => new RequestOutcome.ReadOne(
+                ResponseKindPb.ResponseRead => new RequestOutcome.ReadOne(
                     wire.Entry is { } entry ? CommandCodec.ValueFromWire(entry) : null
                 ),
-                AnswerKindPb.AnswerSwitchedOver => new RequestOutcome.SwitchedOver(new(wire.Epoch), new(wire.Primary)),
-                AnswerKindPb.AnswerRefused => new RequestOutcome.Refused((RefusalKind)wire.Refusal, wire.Reason),
-                AnswerKindPb.AnswerExpired => new RequestOutcome.Expired(
+                ResponseKindPb.ResponseSwitchedOver => new RequestOutcome.SwitchedOver(
+                    new(wire.Epoch),
+                    new(wire.Primary)
+                ),
+                ResponseKindPb.ResponseRefused => new RequestOutcome.Refused((RefusalKind)wire.Refusal, wire.Reason),
+                ResponseKindPb.ResponseExpired => new RequestOutcome.Expired(
                     new(wire.Primary),
                     new(wire.Run),
                     new(new(wire.NowTicks))

@@ -69,7 +69,7 @@ internal static class StateCodec
             Paused = state.Paused,
             Maintenance = { state.Maintenance.Select(n => n.Value) },
             History = { state.History.Select(ToWire) },
-            Former = { state.Previous.Select(v => v.Value) },
+            Previous = { state.Previous.Select(v => v.Value) },
             VotersSince = state.VotersSince,
             LeasesNeed = state.LeasesNeed,
             Level = state.Level.Value,
@@ -94,7 +94,7 @@ internal static class StateCodec
             [.. state.History.Select(FromWire)]
         )
         {
-            Previous = [.. state.Former.Select(v => new NodeId(v))],
+            Previous = [.. state.Previous.Select(v => new NodeId(v))],
             VotersSince = state.VotersSince,
             LeasesNeed = state.LeasesNeed,
             Level = new(state.Level),
@@ -103,7 +103,7 @@ internal static class StateCodec
             Copies = state.Copies,
             Limits = state.Limits.ToImmutableSortedDictionary(
                 l => new NodeId(l.Node),
-                l => new NodeLimits(new(l.RelianceTicks), new(l.NoticesTicks), new(l.StopsTicks))
+                l => new NodeLimits(new(l.ValidForTicks), new(l.NoticesTicks), new(l.StopsTicks))
             ),
             Site = state.Site is { } site ? FromWire(site) : null,
         };
@@ -118,7 +118,7 @@ internal static class StateCodec
             Pair = CommandCodec.ToWire(site.Pair.Value),
             Grants = site.Grants,
             Ceded = site.IsCeded,
-            Holds = { site.Holds.All.Select(h => new SiteHoldPb { Number = h.Number, Ticks = h.Duration.Ticks }) },
+            Holds = { site.Holds.All.Select(h => new SiteLeasePb { Number = h.Number, Ticks = h.Duration.Ticks }) },
             OtherStopsTicks = site.OtherStopsWithin.Ticks,
         };
         if (site.Witness is { } witness)
@@ -149,7 +149,7 @@ internal static class StateCodec
         new()
         {
             Node = node.Value,
-            RelianceTicks = limits.ValidFor.Ticks,
+            ValidForTicks = limits.ValidFor.Ticks,
             NoticesTicks = limits.NoticesWithin.Ticks,
             StopsTicks = limits.StopsWithin.Ticks,
         };

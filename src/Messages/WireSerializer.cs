@@ -30,9 +30,8 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
         Wire.ReplicaEnvelopePb.Parser.WithDiscardUnknownFields(true);
     private static readonly MessageParser<Wire.RequestPb> RequestParser =
         Wire.RequestPb.Parser.WithDiscardUnknownFields(true);
-    private static readonly MessageParser<Wire.AnswerPb> AnswerParser = Wire.AnswerPb.Parser.WithDiscardUnknownFields(
-        true
-    );
+    private static readonly MessageParser<Wire.ResponsePb> ResponseParser =
+        Wire.ResponsePb.Parser.WithDiscardUnknownFields(true);
 
     private readonly MessageAuthenticator _authenticator = MessageAuthenticator.Of(system);
 
@@ -71,7 +70,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             Response m => RequestCodec.ToWire(m),
             MapPart m => RequestCodec.ToWire(m),
             RequestPart m => RequestCodec.ToWire(m),
-            NextPart m => new Wire.MoreOfMapPb { Id = m.Id },
+            NextPart m => new Wire.NextPartPb { Id = m.Id },
             Demote m => DemotionCodec.ToWire(m.From, m.Epoch),
             Demoted m => DemotionCodec.ToWire(m.From, m.Epoch),
             WatchMessage m => new Wire.WatchPb
@@ -112,16 +111,16 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
                 ReplicaManifest => ReplicaCodec.FromWire(ReplicaParser.ParseFrom(bytes)),
                 RegisterManifest => RegisterCodec.FromWire(Wire.RegisterEnvelopePb.Parser.ParseFrom(bytes)),
                 HandshakeManifest => HandshakeCodec.FromWire(
-                    Wire.IntroductionPb.Parser.ParseFrom(bytes),
+                    Wire.HandshakePb.Parser.ParseFrom(bytes),
                     _authenticator.Trusts(bytes, (byte)manifest[0])
                 ),
                 RequestManifest => RequestCodec.FromWire(RequestParser.ParseFrom(bytes)),
-                ResponseManifest => RequestCodec.FromWire(AnswerParser.ParseFrom(bytes)),
+                ResponseManifest => RequestCodec.FromWire(ResponseParser.ParseFrom(bytes)),
                 MapPartManifest => RequestCodec.FromWire(Wire.MapPartPb.Parser.ParseFrom(bytes)),
                 RequestPartManifest => RequestCodec.FromWire(Wire.RequestPartPb.Parser.ParseFrom(bytes)),
-                NextPartManifest => new NextPart(Wire.MoreOfMapPb.Parser.ParseFrom(bytes).Id),
-                DemoteManifest => DemotionCodec.Asked(Wire.AsidePb.Parser.ParseFrom(bytes)),
-                DemotedManifest => DemotionCodec.Done(Wire.AsidePb.Parser.ParseFrom(bytes)),
+                NextPartManifest => new NextPart(Wire.NextPartPb.Parser.ParseFrom(bytes).Id),
+                DemoteManifest => DemotionCodec.Asked(Wire.DemotionPb.Parser.ParseFrom(bytes)),
+                DemotedManifest => DemotionCodec.Done(Wire.DemotionPb.Parser.ParseFrom(bytes)),
                 ActorMessageManifest => ToActor(Wire.ActorMessagePb.Parser.ParseFrom(bytes)),
                 WatchManifest => ToWatch(Wire.WatchPb.Parser.ParseFrom(bytes)),
                 _ => throw new SerializationException($"unknown manifest '{manifest}'"),

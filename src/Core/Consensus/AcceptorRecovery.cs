@@ -18,7 +18,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    private readonly Dictionary<NodeId, RegisterMessage.Promise> _told = [];
+    private readonly Dictionary<NodeId, RegisterMessage.Promise> _promises = [];
     private readonly HashSet<NodeId> _asked = [];
 
     /// <summary>The voters of every state seen so far. A former voter's state may not list those that know later ones.</summary>
@@ -52,7 +52,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
         {
             _ballot = new Ballot(((_highest.Round >> RoundBits) + 2) << RoundBits, self, incarnation);
             _overtaken = false;
-            _told.Clear();
+            _promises.Clear();
         }
 
         _asked.Clear();
@@ -85,7 +85,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
 
     private AcceptorState? OnPromise(NodeId from, RegisterMessage.Promise promise, ICollection<AcceptorEffect> effects)
     {
-        _told[from] = promise;
+        _promises[from] = promise;
         if (promise.State is not null && promise.AcceptedAt > _newestAt)
             (_newest, _newestAt) = (promise.State, promise.AcceptedAt);
         Include(_newest!);
@@ -99,7 +99,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
     {
         foreach (var voter in _voters)
         {
-            if (voter != self && !_told.ContainsKey(voter) && _asked.Add(voter))
+            if (voter != self && !_promises.ContainsKey(voter) && _asked.Add(voter))
                 effects.Add(new AcceptorEffect.Ask(voter, new RegisterMessage.Prepare(_ballot)));
         }
     }
@@ -107,6 +107,7 @@ internal sealed class AcceptorRecovery(NodeId self, Incarnation incarnation)
     /// <summary>Every majority, with or without this acceptor, includes a voter that has promised.</summary>
     private bool IsEnough =>
         _newest!.VoterConfiguration.Lists.All(list =>
-            list.Count(v => v != self && _told.ContainsKey(v)) > list.Length - FormationState.MajorityOf(list.Length)
+            list.Count(v => v != self && _promises.ContainsKey(v))
+            > list.Length - FormationState.MajorityOf(list.Length)
         );
 }

@@ -267,7 +267,7 @@ internal closed record Change
     public sealed record AgreeOnWitness(long Term, AgreedWitness? From, AgreedWitness To) : OfSite;
 
     /// <summary>Drops an expired site lease, which a restarted node would otherwise wait for again.</summary>
-    public sealed record ReleaseHold(SiteLease Hold) : OfSite;
+    public sealed record ReleaseLease(SiteLease Lease) : OfSite;
 
     /// <summary>The active site hands over: it stops serving, and the other site may begin the next term.</summary>
     public sealed record CedeSite(string To) : OfSite;

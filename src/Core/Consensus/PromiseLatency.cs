@@ -10,7 +10,7 @@ internal sealed class PromiseLatency
     private const int MaxRounds = 32;
 
     /// <summary>Bounds the effect of a sample that includes a pause of a process or of the network.</summary>
-    private static readonly TimeSpan Max = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxSample = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(5);
 
     private readonly List<(Ballot Ballot, Instant AskedAt, HashSet<NodeId> Promised)> _rounds = [];
@@ -35,7 +35,7 @@ internal sealed class PromiseLatency
         promised.Add(voter);
         if (!voterConfiguration.IsMajority(promised.Contains))
             return;
-        _sample = ((now - askedAt).AtMost(Max), now);
+        _sample = ((now - askedAt).AtMost(MaxSample), now);
         _rounds.RemoveRange(0, index + 1);
     }
 }

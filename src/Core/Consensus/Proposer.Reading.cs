@@ -159,13 +159,13 @@ internal sealed partial class Proposer
 
     private static TimeSpan LeaseWait(FormationState state, IEnumerable<HeldLease> leases)
     {
-        var max = TimeSpan.Zero;
+        var longest = TimeSpan.Zero;
         foreach (var lease in leases)
         {
-            if (lease.Remaining > max && lease.Forbids(state))
-                max = lease.Remaining;
+            if (lease.Remaining > longest && lease.Forbids(state))
+                longest = lease.Remaining;
         }
 
-        return max;
+        return longest;
     }
 }

@@ -32,7 +32,7 @@ internal static class SiteRules
             AgreeOnWitness(var term, var from, var to) => site.Term == term && site.Witness == from
                 ? With(state, site with { Witness = to, Grants = site.Grants + 1 })
                 : new Refused("the term or the witness changed concurrently"),
-            ReleaseHold(var lease) => With(state, site with { Holds = new(site.Holds.All.Remove(lease)) }),
+            ReleaseLease(var lease) => With(state, site with { Holds = new(site.Holds.All.Remove(lease)) }),
         };
     }
 

@@ -20,8 +20,8 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
     internal const string EpochsRaised = "an import or a loss of writes has raised the epochs";
 
     private readonly Instant _startedAt = startedAt;
-    private readonly HoldTimer _registerHolds = new();
-    private readonly HoldTimer _witnessHolds = new();
+    private readonly SiteLeaseTimer _registerLeases = new();
+    private readonly SiteLeaseTimer _witnessLeases = new();
     private readonly CopyProgress _copy = new();
     private SiteReport? _own;
     private SiteReport? _other;
@@ -133,19 +133,19 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
 
     private void OnObserved(SiteReport own)
     {
-        var isFirstSight = _own is null;
+        var isFirstState = _own is null;
         var before = State;
         _own = own;
         if (own.State is not { } state)
             return;
         if (state != before)
             _proposeAgainAt = null;
-        if (state.IsActive && !isFirstSight && before is not { IsActive: true })
+        if (state.IsActive && !isFirstState && before is not { IsActive: true })
             _sawBeginning = true;
         // The operator's order was based on the previous witness.
         if (before?.Witness is not null && state.Witness != before.Witness)
             _orderedUntil = null;
-        _registerHolds.Observe(state.Holds, _now);
+        _registerLeases.Observe(state.Holds, _now);
         var granted = state with { Holds = SiteLeases.None };
         if (_granted?.State != granted)
             _granted = (granted, _now);
@@ -167,7 +167,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         if (_witness is not { } seen || newest.Number > seen.Record.Number)
         {
             _witness = (newest, _now);
-            _witnessHolds.Observe(newest.Holds, _now);
+            _witnessLeases.Observe(newest.Holds, _now);
             if (newest.Holder != Name)
                 _otherRenewedAt = _now;
         }
@@ -176,7 +176,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         {
             _proposeAgainAt = null;
             // A node that raced for the same number may have stored its own leases first.
-            var stated = newest.Holds.All is [.., var hold] ? hold.Duration : options.TakeoverAfter;
+            var stated = newest.Holds.All is [.., var lease] ? lease.Duration : options.TakeoverAfter;
             var until = answered.AskedAt + options.ValidFor.AtMost(stated / LeaseOptions.Margin);
             if (_byWitness?.Term != newest.Term || _byWitness?.Until < until)
                 _byWitness = (newest.Term, until);
@@ -211,7 +211,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         var record = new WitnessRecord(number, term, Name)
         {
             Witness = OwnWitness,
-            Holds = _witnessHolds.Unexpired(_now).With(new SiteLease(number, options.TakeoverAfter)),
+            Holds = _witnessLeases.Unexpired(_now).With(new SiteLease(number, options.TakeoverAfter)),
         };
         _effects.Add(new SiteEffect.WriteWitness(_now, record));
     }
@@ -234,8 +234,8 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             Propose(new Change.GrantSite(_other.Name, theirs.Term, state.Pair) { Witness = theirs.Witness });
         else if (NextWitness(state) is { } next)
             Propose(new Change.AgreeOnWitness(state.Term, state.Witness, next));
-        else if (state.Holds.All is [var oldest, _, ..] && _registerHolds.HasExpired(oldest, _now))
-            Propose(new Change.ReleaseHold(oldest));
+        else if (state.Holds.All is [var oldest, _, ..] && _registerLeases.HasExpired(oldest, _now))
+            Propose(new Change.ReleaseLease(oldest));
         else if (state.IsActive || Mismatch is null)
             TryBeginTerm(state);
     }
@@ -338,7 +338,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         var isSilent =
             (
                 _now - recordedAt >= options.TakeoverAfter
-                && (_witnessHolds.AllExpired(_now) || Mutant.IgnoreWitnessHolds)
+                && (_witnessLeases.AllExpired(_now) || Mutant.IgnoreWitnessHolds)
             ) || Mutant.IgnoreSiteGrant;
         if (!isTaken && !isSilent && !succeeds && record.Number > 0)
             return;
@@ -374,7 +374,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
 
     private bool MayTakeOver() =>
         _now - _granted!.Value.Since >= options.TakeoverAfter
-        && (_registerHolds.AllExpired(_now) || Mutant.IgnoreRegisterHolds)
+        && (_registerLeases.AllExpired(_now) || Mutant.IgnoreRegisterHolds)
         && (IsOrdered || (options.IsAutomatic && WasFollowing && IsWitnessShared));
 
     /// <summary>

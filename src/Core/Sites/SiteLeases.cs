@@ -10,11 +10,11 @@ internal sealed record SiteLeases(ImmutableArray<SiteLease> All)
 {
     public static readonly SiteLeases None = new([]);
 
-    public TimeSpan Max => All.IsEmpty ? TimeSpan.Zero : All.Max(hold => hold.Duration);
+    public TimeSpan MaxDuration => All.IsEmpty ? TimeSpan.Zero : All.Max(lease => lease.Duration);
 
     /// <summary>A new lease outlasts, and so replaces, all those of the same or a shorter duration.</summary>
-    public SiteLeases With(SiteLease hold) =>
-        new([.. All.Where(older => older.Duration > hold.Duration && !Mutant.ForgetLongerHold), hold]);
+    public SiteLeases With(SiteLease lease) =>
+        new([.. All.Where(older => older.Duration > lease.Duration && !Mutant.ForgetLongerHold), lease]);
 
     public bool Equals(SiteLeases? other) => other is not null && All.SequenceEqual(other.All);
 
@@ -24,23 +24,23 @@ internal sealed record SiteLeases(ImmutableArray<SiteLease> All)
 }
 
 /// <summary>Times the leases in the register or at the witness on this node's clock, each from when it was first seen.</summary>
-internal sealed class HoldTimer
+internal sealed class SiteLeaseTimer
 {
     private Dictionary<SiteLease, Instant> _ends = [];
 
     public SiteLeases Holds { get; private set; } = SiteLeases.None;
 
-    public void Observe(SiteLeases holds, Instant now)
+    public void Observe(SiteLeases leases, Instant now)
     {
-        _ends = holds
+        _ends = leases
             .All.Distinct()
-            .ToDictionary(hold => hold, hold => _ends.GetValueOrDefault(hold, now + hold.Duration));
-        Holds = holds;
+            .ToDictionary(lease => lease, lease => _ends.GetValueOrDefault(lease, now + lease.Duration));
+        Holds = leases;
     }
 
-    public bool HasExpired(SiteLease hold, Instant now) => _ends[hold] <= now;
+    public bool HasExpired(SiteLease lease, Instant now) => _ends[lease] <= now;
 
-    public bool AllExpired(Instant now) => Holds.All.All(hold => HasExpired(hold, now));
+    public bool AllExpired(Instant now) => Holds.All.All(lease => HasExpired(lease, now));
 
-    public SiteLeases Unexpired(Instant now) => new(Holds.All.RemoveAll(hold => HasExpired(hold, now)));
+    public SiteLeases Unexpired(Instant now) => new(Holds.All.RemoveAll(lease => HasExpired(lease, now)));
 }
