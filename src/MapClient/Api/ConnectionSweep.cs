@@ -6,8 +6,8 @@ namespace Failover.Client.Api;
 /// handler that the application may supply and that cannot be flushed. Instead, concurrent probes occupy every idle connection and a
 /// few new ones. Those that time out are closed, and the first that succeeds is the one that the pool offers next.
 /// </remarks>
-/// <param name="probe">Whether a request to the endpoint reached a primary in time. Never throws.</param>
-internal sealed class ConnectionSweep(Func<Uri, Task<bool>> probe)
+/// <param name="limit">The timeout of a probe.</param>
+internal sealed class ConnectionSweep(HttpTransport transport, TimeSpan limit)
 {
     /// <summary>The balancer may send a new connection to the same node again.</summary>
     private const int NewConnections = 3;
@@ -52,11 +52,21 @@ internal sealed class ConnectionSweep(Func<Uri, Task<bool>> probe)
 
     private async Task ProbeAsync(IReadOnlyList<Uri> endpoints, int count)
     {
-        var probes = endpoints.SelectMany(endpoint => Enumerable.Repeat(endpoint, count)).Select(probe).ToArray();
+        var probes = endpoints
+            .SelectMany(endpoint => Enumerable.Repeat(endpoint, count))
+            .Select(ReachesPrimaryAsync)
+            .ToArray();
         await foreach (var finished in Task.WhenEach(probes).ConfigureAwait(false))
         {
             if (await finished.ConfigureAwait(false))
                 return;
         }
+    }
+
+    /// <summary>A read without a deadline: a node that cannot reach the primary holds it, just as a frozen one does.</summary>
+    private async Task<bool> ReachesPrimaryAsync(Uri endpoint)
+    {
+        using var message = transport.Message(HttpMethod.Head, endpoint, ApiRequest.PathOf("probe"));
+        return await transport.InBackground(message, null, limit).ConfigureAwait(false) is { Status: < 500 };
     }
 }

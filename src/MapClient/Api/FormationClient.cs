@@ -1,5 +1,3 @@
-using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Text;
 using Failover.Node;
 
@@ -10,7 +8,7 @@ namespace Failover.Client.Api;
 /// Any node will do, since nodes route to the primary themselves. One that is gone, silent or answers 503 or 429 is left for the next
 /// one until the time is up: a caller sees a failover as a delay.
 /// </remarks>
-internal sealed partial class FormationClient : IDisposable
+internal sealed class FormationClient : IDisposable
 {
     /// <summary>After all nodes were asked; doubles with each round. Their <c>Retry-After</c> is a second, and a failover takes less.</summary>
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
@@ -19,9 +17,9 @@ internal sealed partial class FormationClient : IDisposable
 
     private readonly FailoverClientOptions _options;
     private readonly TimeProvider _time;
-    private readonly HttpClient _http;
-    private readonly AuthenticationHeaderValue? _authorization;
     private readonly KnownPositions _positions = new();
+    private readonly HttpTransport _transport;
+    private readonly ConnectionSweep _sweep;
     private readonly CancellationTokenSource _disposed = new();
     private volatile Uri[] _endpoints;
 
@@ -30,16 +28,18 @@ internal sealed partial class FormationClient : IDisposable
         _endpoints = [.. endpoints.Distinct()];
         _options = options ?? new FailoverClientOptions();
         _time = time ?? TimeProvider.System;
-        _http = new HttpClient(_options.Handler ?? Handler()) { Timeout = Timeout.InfiniteTimeSpan };
-        // One that was read from a file may have a byte-order mark and the end of its line.
-        if (_options.Token?.Trim('\uFEFF', '\r', '\n') is { } token)
-            _authorization = new AuthenticationHeaderValue("Bearer", token);
-        var requiresTls = _endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
-        _sweep = new(ReachesPrimaryAsync);
-        Routes = _options.RouteByKey ? new(FetchRoutesAsync, ProbeAsync, requiresTls, _time) : null;
+        _transport = new(_options.Handler ?? Handler(), _options.Token, _positions, _time);
+        _sweep = new(_transport, _options.AttemptTimeout);
+        Routes = _options.RouteByKey ? new(_transport, () => _endpoints, _time) : null;
     }
 
     public IReadOnlyList<Uri> Endpoints => _endpoints;
+
+    /// <summary>Whether an endpoint may lead to another node on another connection, so that even the only one is worth a retry.</summary>
+    public bool ExpectsBalancer { get; init; }
+
+    /// <summary>Null if routing is off.</summary>
+    public Routes? Routes { get; }
 
     /// <summary>Ends the open event streams, which outlive their <see cref="HttpClient"/>.</summary>
     public CancellationToken Disposed => _disposed.Token;
@@ -66,7 +66,7 @@ internal sealed partial class FormationClient : IDisposable
             : null;
 
     /// <summary>Empty if it has none.</summary>
-    public string Token => _authorization?.Parameter ?? "";
+    public string Token => _transport.Token;
 
     /// <summary>Adds nodes learned from an answer, so that the formation stays reachable when the given ones are gone.</summary>
     public void Learn(IEnumerable<Uri> endpoints) => _endpoints = [.. _endpoints.Union(endpoints)];
@@ -121,7 +121,14 @@ internal sealed partial class FormationClient : IDisposable
                             IsUncertain = isUncertain,
                         };
                 var (limit, sentAt) = (LimitOf(request, targets.Length, round, left), _time.GetTimestamp());
-                var attempt = await TryAsync(request, (endpoint, route), stamp, limit, cancel).ConfigureAwait(false);
+                var sending = _transport.TryAsync(
+                    _transport.Message(request, endpoint, stamp, limit),
+                    route,
+                    limit,
+                    cancel
+                );
+                var attempt = await _sweep.TrackAsync(sending).ConfigureAwait(false);
+                Routes?.Observe(request, route, attempt);
                 isReached |= attempt.MayHaveHappened;
                 // An isolated node responds with 503 shortly before the limit.
                 haveAllStalled &= route is not null || _time.GetElapsedTime(sentAt) > _options.AttemptTimeout / 2;
@@ -157,7 +164,7 @@ internal sealed partial class FormationClient : IDisposable
                     stamp = stamp with { Since = stamp.Since ?? "0:0", IsRepeated = true };
                 if (attempt is { MayHaveHappened: true, Answer: null } && !request.IsRepeatable)
                     throw _options.Failure(
-                        $"{Name(endpoint)} did not respond ({attempt.Failure}): the operation may or may not have happened; see `failover status`"
+                        $"{HttpTransport.Name(endpoint)} did not respond ({attempt.Failure}): the operation may or may not have happened; see `failover status`"
                     );
             }
 
@@ -175,10 +182,20 @@ internal sealed partial class FormationClient : IDisposable
     /// <summary>Asks one particular node, once.</summary>
     /// <returns>Null when it did not answer in time.</returns>
     public async Task<ApiResponse?> AskAsync(Uri endpoint, string path, TimeSpan limit, CancellationToken cancel) =>
-        (
-            await TryAsync(Message(new(HttpMethod.Get, path), endpoint, null, limit), null, limit, cancel)
-                .ConfigureAwait(false)
-        ).Answer;
+        (await CheckAsync(endpoint, path, limit, cancel).ConfigureAwait(false)).Answer;
+
+    /// <summary>Like <see cref="AskAsync"/>, but also returns why there was no response.</summary>
+    public async Task<(ApiResponse? Answer, string? Failure)> CheckAsync(
+        Uri endpoint,
+        string path,
+        TimeSpan limit,
+        CancellationToken cancel
+    )
+    {
+        var message = _transport.Message(new(HttpMethod.Get, path), endpoint, null, limit);
+        var attempt = await _transport.TryAsync(message, null, limit, cancel).ConfigureAwait(false);
+        return (attempt.Answer, attempt.Failure);
+    }
 
     /// <summary>The body of an answer that does not end.</summary>
     public async Task<Stream> OpenAsync(Uri endpoint, string path, CancellationToken cancel)
@@ -189,85 +206,21 @@ internal sealed partial class FormationClient : IDisposable
     }
 
     /// <summary>Requests an event stream, and returns as soon as the headers arrive.</summary>
-    public async Task<HttpResponseMessage> OpenEventsAsync(
+    public Task<HttpResponseMessage> OpenEventsAsync(
         Uri endpoint,
         string path,
         string? lastEventId,
         CancellationToken cancel
-    )
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Name(endpoint) + path);
-        request.Headers.Authorization = _authorization;
-        // After a refusal, a load balancer can choose another node only for a new connection.
-        request.Headers.ConnectionClose = true;
-        if (lastEventId is not null)
-            request.Headers.Add("Last-Event-ID", lastEventId);
-        return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);
-    }
+    ) => _transport.OpenEventsAsync(endpoint, path, lastEventId, cancel);
+
+    /// <summary>To be called when every endpoint has stalled. Takes one attempt timeout at most.</summary>
+    public Task SweepAsync(CancellationToken cancel) =>
+        ExpectsBalancer ? _sweep.RunAsync(_endpoints).WaitAsync(cancel) : Task.CompletedTask;
 
     public void Dispose()
     {
         _disposed.Cancel();
-        _http.Dispose();
-    }
-
-    /// <param name="route">If set, only an answer from its node counts.</param>
-    private async Task<Attempt> TryAsync(
-        HttpRequestMessage message,
-        Route? route,
-        TimeSpan limit,
-        CancellationToken cancel
-    )
-    {
-        message.Headers.Add("Failover-Position-Scope", "partition");
-        if (route is not null)
-            message.Headers.Add(FormationHeader, route.Formation);
-        using var maxWait = new CancellationTokenSource(limit, _time);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, maxWait.Token);
-        try
-        {
-            using var response = await _http.SendAsync(message, timeout.Token).ConfigureAwait(false);
-            var body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
-            if (route is not null && !ComesFrom(response, route))
-                return new(null, $"it is not {route.Node} of this formation", true);
-            if (HeaderOf(response, "Failover-Position") is { } position)
-                _positions.Learn(position);
-            var answer = new ApiResponse((int)response.StatusCode, message.RequestUri!, body);
-            return new(answer, null, true, HeaderOf(response, "Failover-Primary"));
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            // If our patience was not what ended it, there was no connection in time, and nothing was sent.
-            return new(null, "timed out", maxWait.IsCancellationRequested);
-        }
-        catch (HttpRequestException e)
-        {
-            var isSent =
-                e.HttpRequestError
-                is not (
-                    HttpRequestError.ConnectionError
-                    or HttpRequestError.NameResolutionError
-                    or HttpRequestError.SecureConnectionError
-                );
-            // So a server that expects TLS takes leave.
-            var isPlain = e.HttpRequestError == HttpRequestError.ResponseEnded && message.RequestUri!.Scheme == "http";
-            return new(
-                null,
-                isPlain
-                    ? "no response; if the node uses TLS, its address must start with https"
-                    : RequestFailure.Reason(e),
-                isSent
-            );
-        }
-        catch (SocketException e)
-        {
-            // So .NET says that the connection was lost as soon as it was made.
-            return new(null, e.Message, false);
-        }
-        finally
-        {
-            message.Dispose();
-        }
+        _transport.Dispose();
     }
 
     /// <summary>Whether another node, or the same one a moment later, may do better.</summary>
@@ -278,6 +231,29 @@ internal sealed partial class FormationClient : IDisposable
                 or 503
         || (answer.Status is 502 or 504 && request.IsRepeatable);
 
+    /// <summary>The primary first, if it can be reached directly; then the configured endpoints.</summary>
+    private (Uri Endpoint, Route? Route)[] TargetsOf(ApiRequest request)
+    {
+        var configured = Array.ConvertAll(_endpoints, endpoint => (endpoint, default(Route)));
+        return request.Slot is { } slot && Routes?.Find(slot) is { } route
+            ? [(route.Address, route), .. configured.Where(other => other.endpoint != route.Address)]
+            : configured;
+    }
+
+    /// <summary>The attempt timeout doubles with each round.</summary>
+    private TimeSpan LimitOf(ApiRequest request, int targets, int round, TimeSpan left)
+    {
+        if (!request.IsRepeatable || (targets == 1 && !ExpectsBalancer))
+            return left;
+        if (request.IsBulk)
+            return left > _options.AttemptTimeout * 4 ? left / 2 : left;
+        // A single address gets one more short attempt, so that four fit into a lock's renewal. Its last attempt takes all the
+        // remaining time, because the address may also be a single node on a slow link.
+        var (doublings, reserve) = targets == 1 ? (Math.Max(0, round - 1), 3) : (round, 1);
+        var limit = _options.AttemptTimeout * Math.Pow(2, Math.Min(doublings, 20));
+        return limit * reserve < left ? limit : left;
+    }
+
     /// <summary>Whether an error that means "nothing happened" holds only for the last attempt of a write.</summary>
     /// <param name="isUncertain">An earlier attempt may have been applied. A node checks tokens and limits before it deduplicates.</param>
     /// <param name="isInFlight">No node has answered an earlier attempt, so it may still be applied once there is room.</param>
@@ -287,50 +263,10 @@ internal sealed partial class FormationClient : IDisposable
     private Stamp? StampOf(ApiRequest request) =>
         request.Session is { } session ? new(session.Id, session.NextRequest(), _positions.Of(request.Slot)) : null;
 
-    private HttpRequestMessage Message(ApiRequest request, Uri endpoint, Stamp? stamp, TimeSpan limit)
-    {
-        // The path is encoded already. Left alone, the library would take the key ".." for a way up, even when it is escaped.
-        var target = new Uri(
-            Name(endpoint) + request.Path,
-            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
-        );
-        var message = new HttpRequestMessage(request.Method, target);
-        message.Headers.Authorization = _authorization;
-        // The node gives up a little before we do, so that it can still say why.
-        message.Headers.Add("Failover-Timeout-Ms", $"{Math.Max(1, (long)(limit.TotalMilliseconds * 0.95) - 20)}");
-        if (stamp is not null)
-        {
-            message.Headers.Add("Failover-Client", stamp.Client);
-            message.Headers.Add("Failover-Request", stamp.Request);
-            if (stamp.Since is not null)
-                message.Headers.Add("Failover-Since", stamp.Since);
-        }
-
-        if (request.IfVersion is 0)
-            message.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any);
-        else if (request.IfVersion is { } version)
-            message.Headers.IfMatch.Add(new EntityTagHeaderValue($"\"{version}\""));
-        if (request.Json is { } json)
-            message.Content = new StringContent(json, Encoding.UTF8, "application/json");
-
-        // A node closes the connection on a body that is too large, and its 413 would be lost while the body is still being sent.
-        if (request.Json is { Length: > 1 << 20 })
-            message.Headers.ExpectContinue = true;
-        return message;
-    }
-
     private Exception NobodyAnswers(Dictionary<Uri, string> failures) =>
         _options.Failure(
             failures.Count == 0
                 ? $"no node responded within {_options.Timeout.TotalSeconds:0.#} s"
-                : $"no node responded: {string.Join(", ", failures.Select(each => $"{Name(each.Key)} ({each.Value})"))}"
+                : $"no node responded: {string.Join(", ", failures.Select(each => $"{HttpTransport.Name(each.Key)} ({each.Value})"))}"
         );
-
-    /// <summary>With the path below which a program serves its node, if there is one.</summary>
-    private static string Name(Uri endpoint) => endpoint.GetLeftPart(UriPartial.Path).TrimEnd('/');
-
-    /// <summary>The mark of one write, the same on every attempt but for what is not known at first.</summary>
-    private sealed record Stamp(string Client, string Request, string? Since, bool IsRepeated = false);
-
-    private sealed record Attempt(ApiResponse? Answer, string? Failure, bool MayHaveHappened, string? Primary = null);
 }

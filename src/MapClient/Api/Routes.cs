@@ -8,20 +8,16 @@ namespace Failover.Client.Api;
 internal sealed record Route(string Formation, string Node, Uri Address);
 
 /// <summary>Knows the primary of each partition. Requests never wait for it: it learns in the background. Thread-safe.</summary>
-/// <param name="fetch">Asks the configured endpoints for <c>/routes</c>.</param>
-/// <param name="probe">Whether a route leads to its node. It sends no token.</param>
-internal sealed class Routes(
-    Func<Task<ApiResponse?>> fetch,
-    Func<Route, Task<bool>> probe,
-    bool requiresTls,
-    TimeProvider time
-)
+/// <param name="endpoints">The configured endpoints.</param>
+internal sealed class Routes(HttpTransport transport, Func<Uri[]> endpoints, TimeProvider time)
 {
+    private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RefreshAtMostEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
+    private readonly bool _requiresTls = endpoints().Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
     private readonly long _created = time.GetTimestamp();
     private Dictionary<Route, Health> _health = [];
     private Route?[] _primaries = [];
@@ -56,23 +52,19 @@ internal sealed class Routes(
         }
     }
 
-    /// <summary>A response has named the slot's primary. Older releases name none, and are never asked for routes.</summary>
-    public void Observe(int slot, string primary)
+    /// <summary>A route that fails is not used until a probe succeeds. A response that names another primary starts a refresh.</summary>
+    /// <param name="route">Null if the attempt went to a configured endpoint.</param>
+    public void Observe(ApiRequest request, Route? route, Attempt attempt)
     {
+        if (request.Slot is not { } slot)
+            return;
+        var hasFailed = attempt.Answer is not { } answer || FormationClient.IsPassing(answer, request);
         lock (_lock)
         {
-            if (PrimaryOf(slot)?.Node != primary)
-                Refresh();
-        }
-    }
-
-    /// <summary>The route is not used again until a probe succeeds.</summary>
-    public void Fail(Route route)
-    {
-        lock (_lock)
-        {
-            if (_health.GetValueOrDefault(route).IsUp)
+            if (hasFailed && route is not null && _health.GetValueOrDefault(route).IsUp)
                 _health[route] = new(IsUp: false, Now + FirstRetry, FirstRetry);
+            if (attempt.Primary is { } primary && PrimaryOf(slot)?.Node != primary)
+                Refresh();
         }
     }
 
@@ -90,7 +82,7 @@ internal sealed class Routes(
 
     private async Task RefreshAsync()
     {
-        var primaries = Parse(await fetch().ConfigureAwait(false));
+        var primaries = Parse(await FetchAsync().ConfigureAwait(false));
         Route[] due;
         lock (_lock)
         {
@@ -100,7 +92,7 @@ internal sealed class Routes(
             _health = _primaries
                 .OfType<Route>()
                 .Distinct()
-                .Where(route => !requiresTls || route.Address.Scheme == Uri.UriSchemeHttps)
+                .Where(route => !_requiresTls || route.Address.Scheme == Uri.UriSchemeHttps)
                 .ToDictionary(route => route, _health.GetValueOrDefault);
             due = [.. _health.Where(each => !each.Value.IsUp && Now >= each.Value.ProbeAt).Select(each => each.Key)];
         }
@@ -108,9 +100,25 @@ internal sealed class Routes(
         await Task.WhenAll(due.Select(ProbeAsync)).ConfigureAwait(false);
     }
 
+    /// <summary>Only the configured endpoints are trusted to say where the token may go.</summary>
+    private async Task<ApiResponse?> FetchAsync()
+    {
+        foreach (var endpoint in endpoints())
+        {
+            var message = transport.Message(new(HttpMethod.Get, "/routes"), endpoint, null, DiscoveryTimeout);
+            var answer = await transport.InBackground(message, null, DiscoveryTimeout).ConfigureAwait(false);
+            if (answer is { IsSuccess: true })
+                return answer;
+        }
+        return null;
+    }
+
+    /// <summary>Checks that a route leads to its node. It sends no token.</summary>
     private async Task ProbeAsync(Route route)
     {
-        var isUp = await probe(route).ConfigureAwait(false);
+        using var message = new HttpRequestMessage(HttpMethod.Get, HttpTransport.Name(route.Address) + "/liveness");
+        var answer = await transport.InBackground(message, route, DiscoveryTimeout).ConfigureAwait(false);
+        var isUp = answer is { IsSuccess: true };
         lock (_lock)
         {
             var pause = Doubled(_health[route].Pause);
