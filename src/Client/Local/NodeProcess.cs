@@ -1,29 +1,21 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using Failover.Storage.Disk;
+using Microsoft.Win32.SafeHandles;
 
 namespace Failover.Client.Local;
 
 /// <summary>The OS process of one node.</summary>
 /// <param name="Directory">The data directory. It is on the command line, and identifies the node even if process ids are reused.</param>
 /// <param name="Log">The node's standard output. On Linux, it also identifies a node that was started under another path to its directory.</param>
-internal sealed record NodeProcess(int Pid, string Directory, string Log)
+internal sealed partial record NodeProcess(int Pid, string Directory, string Log)
 {
     /// <summary>The first line of each run in a node's log.</summary>
     public const string Beginning = "==== started ";
 
-    // The shell execs the node, so the process id is the node's, and the node owns the log file, which outlives this program. In its own
-    // session, the node does not receive the terminal's Ctrl+C. The runtime reads the exported settings only from its environment;
-    // docs/operate/sizing.md explains them.
-    private const string Script = $$"""
-        exec </dev/null >>"$1" 2>&1; shift
-        echo "{{Beginning}}$(date '+%Y-%m-%d %H:%M:%S')"
-        export DOTNET_GCgen0size="${DOTNET_GCgen0size:-0x1000000}"
-        export DOTNET_TC_BackgroundWorkerTimeoutMs="${DOTNET_TC_BackgroundWorkerTimeoutMs:-0xFFFFFFFF}"
-        if command -v setsid >/dev/null 2>&1; then exec setsid "$@"; else exec "$@"; fi
-        """;
-
+    /// <summary>Compares the command line, for which .NET has no API.</summary>
     public bool IsAlive
     {
         get
@@ -35,7 +27,7 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
             try
             {
                 var command = File.ReadAllText($"/proc/{Pid}/cmdline");
-                // The command line is empty during an exec, as in the script above, and once the process has exited but is not yet reaped
+                // The command line is empty during an exec, as in the script that starts Garnet, and once the process has exited but is not yet reaped
                 // (Z, X). The state follows the name, which is in parentheses and may contain anything.
                 return command.Length > 0
                     ? command.Contains(Mark, StringComparison.Ordinal) || WritesLog
@@ -52,15 +44,34 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
 
     private bool WritesLog => Paths.Real(Log) is { } log && log == Paths.Real($"/proc/{Pid}/fd/1");
 
+    /// <summary>Starts a node in its own session, so that it outlives this program and receives no signal from the terminal.</summary>
     public static int Start(string log, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
-        // Create the log now, because it may be read before the shell opens it.
-        PrivateFiles.Open(log, FileMode.OpenOrCreate, FileShare.ReadWrite).Dispose();
-        var start = new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", log, .. command]);
+        using var output = OpenToAppend(log);
+        File.AppendAllText(
+            log,
+            string.Create(CultureInfo.InvariantCulture, $"{Beginning}{DateTime.Now:yyyy-MM-dd HH:mm:ss}\n")
+        );
+        var start = new ProcessStartInfo(command[0], command.Skip(1))
+        {
+            StartDetached = true,
+            StandardOutputHandle = output,
+            StandardErrorHandle = output,
+            InheritedHandles = [],
+        };
+        // The runtime reads these only from its environment; docs/operate/sizing.md explains them.
+        start.Environment.TryAdd("DOTNET_GCgen0size", "0x1000000");
+        start.Environment.TryAdd("DOTNET_TC_BackgroundWorkerTimeoutMs", "0xFFFFFFFF");
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
-        using var process = Process.Start(start)!;
-        return process.Id;
+        try
+        {
+            return Process.StartAndForget(start);
+        }
+        catch (Win32Exception failed)
+        {
+            throw new CommandException(failed.Message);
+        }
     }
 
     /// <summary>Asks the node to shut down gracefully, and kills it after the timeout.</summary>
@@ -77,20 +88,10 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
         }
     }
 
-    /// <summary>Sends SIGTERM to any process.</summary>
-    public static void Terminate(int pid) => _ = Signal(pid, kill: false);
-
     private void Stop(bool kill)
     {
-        if (IsAlive && Signal(Pid, kill) is { } error && IsAlive)
-            throw new CommandException($"cannot stop process {Pid}: {error}");
-    }
-
-    /// <returns>The error; null if the signal was sent or the process has exited.</returns>
-    private static string? Signal(int pid, bool kill)
-    {
-        if (!Process.TryGetProcessById(pid, out var process))
-            return null;
+        if (!IsAlive || !Process.TryGetProcessById(Pid, out var process))
+            return;
         using (process)
         {
             try
@@ -99,12 +100,28 @@ internal sealed record NodeProcess(int Pid, string Directory, string Log)
                     process.Kill();
                 else
                     process.Signal(PosixSignal.SIGTERM);
-                return null;
             }
             catch (Win32Exception refused)
             {
-                return refused.Message;
+                if (IsAlive)
+                    throw new CommandException($"cannot stop process {Pid}: {refused.Message}");
             }
         }
     }
+
+    /// <summary>
+    /// <see cref="FileMode.Append"/> only seeks to the end. Without <c>O_APPEND</c>, a node whose log is truncated would keep writing at
+    /// its old offset.
+    /// </summary>
+    private static SafeFileHandle OpenToAppend(string log)
+    {
+        const int WriteOnly = 1;
+        PrivateFiles.Open(log, FileMode.OpenOrCreate, FileShare.ReadWrite).Dispose();
+        return Open(log, WriteOnly | (OperatingSystem.IsLinux() ? 0x400 : 0x8)) is var descriptor and >= 0
+            ? new(descriptor, ownsHandle: true)
+            : throw new CommandException($"cannot open {log}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Open(string path, int flags);
 }

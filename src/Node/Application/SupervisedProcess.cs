@@ -11,7 +11,10 @@ namespace Failover.Node.Application;
 /// A program and its descendants, in their own Unix session. They can be stopped together, and are killed when this process exits for any
 /// reason. Only a process that starts its own session, as daemons do, escapes.
 /// </summary>
-/// <remarks>On systems other than Linux it is an ordinary child process.</remarks>
+/// <remarks>
+/// On systems other than Linux it is an ordinary child process. A watcher is needed because <c>KillOnParentExit</c> kills only the
+/// direct child on Linux: the work of a shell script would continue beside the next primary's.
+/// </remarks>
 internal sealed partial class SupervisedProcess : IDisposable
 {
     private const int SigTerm = 15;

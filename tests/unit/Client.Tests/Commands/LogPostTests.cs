@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Threading.Channels;
@@ -132,7 +133,7 @@ public sealed class LogPostTests
     private static async Task<(int ExitCode, string Output, string Error)> EndAsync(Process post)
     {
         using var timeout = new CancellationTokenSource(Timeout);
-        NodeProcess.Terminate(post.Id);
+        post.Signal(PosixSignal.SIGTERM);
         try
         {
             await post.WaitForExitAsync(timeout.Token);
