@@ -14,7 +14,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
     private const int LargeBatch = 1000;
     private const int Page = 10_000;
 
-    /// <summary>After this long without a new event, the rest count as lost. Longer than any failover.</summary>
+    /// <summary>After this long without a new event, the rest count as lost, or the consumer as stuck. Longer than any failover.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
@@ -74,8 +74,7 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
         var batch = -1;
         await Task.WhenAll(Enumerable.Range(0, Senders).Select(_ => Task.Run(SendAsync, CancellationToken.None)));
         var posted = time.GetElapsedTime(start);
-        while ((await StatusAsync()).Lag > 0)
-            await Task.Delay(PollInterval, time, CancellationToken.None);
+        await DrainAsync();
         var stored = time.GetElapsedTime(start);
         await LookForAsync(LargeBatch, Task.CompletedTask);
         var events = _accepted.Count * LargeBatch;
@@ -133,6 +132,25 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
 
     private string Id(int batch, int number) => $"{_source}-{batch:D7}-{number:D3}";
 
+    /// <summary>Waits until the backlog is empty, for as long as the consumer makes progress.</summary>
+    private async Task DrainAsync()
+    {
+        var (handled, last) = (0L, time.GetTimestamp());
+        while (await StatusAsync() is { Lag: > 0 } status)
+        {
+            if (status.Processed + status.Duplicates != handled)
+                (handled, last) = (status.Processed + status.Duplicates, time.GetTimestamp());
+            else if (time.GetElapsedTime(last) >= Timeout)
+                throw Stuck(status);
+            await Task.Delay(PollInterval, time, CancellationToken.None);
+        }
+    }
+
+    private static CommandException Stuck(LogStatusDocument status) =>
+        new(
+            $"no event was stored for {Timeout.TotalSeconds:0} s, and {status.Lag} are waiting; see `failover logs status`"
+        );
+
     /// <summary>Polls the store until all accepted events are found, or no more arrive.</summary>
     private async Task LookForAsync(int size, Task sending)
     {
@@ -144,6 +162,10 @@ internal sealed class LogLoad(FormationApi api, TimeProvider time)
             else
                 await Task.Delay(PollInterval, time, CancellationToken.None);
         }
+
+        // Events that are still queued are not lost.
+        if (_stored.Count < _accepted.Count * size && await StatusAsync() is { Lag: > 0 } status)
+            throw Stuck(status);
     }
 
     private async Task<bool> LookAsync()
