@@ -78,9 +78,10 @@ internal sealed class InboxWriter : IAsyncDisposable
                 if (open is null || accepted is null)
                 {
                     // Opened again for each segment, because it may have been deleted with the previous one.
-                    accepted?.Dispose();
+                    if (accepted is not null)
+                        await accepted.DisposeAsync();
                     accepted = null;
-                    accepted = new AcceptedFile(_directory);
+                    accepted = new AcceptedFile(_directory, LocalDisk.Sync);
                     open = new OpenSegment(new Segment(_directory, NextNumber(segments)));
                 }
 
@@ -108,7 +109,8 @@ internal sealed class InboxWriter : IAsyncDisposable
         }
 
         Close(open);
-        accepted?.Dispose();
+        if (accepted is not null)
+            await accepted.DisposeAsync();
     }
 
     private static OpenSegment? Close(OpenSegment? segment)
