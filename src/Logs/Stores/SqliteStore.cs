@@ -6,20 +6,20 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Failover.Logs.Stores;
 
 /// <summary>A SQLite store, for the nodes of one machine.</summary>
-/// <param name="file">Its directory must exist.</param>
-internal sealed class SqliteStore(string file, ILogger? log = null)
-    : Store(SqliteFactory.Instance.CreateDataSource(ConnectionString(Prepare(file), pooling: true)))
+internal sealed class SqliteStore(string file, ILogger? log = null) : Store(Open(Prepare(file), writes: false))
 {
     private const int Busy = 5;
     private const int SqlError = 1;
+    private const int CannotOpen = 14;
 
+    private readonly DbDataSource _writing = Open(file, writes: true);
     private readonly SqliteWriterFile _writer = new($"{file}-writer", log ?? NullLogger.Instance);
 
     protected override string Counter => "integer primary key";
 
     protected override async Task<DbConnection> OpenToWrite(CancellationToken cancellation)
     {
-        var connection = await base.OpenToWrite(cancellation);
+        var connection = await _writing.OpenConnectionAsync(cancellation);
         // SQLite recreates a deleted database with the default permissions.
         Restrict(file);
         // Readers do not wait for the writer, and each commit is synced to disk.
@@ -27,16 +27,10 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
         return connection;
     }
 
-    /// <summary>A pooled connection would keep reading a file that has been deleted or replaced.</summary>
-    protected override Task<DbConnection> OpenToVerify(CancellationToken cancellation) =>
-        SqliteFactory
-            .Instance.CreateDataSource(ConnectionString(file, pooling: false))
-            .OpenConnectionAsync(cancellation)
-            .AsTask();
-
     protected override void Restart() => SqliteConnection.ClearAllPools();
 
-    protected override bool IsMissing(DbException refused) => refused is SqliteException { SqliteErrorCode: SqlError };
+    protected override bool IsMissing(DbException refused) =>
+        refused is SqliteException { SqliteErrorCode: SqlError or CannotOpen };
 
     protected override Task<int> Insert(
         DbConnection connection,
@@ -105,6 +99,7 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
     /// <summary>SQLite gives its other files the permissions of the database.</summary>
     private static string Prepare(string file)
     {
+        SyncedFiles.CreateDirectory(Path.GetDirectoryName(file)!);
         try
         {
             // Never opens an existing database: closing a descriptor releases all of the process's locks on the file.
@@ -126,11 +121,15 @@ internal sealed class SqliteStore(string file, ILogger? log = null)
             SyncedFiles.Restrict(file + suffix);
     }
 
-    private static string ConnectionString(string file, bool pooling) =>
-        new SqliteConnectionStringBuilder
-        {
-            DataSource = file,
-            DefaultTimeout = 1,
-            Pooling = pooling,
-        }.ConnectionString;
+    /// <summary>Readers are not pooled, because a pooled connection would keep reading a file that has been deleted or replaced.</summary>
+    private static DbDataSource Open(string file, bool writes) =>
+        SqliteFactory.Instance.CreateDataSource(
+            new SqliteConnectionStringBuilder
+            {
+                DataSource = file,
+                DefaultTimeout = 1,
+                Pooling = writes,
+                Mode = writes ? SqliteOpenMode.ReadWriteCreate : SqliteOpenMode.ReadWrite,
+            }.ConnectionString
+        );
 }

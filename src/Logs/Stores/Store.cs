@@ -156,7 +156,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     {
         try
         {
-            await using var connection = await OpenToVerify(cancellation);
+            await using var connection = await data.OpenConnectionAsync(cancellation);
             var progress = await ReadProgress(connection, cancellation);
             if (progress.Epoch == epoch && progress.Behind(positions) is [])
                 return true;
@@ -210,11 +210,7 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => data.DisposeAsync();
 
-    protected virtual Task<DbConnection> OpenToWrite(CancellationToken cancellation) =>
-        data.OpenConnectionAsync(cancellation).AsTask();
-
-    protected virtual Task<DbConnection> OpenToVerify(CancellationToken cancellation) =>
-        data.OpenConnectionAsync(cancellation).AsTask();
+    protected abstract Task<DbConnection> OpenToWrite(CancellationToken cancellation);
 
     /// <summary>Closes all write connections, because one that was opened to a read-only database stays read-only.</summary>
     protected abstract void Restart();

@@ -98,6 +98,25 @@ public sealed class SqliteStoreTests : IAsyncLifetime
         Assert.True(await _store.Holds(1, stored, default));
     }
 
+    [Fact]
+    public async Task Queries_show_a_replaced_file_at_once()
+    {
+        var backup = _directory["backup"];
+        await Write("a");
+        await using (var connection = await Open())
+        await using (var copy = new SqliteCommand($"vacuum into '{backup}'", connection))
+            await copy.ExecuteNonQueryAsync();
+        await Write("b");
+        Query all = new(null, null, null, null, After: 0, Limit: 10);
+        Assert.Equal(2, (await _store.Find(all, default)).Count);
+
+        foreach (var file in Directory.GetFiles(_directory.Path, "a;b.db*"))
+            File.Delete(file);
+        File.Move(backup, Database);
+
+        Assert.Equal("a", Assert.Single(await _store.Find(all, default)).Id);
+    }
+
     private async Task<SqliteConnection> Open()
     {
         var connection = new SqliteConnection($"Data Source='{Database}';Pooling=false");
