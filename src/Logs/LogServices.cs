@@ -20,7 +20,7 @@ internal static class LogServices
             LogSettings.From(provider.GetRequiredService<ActorSystem>().Settings.Config.GetConfig("failover"))
         );
         services.AddSingleton(provider => SourceOf(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
-        services.AddSingleton(SharedInboxOf);
+        services.AddSingleton(SharedDirectoryOf);
         services.AddSingleton(provider =>
             StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>())
         );
@@ -34,7 +34,7 @@ internal static class LogServices
             .AddHealthChecks()
             .AddCheck<LogHealth>("logs", tags: ["failover"])
             .AddCheck<LossHealth>("log-losses", tags: [RoleEndpoints.AdvisoryTag])
-            .AddCheck<SharedInboxHealth>("log-inbox", tags: [RoleEndpoints.AdvisoryTag]);
+            .AddCheck<SharedDirectoryHealth>("log-directory", tags: [RoleEndpoints.AdvisoryTag]);
         services
             .AddSingleton<LogMetrics>()
             .AddSingleton(provider => new ConcurrencyLimiter(
@@ -52,14 +52,13 @@ internal static class LogServices
         return new(path, time);
     }
 
-    private static SharedInbox SharedInboxOf(IServiceProvider provider)
+    private static SharedDirectory SharedDirectoryOf(IServiceProvider provider)
     {
-        var settings = provider.GetRequiredService<LogSettings>();
-        var isInbox = provider.GetRequiredService<ISource>() is Sources.Inbox;
-        return new(
-            isInbox ? InboxIn(settings) : null,
-            settings.Node,
-            () => DataNodes(provider.GetRequiredService<INodeService>().Current),
+        var node = provider.GetRequiredService<INodeService>();
+        return SharedDirectory.Of(
+            provider.GetRequiredService<LogSettings>(),
+            () => DataNodes(node.Current),
+            () => node.Current.Level,
             TimeProvider.System
         );
     }
@@ -76,19 +75,17 @@ internal static class LogServices
             ]
             : [];
 
-    private static string InboxIn(LogSettings settings) => Path.Combine(settings.Directory, "inbox");
-
     /// <summary>In the data directory: with Kafka and PostgreSQL, no other one has to be writable.</summary>
     private static LossFile LossesIn(LogSettings settings, TimeProvider time) =>
         new(Path.Combine(settings.DataDirectory, "lost-events.ndjson"), time);
 
     private static ISource SourceOf(LogSettings settings, TimeProvider time) =>
         settings.Source == "embedded"
-            ? new Sources.Inbox(InboxIn(settings), settings.Node, settings.InboxBytes, settings.ReplayBytes, time)
+            ? new Sources.Inbox(settings.InboxDirectory, settings.Node, settings.InboxBytes, settings.ReplayBytes, time)
             : new KafkaSource(settings.Required("kafka.topic"), settings.KafkaClient());
 
     private static Store StoreOf(LogSettings settings, ILogger log) =>
         settings.Store == "sqlite"
-            ? new SqliteStore(Path.Combine(Directory.CreateDirectory(settings.Directory).FullName, "logs.db"), log)
+            ? new SqliteStore(settings.SqliteFile, log)
             : new PostgresStore(settings.PostgresConnection());
 }

@@ -21,6 +21,10 @@ internal sealed record LogSettings(
     Config Config
 )
 {
+    public string InboxDirectory => Path.Combine(Directory, "inbox");
+
+    public string SqliteFile => Path.GetFullPath(Path.Combine(Directory, "logs.db"));
+
     /// <exception cref="SettingsException">A setting is invalid.</exception>
     public static LogSettings From(Config failover)
     {
@@ -87,6 +91,8 @@ internal sealed record LogSettings(
             .Select(setting => setting.Split('=', 2))
             .ToDictionary(setting => setting[0].Trim(), setting => setting.ElementAtOrDefault(1)?.Trim() ?? "");
         client["bootstrap.servers"] = Required("kafka.brokers");
+        // An auto-created topic usually has one replica, so the loss of a broker would lose acknowledged events.
+        client.TryAdd("allow.auto.create.topics", "false");
         if (Config.GetString("kafka.password") is { Length: > 0 } password)
             client["sasl.password"] = password;
         return client;

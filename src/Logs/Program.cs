@@ -32,6 +32,8 @@ try
     await app.StartAsync();
     // Fail on invalid settings now, not at the first event.
     app.Services.GetRequiredService<ISource>();
+    // The other nodes accept events only once this one has registered in the shared directory.
+    app.Services.GetRequiredService<SharedDirectory>();
     await app.WaitForShutdownAsync();
     return 0;
 }

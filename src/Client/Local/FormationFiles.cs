@@ -62,7 +62,7 @@ internal static partial class FormationFiles
     )]
     private static partial Regex NodeEntry();
 
-    [GeneratedRegex(@"^(logs\.db(-wal|-shm|-journal|-writer)?|inbox|set-aside)$")]
+    [GeneratedRegex(@"^(logs\.db(-wal|-shm|-journal|-writer|-nodes)?|inbox|set-aside)$")]
     private static partial Regex PipelineEntry();
 
     [GeneratedRegex(@"^(id|\d+(\.holds)?)$")]

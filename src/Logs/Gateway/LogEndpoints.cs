@@ -25,7 +25,7 @@ internal static class LogEndpoints
         LogSettings settings,
         ConcurrencyLimiter bytes,
         ISource source,
-        SharedInbox inbox,
+        SharedDirectory shared,
         CircuitBreakers circuits,
         LogMetrics metrics
     )
@@ -36,7 +36,7 @@ internal static class LogEndpoints
         if (!place.IsAcquired)
             return Problem(429, "overloaded", "too much data is in flight; retry in a moment");
         var events = await EventReader.Read(request, TimeProvider.System.GetUtcNow());
-        if (inbox.Fault is { } unshared)
+        if (shared.Fault is { } unshared)
             return Problem(503, "source-unavailable", $"no events were accepted: {unshared.Reason}");
         try
         {
@@ -73,6 +73,8 @@ internal static class LogEndpoints
 
     private static async Task<IResult> Find(
         Store store,
+        LogSettings settings,
+        SharedDirectory shared,
         CancellationToken cancellation,
         string? level = null,
         string? source = null,
@@ -82,6 +84,9 @@ internal static class LogEndpoints
         int limit = 100
     )
     {
+        // Other producers can fill a Kafka topic, and each node's own database would then show a different part of it.
+        if (settings.Source == "kafka" && shared.Fault is { } unshared)
+            return Problem(503, "store-unavailable", unshared.Reason);
         var query = new Query(level, source, from, to, after, Math.Clamp(limit, -MaxFound, MaxFound));
         try
         {

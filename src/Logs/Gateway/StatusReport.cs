@@ -11,7 +11,7 @@ internal sealed class StatusReport(
     LossFile losses,
     CircuitBreakers circuits,
     LogSettings settings,
-    SharedInbox? inbox = null
+    SharedDirectory? shared = null
 )
 {
     private Progress? _last;
@@ -36,7 +36,7 @@ internal sealed class StatusReport(
             circuits.All.ToDictionary(each => each.Name, each => each.Circuit.State),
             partitions ?? [],
             problem,
-            [.. circuits.Faults.Append(inbox?.Fault).Append(losses.Fault).OfType<PersistentError>()],
+            [.. circuits.Faults.Append(shared?.Fault).Append(losses.Fault).OfType<PersistentError>()],
             aside.Count,
             aside.Path
         )

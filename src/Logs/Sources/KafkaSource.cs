@@ -30,7 +30,6 @@ internal sealed class KafkaSource : ISource, IDisposable
     private volatile IProducer<string, byte[]>? _ended;
     private volatile string? _lastError;
 
-    /// <param name="topic">Created automatically if the brokers allow it.</param>
     /// <param name="client">The librdkafka configuration.</param>
     public KafkaSource(string topic, Dictionary<string, string> client)
     {
@@ -264,10 +263,17 @@ internal sealed class KafkaSource : ISource, IDisposable
     /// <exception cref="KafkaException">No broker responds, or the topic does not exist.</exception>
     private async Task<KafkaTopic> Describe(CancellationToken cancellation)
     {
-        // Only this request creates a missing topic, and only the next one returns its ID.
+        // If auto-creation is enabled, only this request creates a missing topic, and only the next one returns its ID.
         var topic = await Task.Run(() => _admin.Value.GetMetadata(_topic, Timeout).Topics.Single(), cancellation);
         if (topic.Partitions.Count == 0 || topic.Error.IsError)
-            throw new KafkaException(topic.Error);
+            throw new KafkaException(
+                topic.Error.Code == ErrorCode.UnknownTopicOrPart
+                    ? new(
+                        topic.Error.Code,
+                        $"the topic {_topic} does not exist; create it with kafka-topics.sh --create --replication-factor 3"
+                    )
+                    : topic.Error
+            );
         var described = await _admin
             .Value.DescribeTopicsAsync(TopicCollection.OfTopicNames([_topic]), new() { RequestTimeout = Timeout })
             .WaitAsync(cancellation);

@@ -77,7 +77,7 @@ public sealed class GatewayTests
         return EventReader.Read(context.Request, Events.Noon);
     }
 
-    private static LogSettings Settings(string logs) =>
+    internal static LogSettings Settings(string logs) =>
         LogSettings.From(
             ConfigurationFactory
                 .ParseString($"node = app1, data-dir = \"data/app1\", logs {{ {logs} }}")

@@ -21,6 +21,23 @@ public sealed class KafkaTopicTests
         Assert.Equal(["2"], (await one.Take(1, older)).Ids);
     }
 
+    [Fact]
+    public async Task A_missing_topic_is_reported_and_not_created_with_a_single_replica()
+    {
+        using var broker = new MockBroker();
+        var settings = GatewayTests.Settings(
+            $"kafka {{ brokers = \"{broker.Address}\", client = [\"message.timeout.ms=1000\"] }}"
+        );
+        using var source = new KafkaSource("events", settings.KafkaClient());
+
+        await Assert.ThrowsAsync<KafkaException>(() => source.Append(Events.Of("1"), default));
+        var missing = await Assert.ThrowsAsync<KafkaException>(() =>
+            source.Measure(new Dictionary<string, long>(), default)
+        );
+
+        Assert.StartsWith("the topic events does not exist;", missing.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -45,6 +45,8 @@ public sealed partial class MockBroker : IDisposable
     /// <summary>Says of a topic that there is something wrong with it; 0: nothing any more.</summary>
     public void Refuse(string topic, int error) => SetError(_cluster, topic, error);
 
+    public void Create(string topic) => Assert.Equal(0, CreateTopic(_cluster, topic, partitions: 4, replicas: 1));
+
     public void Delete(string topic) => Assert.Equal(0, DeleteTopic(_cluster, topic));
 
     public void Dispose()
@@ -73,6 +75,9 @@ public sealed partial class MockBroker : IDisposable
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_mock_set_controller_id")]
     private static partial void SetController(nint cluster, int broker);
+
+    [LibraryImport(Library, EntryPoint = "rd_kafka_mock_topic_create", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int CreateTopic(nint cluster, string topic, int partitions, int replicas);
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_mock_topic_delete", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int DeleteTopic(nint cluster, string topic);

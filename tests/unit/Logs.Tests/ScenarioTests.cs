@@ -97,7 +97,9 @@ public sealed class SeveralMachines(PostgresServer postgres) : Pipeline
 {
     public MockBroker Broker { get; } = new();
 
-    public override async ValueTask InitializeAsync() =>
+    public override async ValueTask InitializeAsync()
+    {
+        Broker.Create("log-events");
         await Start([
             "failover.logs.source=kafka",
             $"failover.logs.kafka.brokers=\"{Broker.Address}\"",
@@ -110,6 +112,7 @@ public sealed class SeveralMachines(PostgresServer postgres) : Pipeline
                 ]
                 : Array.Empty<string>(),
         ]);
+    }
 
     public override async Task<IAsyncDisposable> StoreAway()
     {
