@@ -15,7 +15,10 @@ internal sealed class LogSegment(string path, long firstFrame)
     public long Bytes { get; set; }
 
     /// <summary>This process has created the file, with the usual size.</summary>
-    public bool IsRecyclable { get; init; }
+    public bool IsRecyclable { get; set; }
+
+    /// <summary>The offset from which recovery has found a previous segment's content, if any.</summary>
+    public long? StaleFrom { get; set; }
 
     public static string PathIn(string directory, long firstFrame) =>
         System.IO.Path.Combine(directory, $"{firstFrame:D20}{Extension}");
@@ -90,7 +93,8 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
     {
         var bytes = disk.ReadAll(path);
         int[] known = format == FileFormat.Shared ? [format, FileFormat.Recycled] : [format];
-        var header = new SegmentHeader(FileFormat.Detect(path, bytes, SegmentHeader.Kind, known), id, NextFrame);
+        var detected = FileFormat.Detect(path, bytes, SegmentHeader.Kind, known);
+        var header = new SegmentHeader(detected, id, NextFrame);
         if (!bytes.AsSpan().StartsWith(header.Bytes))
             throw new CorruptFileException(path, 0, $"is not the log of {id} from frame {NextFrame} on");
         var segment = new LogSegment(path, NextFrame);
@@ -117,9 +121,14 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
 
         segment.Bytes = at - header.Bytes.Length;
         if (NextFrame < end && bytes.AsSpan(at).ContainsAnyExcept((byte)0))
-            CheckTail(path, bytes, at, header.Sum, isLast);
+            CheckTail(path, bytes, at, header.Sum, isLast, isRecycled: detected == FileFormat.Recycled);
         if (isLast)
             Seal(path, bytes.AsSpan(lastFrame..at), lastFrame);
+        else if (
+            bytes.Length - at > FrameHeader.Bytes
+            && bytes.AsSpan(at + FrameHeader.Bytes).ContainsAnyExcept((byte)0)
+        )
+            segment.StaleFrom = at;
     }
 
     private void ReadSections(LogSegment segment, ReadOnlyMemory<byte> upToHere, int at, Action<LogSection> found)
@@ -138,7 +147,7 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
     }
 
     /// <summary>Checks what follows the last valid frame, and keeps a copy of a torn write.</summary>
-    private void CheckTail(string path, byte[] bytes, int at, uint sum, bool isLast)
+    private void CheckTail(string path, byte[] bytes, int at, uint sum, bool isLast, bool isRecycled)
     {
         var isMarked =
             MemoryMarshal.TryRead(bytes.AsSpan(at), out FrameHeader mark)
@@ -153,8 +162,19 @@ internal sealed class LogReader(IDisk disk, string directory, int format, DataId
 
         TailCut = new StorageProblem(path, at, $"frame {NextFrame} was only partially written");
         using var torn = disk.Open(path + ".torn", FileMode.Create);
-        torn.Write(bytes.AsSpan(at).TrimEnd((byte)0), 0);
+        var rest = bytes.AsSpan(at);
+        torn.Write((isRecycled ? TornFrameIn(rest, sum) : rest).TrimEnd((byte)0), 0);
         torn.Sync();
+    }
+
+    /// <summary>Leaves out the stale content after a frame. Its header or its end mark shows where that begins.</summary>
+    private ReadOnlySpan<byte> TornFrameIn(ReadOnlySpan<byte> rest, uint sum)
+    {
+        var mark = FrameHeader.EndMark(NextFrame + 1, sum);
+        var length = FrameHeader.Read(rest, sum) is { } header
+            ? (long)FrameHeader.Bytes + header.Length
+            : Math.Max(FrameHeader.Bytes, rest.IndexOf(MemoryMarshal.AsBytes(new ReadOnlySpan<FrameHeader>(in mark))));
+        return rest[..(int)Math.Min(length, rest.Length)];
     }
 
     private void RequireNoLaterFrame(string path, byte[] bytes, int at, uint sum)

@@ -28,6 +28,7 @@ internal sealed partial class NodeFiles
         files.Migrate();
         files.Commit();
         files.Sweep();
+        files.NoteIfSuperseded();
         return files;
     }
 
@@ -280,12 +281,20 @@ internal sealed partial class NodeFiles
         _disk.Move(path, _layout.Retired(slot.Entry));
     }
 
-    /// <summary>Deletes what the catalog does not name: unfinished files, and garbage that a crash has left.</summary>
+    /// <summary>Deletes what the catalog does not name (unfinished files, and garbage that a crash has left), and stale content.</summary>
     private void Sweep()
     {
         var needed = _slots.Values.SelectMany(s => _layout.BaseOf(s.Entry)).Concat(_log.Segments.Select(s => s.Path));
         foreach (var path in _disk.List(_layout.Store).Where(StoreLayout.IsDisposable).Except(needed))
             _disk.Delete(path);
         _garbage.Clear();
+        foreach (var segment in _log.Segments)
+        {
+            if (segment.StaleFrom is not { } end)
+                continue;
+            using var file = _disk.Open(segment.Path, FileMode.Open);
+            file.SetLength(end);
+            file.Sync();
+        }
     }
 }

@@ -47,6 +47,7 @@ internal sealed partial class NodeFiles : IDisposable
         TailCut = log.TailCut;
         _log = new SegmentedLog(disk, log, options.SegmentBytes)
         {
+            Time = options.Time,
             MaxSpares = (int)Math.Clamp(options.LogBytes / options.SegmentBytes, 1, 8),
             // The catalog names a segment before it holds frames, so that its loss is noticed.
             Rolled = () =>
@@ -78,6 +79,9 @@ internal sealed partial class NodeFiles : IDisposable
     /// <summary>Whether there are empty replicas that the catalog does not list yet. Their ids are durable already.</summary>
     public bool HasUnlisted { get; private set; }
 
+    /// <inheritdoc cref="SegmentedLog.HasObsolete"/>
+    public bool HasObsolete => _log.HasObsolete;
+
     /// <summary>Log bytes that the replica has added since its latest snapshot.</summary>
     public long BytesSinceSnapshot(PartitionId partition) => _slots[partition].Bytes;
 
@@ -107,6 +111,10 @@ internal sealed partial class NodeFiles : IDisposable
         _slots[partition] = Slot.Absent(partition);
         _mustSave = true;
     }
+
+    /// <summary>Removes superseded log content, partly as garbage. Call it regularly while there is any. No records may be pending.</summary>
+    /// <param name="all">See <see cref="SegmentedLog.EraseObsolete"/>.</param>
+    public void EraseObsolete(bool all = false) => _garbage.AddRange(_log.EraseObsolete(all));
 
     /// <returns>Files and directories that nothing needs any more. Any thread may delete them, or the next start will.</returns>
     public string[] TakeGarbage()
@@ -162,6 +170,13 @@ internal sealed partial class NodeFiles : IDisposable
         _mustSave = HasUnlisted = false;
         _garbage.AddRange([.. _obsolete, .. _log.DropBefore(first)]);
         _obsolete.Clear();
+        NoteIfSuperseded();
+    }
+
+    private void NoteIfSuperseded()
+    {
+        if (_slots.Values.All(s => s.Pin is null))
+            _log.Supersede();
     }
 
     /// <summary>One partition's catalog entry, and what is known about it in memory.</summary>

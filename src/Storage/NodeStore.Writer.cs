@@ -28,7 +28,7 @@ internal sealed partial class NodeStore
             TryCommit(listAll: batch.Count == 0);
             batch.Clear();
         }
-        TryCommit(listAll: true);
+        TryCommit(listAll: true, isClosing: true);
     }
 
     private void Dispatch(StoreOperation operation)
@@ -199,13 +199,15 @@ internal sealed partial class NodeStore
             Commit();
     }
 
-    private void TryCommit(bool listAll)
+    private void TryCommit(bool listAll, bool isClosing = false)
     {
         if (_failure is not null)
             return;
         try
         {
             Commit(listAll);
+            if (_files.HasObsolete)
+                EraseObsolete(all: isClosing);
             foreach (var partition in _files.TakeLaggards().Where(p => !_held.ContainsKey(p)))
             {
                 if (_open.TryGetValue(partition, out var session))
@@ -238,6 +240,15 @@ internal sealed partial class NodeStore
         _toReport.Clear();
         if (hasRecords)
             _callbacks.Synced?.Invoke(elapsed);
+        CollectGarbage();
+    }
+
+    /// <summary>It counts as a commit, so that a disk that hangs here is noticed.</summary>
+    private void EraseObsolete(bool all)
+    {
+        _disk.BeginCommit();
+        _files.EraseObsolete(all);
+        _disk.EndCommit();
         CollectGarbage();
     }
 

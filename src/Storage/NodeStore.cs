@@ -29,8 +29,8 @@ internal sealed record NodeStoreCallbacks
 /// <remarks>Thread-safe. Operations on one partition take effect in order. A failed log write fails all replicas.</remarks>
 internal sealed partial class NodeStore : IDisposable
 {
-    /// <summary>How long the writer waits for more new replicas before it lists them in the catalog.</summary>
-    private static readonly TimeSpan ListAfter = TimeSpan.FromMilliseconds(200);
+    /// <summary>How long the writer waits for more new replicas before it lists them in the catalog, and between idle erase steps.</summary>
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Guards the queue and the fields up to <see cref="_closing"/>.</summary>
     private readonly Lock _lock = new();
@@ -201,11 +201,11 @@ internal sealed partial class NodeStore : IDisposable
     }
 
     /// <summary>Waits without spinning, which a BlockingCollection would do, and swaps the queue for an empty list.</summary>
-    /// <param name="batch">Stays empty if it is time to list new replicas.</param>
+    /// <param name="batch">Stays empty if it is time to list new replicas, or to erase obsolete log content.</param>
     /// <returns>False once the store is closed and everything is done.</returns>
     private bool Take(ref List<StoreOperation> batch)
     {
-        var mustList = _files.HasUnlisted && _failure is null;
+        var hasIdleWork = (_files.HasUnlisted || _files.HasObsolete) && _failure is null;
         do
         {
             lock (_lock)
@@ -219,7 +219,7 @@ internal sealed partial class NodeStore : IDisposable
                 if (_closing && _held.Count == 0)
                     return false;
             }
-        } while (_wake.WaitOne(mustList ? ListAfter : Timeout.InfiniteTimeSpan));
+        } while (_wake.WaitOne(hasIdleWork ? IdleAfter : Timeout.InfiniteTimeSpan));
         return true;
     }
 

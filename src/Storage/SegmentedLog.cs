@@ -16,6 +16,12 @@ internal sealed class SegmentedLog : IDisposable
 
     private const int PageBytes = 4096;
 
+    /// <summary>How long obsolete content may wait to be overwritten by frames. It includes the values of deleted keys.</summary>
+    public static readonly TimeSpan KeepObsolete = TimeSpan.FromMinutes(1);
+
+    /// <summary>Spreads the zeroing of a segment, so that few commits wait for it.</summary>
+    public static readonly TimeSpan EraseEvery = TimeSpan.FromMilliseconds(100);
+
     private static readonly byte[] _zeros = new byte[ZeroedAheadBytes];
 
     private readonly IDisk _disk;
@@ -25,7 +31,7 @@ internal sealed class SegmentedLog : IDisposable
     private readonly MemoryStream _group = new();
     private readonly BinaryWriter _writer;
     private readonly Queue<LogSegment> _segments;
-    private readonly Queue<string> _spares = new();
+    private readonly Queue<(string Path, TimeSpan EraseAt)> _spares = new();
 
     private LogSegment _active;
     private bool _isRecycled;
@@ -34,6 +40,12 @@ internal sealed class SegmentedLog : IDisposable
     private long _offset;
     private long _length;
     private long _zeroedTo;
+
+    /// <summary>When to zero more of the active segment. Null if it has no stale content.</summary>
+    private TimeSpan? _zeroAt;
+
+    /// <summary>When to replace the active segment. Null unless snapshots have superseded all its frames.</summary>
+    private TimeSpan? _retireAt;
 
     /// <summary>The replica of the open section, and where that begins in the group.</summary>
     private (DataId Replica, int At)? _section;
@@ -59,6 +71,8 @@ internal sealed class SegmentedLog : IDisposable
     /// </summary>
     public int MaxSpares { get; init; }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The frame that the buffered records will be in.</summary>
     public long NextFrame { get; private set; }
 
@@ -66,6 +80,11 @@ internal sealed class SegmentedLog : IDisposable
 
     /// <summary>Content bytes collected and not yet committed.</summary>
     public int PendingBytes => (int)_group.Length - FrameHeader.Bytes;
+
+    /// <summary>Whether <see cref="EraseObsolete"/> has work left, now or later.</summary>
+    public bool HasObsolete => _spares.Count > 0 || _zeroAt is not null || _retireAt is not null;
+
+    private TimeSpan Now => Time.GetElapsedTime(startingTimestamp: 0);
 
     private Span<byte> Buffered => _group.GetBuffer().AsSpan(0, (int)_group.Length);
 
@@ -103,6 +122,7 @@ internal sealed class SegmentedLog : IDisposable
         _offset += frame.Length;
         NextFrame++;
         _active.Bytes += frame.Length;
+        _retireAt = null;
         BeginGroup();
     }
 
@@ -119,10 +139,42 @@ internal sealed class SegmentedLog : IDisposable
         while (_segments.TryPeek(out var oldest) && oldest.FirstFrame < firstFrame && _segments.TryDequeue(out _))
         {
             if (oldest.IsRecyclable && _spares.Count < MaxSpares)
-                _spares.Enqueue(oldest.Path);
+                _spares.Enqueue((oldest.Path, Now + KeepObsolete));
             else
                 paths.Add(oldest.Path);
         }
+        return paths;
+    }
+
+    /// <summary>Notes that no replica needs any frame. Unless another one follows, the active segment is obsolete too.</summary>
+    public void Supersede()
+    {
+        if (_active.Bytes > 0)
+            _retireAt ??= Now + KeepObsolete;
+    }
+
+    /// <summary>Takes one short step to remove what has been obsolete for <see cref="KeepObsolete"/>.</summary>
+    /// <param name="all">Removes all of it now, because the log closes.</param>
+    /// <returns>The files to delete.</returns>
+    public List<string> EraseObsolete(bool all)
+    {
+        var due = all ? TimeSpan.MaxValue : Now;
+        if (_retireAt <= due)
+        {
+            (_active.IsRecyclable, _zeroAt, _retireAt) = (false, null, null);
+            Roll(frameBytes: 0);
+        }
+
+        if (_zeroAt <= due)
+        {
+            ZeroUpTo(all ? _length : _zeroedTo + ZeroedAheadBytes);
+            _file!.Sync();
+            _zeroAt = _zeroedTo < _length ? Now + EraseEvery : null;
+        }
+
+        List<string> paths = [];
+        while (_spares.TryPeek(out var oldest) && oldest.EraseAt <= due)
+            paths.Add(_spares.Dequeue().Path);
         return paths;
     }
 
@@ -149,29 +201,44 @@ internal sealed class SegmentedLog : IDisposable
         var mark = FrameHeader.EndMark(NextFrame + 1, _segmentSum);
         _group.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<FrameHeader>(in mark)));
         _group.Write(_zeros, 0, (int)(-(_offset + _group.Length) & (PageBytes - 1)));
+        _zeroedTo = Math.Max(_zeroedTo, _offset + _group.Length);
     }
 
     private void ZeroAheadOf(long end)
     {
         if (end <= _zeroedTo)
             return;
+        _zeroedTo = end;
         // In proportion to the segment, so that a nearly idle log stays small.
-        _zeroedTo = Math.Min(_length, end + Math.Min(ZeroedAheadBytes, 8 * end));
-        _file!.Write(_zeros.AsSpan(0, (int)(_zeroedTo - end)), end);
+        ZeroUpTo(end + Math.Min(ZeroedAheadBytes, 8 * end));
+    }
+
+    private void ZeroUpTo(long end)
+    {
+        while (Math.Min(Math.Min(end, _length) - _zeroedTo, ZeroedAheadBytes) is > 0 and var count)
+        {
+            _file!.Write(_zeros.AsSpan(0, (int)count), _zeroedTo);
+            _zeroedTo += count;
+        }
     }
 
     /// <summary>Starts a new segment, replacing the current one if it is empty.</summary>
+    /// <param name="frameBytes">With 0 the segment has only a header, so that a nearly full disk does not fail an idle log.</param>
     [MemberNotNull(nameof(_file))]
     private void Roll(int frameBytes)
     {
+        // Less than this frame is left. It needs no sync, because recovery cuts off stale content.
+        if (_zeroAt is not null)
+            ZeroUpTo(_length);
         _file?.Dispose();
         var header = new SegmentHeader(FileFormat.Shared, _id, NextFrame);
-        _length = Math.Max(_segmentBytes, header.Bytes.Length + frameBytes);
+        _length = Math.Max(frameBytes > 0 ? _segmentBytes : 0, header.Bytes.Length + frameBytes);
         var path = LogSegment.PathIn(_directory, NextFrame);
         _isRecycled = _length == _segmentBytes && _spares.Count > 0;
+        _zeroAt = _isRecycled ? _spares.Peek().EraseAt : null;
         // Either way the header is durable before the name, so that a bad header always means corruption.
         if (_isRecycled)
-            header = Recycle(_spares.Dequeue(), path);
+            header = Recycle(_spares.Dequeue().Path, path);
         else
             _disk.WriteAtomically(path, header.Bytes, reserve: _length);
 
@@ -179,7 +246,8 @@ internal sealed class SegmentedLog : IDisposable
         _segmentSum = header.Sum;
         _zeroedTo = _offset = header.Bytes.Length;
         if (_active.FirstFrame != NextFrame)
-            _segments.Enqueue(_active = new LogSegment(path, NextFrame) { IsRecyclable = _length == _segmentBytes });
+            _segments.Enqueue(_active = new LogSegment(path, NextFrame));
+        _active.IsRecyclable = _length == _segmentBytes;
         Rolled?.Invoke();
     }
 

@@ -9,6 +9,9 @@ namespace Failover.Storage;
 /// </param>
 internal sealed record StorageOptions(int SegmentBytes = 16 << 20, int GroupBytes = 1 << 20, long LogBytes = 128 << 20)
 {
+    /// <summary>Measures how long obsolete segments have been kept.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Follows the recovery at start-up, and limits its memory.</summary>
     public LoadProgress? Loading { get; init; }
 
