@@ -155,6 +155,10 @@ internal sealed class Keyspace
         return IsLive(item) ? item : default;
     }
 
+    /// <summary>Whether a missing key has stayed missing since <see cref="MissingKeyWatches.Watch"/> returned the token.</summary>
+    public bool HasStayedMissing(Bytes key, long token) =>
+        !_overlay.ContainsKey(key) && Committed.Watches?.IsValid(key, token) == true;
+
     public bool IsLive(in Item item)
     {
         if (!item.IsExpiredAt(Now))
@@ -219,7 +223,7 @@ internal sealed class Keyspace
         Invariant.Holds(_undo.Count == 0);
         Committed = Committed.Without(databases);
         foreach (var key in _overlay.Keys.Where(key => databases.Contains(ReservedKeys.TableOf(key.Span))))
-            _overlay.Remove(key);
+            _overlay[key] = default;
         new Effect(EffectKind.Flush, Number: databases.Bits).WriteTo(_effects);
     }
 

@@ -75,8 +75,16 @@ internal static class MapCommands
     {
         foreach (var (key, expected) in transaction.Expected)
         {
-            if (keys.Find(key).Version is var actual && actual != expected)
+            if (MissingKeyWatches.IsToken(expected))
+            {
+                // Returning the token tells the caller that a retry cannot succeed.
+                if (!keys.HasStayedMissing(key, expected))
+                    return new CommandResult.VersionMismatch(expected);
+            }
+            else if (keys.Find(key).Version is var actual && actual != expected)
+            {
                 return new CommandResult.VersionMismatch(actual);
+            }
         }
 
         foreach (var (key, value, ttl) in transaction.Changes)

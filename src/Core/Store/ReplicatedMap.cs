@@ -21,7 +21,11 @@ internal sealed class ReplicatedMap
     public ReplicatedMap()
         : this(StoredMap.Empty) { }
 
-    public ReplicatedMap(StoredMap entries) => _entries = entries.Copy();
+    public ReplicatedMap(StoredMap entries)
+    {
+        _entries = entries.Copy();
+        _entries.Watches = null;
+    }
 
     public int Count => _entries.Count;
 
@@ -87,6 +91,7 @@ internal sealed class ReplicatedMap
     {
         var item = new Item(set.Key, new Value(DataType.Of(set.Type), set.Operand), version, set.Number);
         _entries.Store(item);
+        _entries.Watches?.Written(set.Key);
         if (!ReservedKeys.IsStaging(set.Key.Span))
             Changes?.Changed(ChangeKind.Written, item);
     }
@@ -117,6 +122,8 @@ internal sealed class ReplicatedMap
     private void Apply(in Effect effect, long version)
     {
         var item = effect.ApplyTo(_entries, version);
+        if (item.Exists)
+            _entries.Watches?.Written(effect.Key);
         if (effect.ChangesKey && !ReservedKeys.IsStaging(effect.Key.Span))
             Changes?.Changed(
                 item.Exists ? ChangeKind.Written

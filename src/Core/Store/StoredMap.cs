@@ -37,6 +37,9 @@ internal sealed class StoredMap : IReadOnlyDictionary<Bytes, StoredValue>
 
     internal StoreSettings Settings { get; set; } = StoreSettings.Default;
 
+    /// <summary>Null until a missing key is watched. It is not replicated, and copies share it.</summary>
+    internal MissingKeyWatches? Watches { get; set; }
+
     /// <summary>Loaded scripts, by digest.</summary>
     internal ImmutableDictionary<Bytes, Bytes> Scripts { get; private set; } = ImmutableDictionary<Bytes, Bytes>.Empty;
 

@@ -16,7 +16,7 @@ internal sealed class RedisFormation(INodeService node, TimeSpan timeout, SlotMa
     public SlotMap? Slots => slots?.Current;
     public int Standbys => node.Current.Partitions.Select(p => p.InSync.Length - 1).DefaultIfEmpty().Min();
 
-    public bool HasAtomicKeyspaceCommands =>
+    public bool HasLevel5 =>
         new ProtocolLevel(node.Current.Level) >= ProtocolLevel.SafeDefaults
         && (node.Sites is not { } sites || sites.OtherLevel >= ProtocolLevel.SafeDefaults);
 

@@ -214,6 +214,9 @@ internal interface IRemoteKeys
     /// <summary>Puts a key into the committed map, or notes that the unit must run again with it.</summary>
     void Load(Bytes name);
 
+    /// <summary>Only the primary can validate the token of a watched missing key.</summary>
+    void RequireAtCommit(Bytes name, long token);
+
     IEnumerable<Bytes> List(int database, Glob pattern);
 }
 

@@ -12,6 +12,9 @@ internal sealed record RedisLimits(long KeyBytes, long ValueBytes, long BodyByte
 
     public RunningScripts Scripts { get; } = new();
 
+    /// <summary>The table behind all partitions' <see cref="MissingKeyWatches"/>.</summary>
+    public Lazy<long[]> WatchSlots { get; } = new(MissingKeyWatches.NewSlots);
+
     /// <summary>Held by the one worker thread whose uncommitted changes may be large. Other partitions wait for it.</summary>
     public Lock LargeChanges { get; } = new();
 

@@ -11,7 +11,7 @@ internal enum UnitKind : byte
     /// <summary>A list of watched keys and their versions, then the requests, then an empty list.</summary>
     Transaction = 1,
 
-    /// <summary>Reads the version of one key, for <c>WATCH</c>.</summary>
+    /// <summary>Reads the version of one key, for <c>WATCH</c> below protocol level 5.</summary>
     Version = 2,
 
     /// <summary>Digest and source.</summary>
@@ -44,6 +44,9 @@ internal enum UnitKind : byte
 
     /// <summary>The bits of a <see cref="DatabaseSet"/>. It needs protocol level 5.</summary>
     Flush = 13,
+
+    /// <summary>Reads the version of one key, or its token if it is missing: see <see cref="MissingKeyWatches"/>. It needs protocol level 5.</summary>
+    Watch = 14,
 }
 
 /// <summary>The header of one atomic step in the payload of <see cref="Command.Execute"/>.</summary>

@@ -195,6 +195,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
                 return Transact(words, ref payload);
             case UnitKind.Version when words is [var key]:
                 return Reply.Integer(FindQualified(key).Version);
+            case UnitKind.Watch when words is [var key]:
+                return Reply.Integer(Watch(key));
             case UnitKind.FindScript when words is [var digest]:
                 return Reply.BulkOrNull(ServerCommands.Source(Keys, digest));
             case UnitKind.AddScript when words is [var digest, var source]:
@@ -288,12 +290,27 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             Keys.Committed.Database(0)?.Prefetch(hashes[..count]);
     }
 
+    /// <summary>It is never too slow, so it runs on the live map, where no write can commit between its two steps.</summary>
+    private long Watch(Bytes key) =>
+        FindQualified(key) is { Exists: true } item
+            ? item.Version
+            : (Keys.Committed.Watches ??= new(Limits.WatchSlots.Value, Random.Shared.NextInt64())).Watch(key);
+
+    private bool IsUnchanged(Bytes key, long watched)
+    {
+        var item = FindQualified(key);
+        if (item.Exists || !MissingKeyWatches.IsToken(watched))
+            return item.Version == watched;
+        Remote?.RequireAtCommit(key, watched);
+        return Remote is not null || Keys.HasStayedMissing(key, watched);
+    }
+
     private Reply Transact(ReadOnlySpan<Bytes> watched, ref PackedReader payload)
     {
         IsNested = true;
         var isValid = true;
         for (var i = 0; i < watched.Length; i += 2)
-            isValid &= FindQualified(watched[i]).Version == watched[i + 1].ToNumber();
+            isValid &= IsUnchanged(watched[i], watched[i + 1].ToNumber());
         var (replies, size) = (new List<Reply>(), 0L);
         while (CommandUnit.ReadWords(ref payload, _words) is { IsEmpty: false } words)
         {

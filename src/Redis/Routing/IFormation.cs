@@ -13,7 +13,7 @@ internal interface IFormation
     bool HasJoined { get; }
 
     /// <summary>Whether all nodes, also those of a second site, support protocol level 5.</summary>
-    bool HasAtomicKeyspaceCommands { get; }
+    bool HasLevel5 { get; }
 
     /// <summary>The fewest in-sync standbys of any partition.</summary>
     int Standbys { get; }

@@ -157,7 +157,7 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         spec.Has(Traits.AfterCommit)
         && !(
             spec.Name is "DBSIZE" or "RANDOMKEY" or "SCAN"
-            && server.Formation is { Partitions: 1, IsCluster: false, HasAtomicKeyspaceCommands: true }
+            && server.Formation is { Partitions: 1, IsCluster: false, HasLevel5: true }
         );
 
     private Reply? Commit()

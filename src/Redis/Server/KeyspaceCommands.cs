@@ -34,7 +34,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
 
     private async Task<Reply> Keys(Bytes pattern, int[] own, int database)
     {
-        if (!formation.HasAtomicKeyspaceCommands)
+        if (!formation.HasLevel5)
             return Reply.Strings(await formation.Matching(own, database, new Glob(pattern), limits.ReplyBytes));
         var (unit, shares) = (new CommandUnit(UnitKind.Keys, database).Encode(pattern), new List<Reply>());
         var (count, bytes) = (0L, 0L);
@@ -97,7 +97,7 @@ internal sealed class KeyspaceCommands(IFormation formation, UnitRouter router, 
     private async Task<Reply> Flush(DatabaseSet databases, RedisClient client)
     {
         var partitions = await CommandScope.ToFlush(formation, client);
-        if (formation.HasAtomicKeyspaceCommands)
+        if (formation.HasLevel5)
         {
             var unit = new CommandUnit(UnitKind.Flush).Encode(new Bytes(ArgumentParser.FromNumber(databases.Bits)));
             await router.OnEach(partitions, unit, writes: true);

@@ -24,6 +24,7 @@ internal sealed class OptimisticExecution(
     private const int SpeculativeRuns = 6;
 
     private readonly Dictionary<Bytes, StoredValue?> _read = [];
+    private readonly Dictionary<Bytes, long> _tokens = [];
     private readonly HashSet<Bytes> _missing = [];
     private readonly Dictionary<(int Database, Glob Pattern), List<Bytes>?> _listed = [];
     private readonly Keyspace _keys = new();
@@ -65,9 +66,11 @@ internal sealed class OptimisticExecution(
             } while (await FetchMissing());
 
             // A transaction without changes still proves that the reads belong to one moment.
-            var isDone = _keys.Changed.Count == 0 && (_read.Count < 2 || !executor.IsNested);
-            if (isDone || await formation.Write(await Task.Run(Changes)) is not CommandResult.VersionMismatch)
+            var isDone = _keys.Changed.Count + _tokens.Count == 0 && (_read.Count < 2 || !executor.IsNested);
+            if (isDone || await formation.Write(await Task.Run(Changes)) is not CommandResult.VersionMismatch mismatch)
                 return reply;
+            if (MissingKeyWatches.IsToken(mismatch.Actual))
+                return CommandUnitReply.Of(Reply.NullArray, executor.IsResp3);
         }
 
         throw new ErrorReplyException("TRYAGAIN other clients keep changing these keys");
@@ -82,6 +85,8 @@ internal sealed class OptimisticExecution(
         else
             Keep(name, Fetch(name).GetAwaiter().GetResult());
     }
+
+    void IRemoteKeys.RequireAtCommit(Bytes name, long token) => _tokens[name] = token;
 
     IEnumerable<Bytes> IRemoteKeys.List(int database, Glob pattern) =>
         _listed.TryAdd((database, pattern), null) ? [] : _listed[(database, pattern)] ?? [];
@@ -99,6 +104,7 @@ internal sealed class OptimisticExecution(
     private CommandUnitReply Attempt(Bytes unit)
     {
         (_seed, _runs) = (_firstSeed, _runs + 1);
+        _tokens.Clear();
         _keys.Open(_map, now: 0);
         _keys.UnixOffset = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks;
         var payload = new PackedReader(unit.Memory);
@@ -152,7 +158,11 @@ internal sealed class OptimisticExecution(
         if (changes.Sum(change => change.Key.Length + (change.Value?.Length ?? 0L)) > executor.Limits.BodyBytes)
             throw Errors.TooMuch;
         return new Command.Transaction(
-            [.. _read.Select(read => KeyValuePair.Create(read.Key, read.Value?.Version ?? 0))],
+            [
+                .. _read.Select(read =>
+                    KeyValuePair.Create(read.Key, read.Value?.Version ?? _tokens.GetValueOrDefault(read.Key))
+                ),
+            ],
             changes
         );
     }

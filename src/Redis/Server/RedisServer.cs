@@ -110,11 +110,12 @@ internal sealed class RedisServer
 
     private async Task<Reply> Watch(Bytes[] keys, RedisClient client)
     {
+        var unit = new CommandUnit(Formation.HasLevel5 ? UnitKind.Watch : UnitKind.Version);
         foreach (var key in keys)
         {
             var (name, partition) = (RedisLimits.KeyIn(client.Database, key), Router.PartitionOf(client.Database, key));
-            var version = await Router.Scalar(new CommandUnit(UnitKind.Version).Encode(name), partition);
-            if (key.Length > Options.Limits.KeyBytes && version?.ToNumber() == 0)
+            var version = await Router.Scalar(unit.Encode(name), partition);
+            if (key.Length > Options.Limits.KeyBytes && version?.ToNumber() <= 0)
                 throw Errors.KeyTooLong;
             client.Transaction.Watch(name, version.GetValueOrDefault(), partition);
         }
