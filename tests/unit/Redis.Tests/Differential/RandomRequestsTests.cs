@@ -10,21 +10,6 @@ public sealed class RandomRequestsTests(RedisAndNode servers) : IClassFixture<Re
 {
     private const int Requests = 1000;
 
-    private static readonly string[] MayDelete =
-    [
-        "DEL",
-        "UNLINK",
-        "GETDEL",
-        "HDEL",
-        "RENAME",
-        "RENAMENX",
-        "EXPIRE",
-        "PEXPIRE",
-        "EXPIREAT",
-        "PEXPIREAT",
-        "FLUSHDB",
-    ];
-
     private readonly List<IDisposable> _used = [];
 
     /// <summary>The first ones. <c>REDIS_SEEDS=200</c> tries so many.</summary>
@@ -59,7 +44,7 @@ public sealed class RandomRequestsTests(RedisAndNode servers) : IClassFixture<Re
             var request = requests.Next();
             var name = request[0].ToUpperInvariant();
             // See the exceptions. And the order of keys within the answer to EXEC is any.
-            if ((inTransaction && name is "DBSIZE" or "KEYS") || (watches && MayDelete.Contains(name)))
+            if (inTransaction && name is "DBSIZE" or "KEYS")
                 continue;
             if (!inTransaction && !watches)
                 transaction.Clear();

@@ -56,7 +56,6 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
         "-WRONGPASS invalid username-password pair or user is disabled.",
         "+OK"
     )]
-    [InlineData("the key is as it was", "WATCH a|SET a 1|DEL a|MULTI|EXEC", "*-1", "*0")]
     [InlineData("replicas that are in sync have every write", "WAIT 0 0", ":0", ":1")]
     [InlineData(
         "there is no HyperLogLog",
@@ -211,6 +210,7 @@ public sealed class SameAsRedisTests(RedisAndNode servers) : IClassFixture<Redis
     [InlineData(
         "CONFIG SET notify-keyspace-events Egx$|CONFIG GET notify-keyspace-events|CONFIG SET notify-keyspace-events KEA|CONFIG GET notify*|CONFIG SET slowlog-log-slower-than x|CONFIG SET slowlog-log-slower-than -2|CONFIG SET notify-keyspace-events ''|CONFIG GET slowlog-max-len|SLOWLOG GET x|SLOWLOG GET 1 2|SLOWLOG GET 0"
     )]
+    [InlineData("WATCH a|SET a 1|DEL a|MULTI|EXEC|WATCH a|SET b 1|DEL a b|SET b 1|FLUSHDB|MULTI|EXEC")]
     [InlineData("SELECT 5|SET x 1|WATCH x|SELECT 1|SET x 2|SELECT 5|MULTI|PING|EXEC")]
     [InlineData(
         "ZADD z 10 ant 20 bee 30 cat 40 dog|ZRANGE z [bee [cat BYLEX|ZREVRANGEBYLEX z (dog (ant|ZLEXCOUNT z [c +|ZREMRANGEBYLEX z [x +|ZREMRANGEBYLEX z (ant [bee|ZRANGE z 0 -1"
