@@ -1,15 +1,16 @@
-using CsCheck;
 using Failover.Fuzz;
 using Failover.Redis.Execution;
+using FsCheck;
+using FsCheck.Fluent;
 using static Failover.Redis.Tests.Codecs.Generators;
 
 namespace Failover.Redis.Tests.Codecs;
 
 public sealed class RequestTests
 {
-    private static readonly Gen<Bytes[][]> Pipelines = Blobs.Array[1, 5].Array[1, 4];
+    private static readonly Gen<Bytes[][]> Pipelines = Blobs.Arrays(1, 5).Arrays(1, 4);
 
-    private static readonly Gen<Bytes> Arguments = Gen.OneOf<Bytes>(
+    private static readonly Gen<Bytes> Arguments = Gen.Elements<Bytes>(
         "",
         "0",
         "1",
@@ -30,23 +31,23 @@ public sealed class RequestTests
 
     /// <summary>Every command that a primary executes, with a valid number of arguments.</summary>
     private static readonly Gen<Bytes[]> Commands =
-        from spec in Gen.OneOf(
+        from spec in Gen.Elements(
             CommandTable
                 .Names.Order()
                 .Select(name => CommandTable.Find(name)!)
                 .Where(spec => spec.Handler is not null)
                 .ToArray()
         )
-        from key in Gen.OneOf("0", "1")
-        from rest in Arguments.Array[
+        from key in Gen.Elements("0", "1")
+        from rest in Arguments.Arrays(
             Math.Max(0, Math.Abs(spec.Arity) - 2),
             spec.Arity < 0 ? -spec.Arity : Math.Max(0, spec.Arity - 2)
-        ]
+        )
         select (Bytes[])(spec.Arity == 1 ? [spec.Name] : [spec.Name, key, .. rest]);
 
     [Fact]
     public void Requests_round_trip_in_packets_of_any_size() =>
-        Gen.Select(Pipelines, Gen.Int[1, 400], Gen.Bool)
+        Triples(Pipelines, Gen.Choose(1, 400), Flags)
             .ForAll(sample =>
             {
                 var (requests, packetBytes, isInline) = sample;
@@ -59,11 +60,11 @@ public sealed class RequestTests
 
     [Fact]
     public void Corrupt_requests_parse_the_same_in_any_packets() =>
-        Commands.Array[1, 3].Select(ToResp).Corrupted().ForAll(Targets.Requests);
+        Commands.Arrays(1, 3).Select(ToResp).Corrupted().ForAll(Targets.Requests);
 
     [Fact]
     public void The_limit_applies_to_the_sum_of_a_request_s_words() =>
-        Gen.Select(Gen.Int[0, Targets.RequestLimit], Gen.Int[0, 1])
+        Gen.Zip(Gen.Choose(0, Targets.RequestLimit), Gen.Choose(0, 1))
             .ForAll(
                 sample =>
                 {
@@ -85,10 +86,11 @@ public sealed class RequestTests
 
     [Fact]
     public void Units_round_trip() =>
-        Gen.Select(Gen.Enum<UnitKind>(), Gen.Int[0, Databases.Count - 1], Gen.Bool, Blobs.Array[0, 8])
+        Triples(Gen.Elements(Enum.GetValues<UnitKind>()), Gen.Choose(0, Databases.Count - 1), Flags)
+            .Zip(Blobs.Arrays(0, 8))
             .ForAll(sample =>
             {
-                var (kind, database, isResp3, words) = sample;
+                var ((kind, database, isResp3), words) = sample;
                 var unit = new CommandUnit(kind, database, isResp3);
                 var reader = new PackedReader(unit.Encode(words).Memory);
 
@@ -99,8 +101,8 @@ public sealed class RequestTests
 
     [Fact]
     public void Consecutive_replies_round_trip() =>
-        Gen.Select(Gen.Enum<UnitStatus>(), Blobs, Blobs.Array[0, 4])
-            .Array[0, 4]
+        Triples(Gen.Elements(Enum.GetValues<UnitStatus>()), Blobs, Blobs.Arrays(0, 4))
+            .Arrays(0, 4)
             .ForAll(replies =>
             {
                 var buffer = new PackedBuffer();
@@ -120,11 +122,17 @@ public sealed class RequestTests
 
     [Fact]
     public void The_effects_of_any_commands_reproduce_the_state_of_the_primary() =>
-        Commands.Array[1, 30].ForAll(commands => Targets.Execute(Targets.ToPayload(commands), isWellFormed: true));
+        Commands.Arrays(1, 30).ForAll(commands => Targets.Execute(Targets.ToPayload(commands), isWellFormed: true));
 
     [Fact]
     public void A_corrupt_payload_is_executed_or_rejected() =>
-        Commands.Array[1, 3].Select(Targets.ToPayload).Corrupted().ForAll(Targets.Payload);
+        Commands.Arrays(1, 3).Select(Targets.ToPayload).Corrupted().ForAll(Targets.Payload);
+
+    private static Gen<(T1, T2, T3)> Triples<T1, T2, T3>(Gen<T1> first, Gen<T2> second, Gen<T3> third) =>
+        from a in first
+        from b in second
+        from c in third
+        select (a, b, c);
 
     private static byte[] ToResp(Bytes[][] requests) =>
         Join(requests, words =>

@@ -1,6 +1,7 @@
-using CsCheck;
 using Failover.Core.Replication;
 using Failover.Fuzz;
+using FsCheck;
+using FsCheck.Fluent;
 using static Failover.Redis.Tests.Codecs.Generators;
 
 namespace Failover.Redis.Tests.Codecs;
@@ -10,7 +11,7 @@ public sealed class StoreCodecTests
     [Fact]
     public void Effects_round_trip() =>
         Effects
-            .Array[0, 5]
+            .Arrays(0, 5)
             .ForAll(effects =>
             {
                 var decoded = Effect.ReadAll(new(Encode(effects)));
@@ -38,7 +39,7 @@ public sealed class StoreCodecTests
     [Fact]
     public void Consecutive_entries_round_trip() =>
         Entries
-            .Array[0, 4]
+            .Arrays(0, 4)
             .ForAll(entries =>
             {
                 byte[] log =
@@ -55,12 +56,12 @@ public sealed class StoreCodecTests
     [Fact]
     public void A_truncated_entry_is_rejected() =>
         Records
-            .SelectMany(record => Gen.Int[1, record.Length - 1].Select(length => record[..length]))
+            .SelectMany(record => Gen.Choose(1, record.Length - 1).Select(length => record[..length]))
             .ForAll(prefix => Assert.Throws<InvalidDataException>(() => EntryCodec.TakeAll(prefix)));
 
     [Fact]
     public void A_map_round_trips_in_chunks_of_any_size() =>
-        Gen.Select(Effects.Array[0, 40], Gen.OneOf(1, 50, 2000, 1 << 20))
+        Gen.Zip(Effects.Arrays(0, 40), Gen.Elements(1, 50, 2000, 1 << 20))
             .ForAll(
                 sample =>
                 {
@@ -79,7 +80,7 @@ public sealed class StoreCodecTests
 
     [Fact]
     public void Corrupt_chunks_are_rejected_or_round_trip() =>
-        Effects.Array[1, 4].Select(Encode).Corrupted().ForAll(Targets.Map);
+        Effects.Arrays(1, 4).Select(Encode).Corrupted().ForAll(Targets.Map);
 
     private static Gen<byte[]> Records =>
         Entries.Select(e => new LogEntry(e.Position, e.Command, e.Session).Record.ToArray());
