@@ -5,6 +5,7 @@ using Failover.Core.Membership;
 using Failover.Messages;
 using Failover.Node.Configuration;
 using Failover.Node.Membership;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Membership;
 
@@ -14,6 +15,7 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
     private static readonly NodeId App1 = new("app1");
     private static readonly NodeId App2 = new("app2");
 
+    private readonly FakeTimeProvider _time = new();
     private readonly PeerDirectory _directory;
     private readonly ActorSystem _other;
     private readonly TestProbe _there;
@@ -54,18 +56,19 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         Listens();
         var actor = Start(AddressOf(_other));
 
-        // It does not answer at first: perhaps it is not there yet.
-        var handshake = _there.ExpectMsg<HandshakeMessage>();
-        Assert.Equal((App1, true), (handshake.Node.Node, handshake.Handshake.AnswerWanted));
-        _there.ExpectMsg<HandshakeMessage>();
+        // It does not answer at first: perhaps it is not there yet. It is greeted at the start, at the admission, and again.
+        Pass(actor, TimeSpan.FromMilliseconds(200));
+        Assert.All(_there.ReceiveN(3).Cast<HandshakeMessage>(), greeting =>
+            Assert.Equal((App1, true), (greeting.Node.Node, greeting.Handshake.AnswerWanted))
+        );
 
         Introduces(App2, answerWanted: false);
         Assert.Equal(App2, _met.ExpectMsg<PeerAdmitted>().Node.Node);
         Assert.Equal(App2, _directory.Find(App2)!.Node);
-        Drain();
-        // Longer than it would take to greet once more.
-        _there.ExpectNoMsg(TimeSpan.FromMilliseconds(600));
-        Assert.NotNull(actor);
+        // Longer than it would take to greet once more. Such a greeting would arrive before this answer.
+        Pass(actor, TimeSpan.FromMilliseconds(600));
+        Introduces(App2, answerWanted: true);
+        Assert.False(_there.ExpectMsg<HandshakeMessage>().Handshake.AnswerWanted);
     }
 
     [Fact]
@@ -172,7 +175,7 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
             null,
             seeds,
             _directory,
-            new MonotonicClock(TimeProvider.System),
+            new MonotonicClock(_time),
             new SecretSource(new SettingsReader(ConfigurationLoader.Reference, "failover"), TimeProvider.System, _ =>
             { }),
             _ => null,
@@ -184,8 +187,24 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         );
         var actor = Sys.ActorOf(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         Assert.Equal(App1, _met.ExpectMsg<PeerAdmitted>().Node.Node);
-        AwaitCondition(() => _directory.Standing.IsAdmitted);
+        Pass(actor, TimeSpan.FromMilliseconds(300));
+        Assert.True(_directory.Standing.IsAdmitted);
         return actor;
+    }
+
+    /// <summary>Advances the clock between two messages of the actor, and returns when it has done what is due.</summary>
+    private void Pass(IActorRef actor, TimeSpan time)
+    {
+        AwaitIdle();
+        _time.Advance(time);
+        actor.Tell(AdmissionInput.DeadlineReached.Instance);
+        AwaitIdle();
+
+        void AwaitIdle()
+        {
+            actor.Tell(new Identify(null), TestActor);
+            ExpectMsg<ActorIdentity>();
+        }
     }
 
     /// <summary>The other node speaks, in its own name.</summary>
@@ -207,12 +226,5 @@ public sealed class DirectoryActorTests : Akka.TestKit.Xunit.TestKit
         _other
             .ActorSelection($"{AddressOf(Sys)}/user/{ActorNames.Directory}")
             .Tell(new HandshakeMessage(info, new Handshake(peer, answerWanted) { Rejection = rejection }));
-    }
-
-    /// <summary>Greetings from before it was known that none are needed any more.</summary>
-    private void Drain()
-    {
-        while (_there.HasMessages)
-            _there.ExpectMsg<HandshakeMessage>();
     }
 }
