@@ -1,11 +1,9 @@
-using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
-using System.Text;
+using Failover.Fixtures;
 
 namespace Failover.Bench.SideBySide.Contestants;
 
-/// <summary>Speaks Redis's protocol with one server. Connects when it is needed, and anew after an error.</summary>
+/// <summary>The benchmark's operations on one Redis server. Connects when it is needed, and anew after an error.</summary>
 /// <param name="port">Of the server; also what names its rule.</param>
 /// <param name="waits">Whether a write counts only when a replica has confirmed it (<c>WAIT 1</c>).</param>
 internal sealed class RespClient(int port, bool waits = false) : IClient
@@ -13,8 +11,7 @@ internal sealed class RespClient(int port, bool waits = false) : IClient
     /// <summary>Less than the time of an attempt, so that the server's answer ends it.</summary>
     private const string WaitsAtMost = "80";
 
-    private TcpClient? _connection;
-    private StreamReader? _answers;
+    private RedisConversation? _connection;
 
     public async Task<long?> Write(string key, string value, CancellationToken cancellation)
     {
@@ -42,16 +39,15 @@ internal sealed class RespClient(int port, bool waits = false) : IClient
     {
         try
         {
-            if (_connection is null)
-            {
-                _connection = new TcpClient { NoDelay = true };
-                await _connection.ConnectAsync(IPAddress.Loopback, port, cancellation);
-                _answers = new StreamReader(_connection.GetStream(), Encoding.ASCII);
-            }
-            await _connection.GetStream().WriteAsync(Encode(commands), cancellation);
+            var connection = _connection ??= await RedisConversation.OpenAsync(
+                new(IPAddress.Loopback, port),
+                hasTls: false,
+                cancellation
+            );
+            await connection.SendAsync(commands, cancellation);
             var answers = new string[commands.Length];
             for (var i = 0; i < answers.Length; i++)
-                answers[i] = await Answer(_answers!, cancellation);
+                answers[i] = (await connection.ReadAsync(cancellation)).Text;
             return answers;
         }
         catch
@@ -60,38 +56,5 @@ internal sealed class RespClient(int port, bool waits = false) : IClient
             Dispose();
             throw;
         }
-    }
-
-    internal static byte[] Encode(params string[][] commands)
-    {
-        var text = new StringBuilder();
-        foreach (var command in commands)
-        {
-            text.Append(CultureInfo.InvariantCulture, $"*{command.Length}\r\n");
-            foreach (var word in command)
-                text.Append(CultureInfo.InvariantCulture, $"${word.Length}\r\n{word}\r\n");
-        }
-        return Encoding.ASCII.GetBytes(text.ToString());
-    }
-
-    internal static async Task<string> Answer(StreamReader answers, CancellationToken cancellation)
-    {
-        var line = await answers.ReadLineAsync(cancellation)
-            ?? throw new IOException("the server closed the connection");
-        if (line[0] is '+' or ':')
-            return line[1..];
-        if (line[0] == '-' || !int.TryParse(line[1..], out var length) || length < 0)
-            return line;
-        if (line[0] == '*')
-        {
-            var items = new string[length];
-            for (var i = 0; i < length; i++)
-                items[i] = await Answer(answers, cancellation);
-            return string.Join(' ', items);
-        }
-
-        var text = new char[length + 2];
-        await answers.ReadBlockAsync(text, cancellation);
-        return new string(text, 0, length);
     }
 }

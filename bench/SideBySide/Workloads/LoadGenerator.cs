@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Failover.Bench.SideBySide.Contestants;
+using Failover.Fixtures;
 using Failover.Formation;
 
 namespace Failover.Bench.SideBySide.Workloads;
@@ -21,9 +22,9 @@ internal sealed class LoadGenerator(Workload workload, int port, params string[]
 
     private readonly byte[][] _operations =
     [
-        .. Enumerable.Range(0, workload.Keys).Shuffle().Select(n => RespClient.Encode(workload.Operation(n))),
+        .. Enumerable.Range(0, workload.Keys).Shuffle().Select(n => RedisConversation.Encode(workload.Operation(n))),
     ];
-    private readonly byte[] _suffix = RespClient.Encode(suffix);
+    private readonly byte[] _suffix = RedisConversation.Encode(suffix);
     private readonly int _replies = workload.Depth * workload.Operation(0).Length + suffix.Length;
     private readonly ArrayBufferWriter<byte> _batch = new();
     private long _sent;

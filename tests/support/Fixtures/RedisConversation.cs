@@ -1,22 +1,26 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 
 namespace Failover.Fixtures;
 
-/// <summary>One connection to a server that speaks Redis' protocol. Answers are given as they came, each byte a character.</summary>
-internal sealed class RedisConversation : IDisposable
+/// <summary>One connection to a server that speaks Redis' protocol. Each byte is a character. One caller at a time.</summary>
+/// <remarks>
+/// A client library would decide what is pipelined, retried and rerouted. The blocking calls time out; the caller bounds the others.
+/// </remarks>
+internal sealed class RedisConversation(Stream stream) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly NetworkStream _output;
-    private readonly BufferedStream _input;
+    private byte[] _buffer = new byte[4096];
+    private int _start;
+    private int _end;
 
-    private RedisConversation(Socket socket)
-    {
-        _output = new NetworkStream(socket, ownsSocket: true);
-        _input = new BufferedStream(_output);
-    }
+    // The reply that is being read.
+    private List<RedisReply.Part> _parts = [];
+    private int _missing = 1;
 
     /// <summary>Text that a person can read, for any bytes.</summary>
     public static string Show(string bytes) =>
@@ -25,9 +29,22 @@ internal sealed class RedisConversation : IDisposable
     public static string Tell(string what, string expected, string actual) =>
         $"{Show(what)}\n  Redis: {Show(expected)}\n  here:  {Show(actual)}";
 
-    public static Task<RedisConversation> With(System.Net.EndPoint server) => Task.Run(() => Open(server));
+    public static byte[] Encode(params IEnumerable<IReadOnlyCollection<string>> commands)
+    {
+        var text = new StringBuilder();
+        foreach (var words in commands)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"*{words.Count}\r\n");
+            foreach (var word in words)
+                text.Append(CultureInfo.InvariantCulture, $"${word.Length}\r\n{word}\r\n");
+        }
 
-    public static RedisConversation Open(System.Net.EndPoint server)
+        return Encoding.Latin1.GetBytes(text.ToString());
+    }
+
+    public static Task<RedisConversation> With(EndPoint server) => Task.Run(() => Open(server));
+
+    public static RedisConversation Open(EndPoint server)
     {
         var socket = new Socket(
             server.AddressFamily,
@@ -36,7 +53,32 @@ internal sealed class RedisConversation : IDisposable
         );
         socket.Connect(server);
         socket.ReceiveTimeout = socket.SendTimeout = (int)Timeout.TotalMilliseconds;
-        return new RedisConversation(socket);
+        return new RedisConversation(new NetworkStream(socket, ownsSocket: true));
+    }
+
+    /// <summary>For the asynchronous calls.</summary>
+    public static async Task<RedisConversation> OpenAsync(
+        IPEndPoint server,
+        bool hasTls = false,
+        CancellationToken cancellation = default
+    )
+    {
+        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(server, cancellation);
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            if (!hasTls)
+                return new RedisConversation(plain);
+            var secured = new SslStream(plain);
+            await secured.AuthenticateAsClientAsync(new() { TargetHost = $"{server.Address}" }, cancellation);
+            return new RedisConversation(secured);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     public string Ask(params IReadOnlyCollection<string> words)
@@ -45,62 +87,125 @@ internal sealed class RedisConversation : IDisposable
         return Read();
     }
 
-    /// <summary>The server cannot tell this from a close, but replies can still be read.</summary>
-    public void HalfClose() => _output.Socket.Shutdown(SocketShutdown.Send);
+    /// <summary>The server cannot tell this from a close, but replies can still be read. Not with TLS.</summary>
+    public void HalfClose() => ((NetworkStream)stream).Socket.Shutdown(SocketShutdown.Send);
 
     /// <summary>Does not wait for the reply.</summary>
-    public void Send(params IReadOnlyCollection<string> words)
-    {
-        var request = new StringBuilder($"*{words.Count}\r\n");
-        foreach (var word in words)
-            request.Append(CultureInfo.InvariantCulture, $"${word.Length}\r\n{word}\r\n");
-        _output.Write(Encoding.Latin1.GetBytes(request.ToString()));
-    }
+    public void Send(params IReadOnlyCollection<string> words) => stream.Write(Encode(words));
 
     /// <summary>Sends what may be no request at all.</summary>
     public string Say(string bytes)
     {
-        _output.Write(Encoding.Latin1.GetBytes(bytes));
+        stream.Write(Encoding.Latin1.GetBytes(bytes));
         return Read();
     }
 
+    /// <returns>The next reply as it came, with <c>|</c> between its lines.</returns>
     public string Read()
     {
-        var answer = new StringBuilder();
-        for (var missing = 1; missing > 0; missing--)
+        RedisReply? reply;
+        while ((reply = Parse()) is null)
+            Received(stream.Read(FreeSpace().Span));
+        return reply.ToString();
+    }
+
+    /// <inheritdoc cref="ReadValues"/>
+    public async Task<string?[]> AskValues(params string[] words)
+    {
+        await SendAsync([words]);
+        return await ReadValues();
+    }
+
+    /// <summary>Sends a pipeline in one write.</summary>
+    public ValueTask SendAsync(IEnumerable<string[]> commands, CancellationToken cancellation = default) =>
+        stream.WriteAsync(Encode(commands), cancellation);
+
+    /// <returns>The next reply, flattened.</returns>
+    /// <exception cref="InvalidDataException">It is an error, or contains one.</exception>
+    public async Task<string?[]> ReadValues() => (await ReadAsync()).Values();
+
+    public async Task<RedisReply> ReadAsync(CancellationToken cancellation = default)
+    {
+        RedisReply? reply;
+        while ((reply = Parse()) is null)
+            Received(await stream.ReadAsync(FreeSpace(), cancellation));
+        return reply;
+    }
+
+    public void Dispose() => stream.Dispose();
+
+    /// <returns>Null until the whole reply has been received.</returns>
+    private RedisReply? Parse()
+    {
+        for (; _missing > 0; _missing--)
         {
-            var line = ReadLine();
-            answer.Append(line).Append('|');
-            var size = line.Length > 1 && int.TryParse(line.AsSpan(1), out var number) ? number : 0;
+            var unread = _buffer.AsSpan(_start.._end);
+            var length = unread.IndexOf((byte)'\n') + 1;
+            if (length == 0)
+                return null;
+            var line = Encoding.Latin1.GetString(unread[..length].TrimEnd("\r\n"u8));
+            var size = int.TryParse(line.AsSpan(1), CultureInfo.InvariantCulture, out var number) ? number : 0;
+            string? bulk = null;
             if (line[0] is '$' or '=' && size >= 0)
-                answer.Append(ReadText(size)).Append('|');
+            {
+                if (unread.Length < length + size + 2)
+                    return null;
+                bulk = Encoding.Latin1.GetString(unread.Slice(length, size));
+                length += size + 2;
+            }
             else if (line[0] is '*' or '>' or '~' && size > 0)
-                missing += size;
+                _missing += size;
             else if (line[0] == '%')
-                missing += 2 * size;
+                _missing += 2 * size;
+            _parts.Add(new(line, bulk));
+            _start += length;
         }
 
-        return answer.ToString(0, answer.Length - 1);
+        var reply = new RedisReply(_parts);
+        (_parts, _missing) = ([], 1);
+        return reply;
     }
 
-    public void Dispose()
+    private Memory<byte> FreeSpace()
     {
-        _input.Dispose();
-        _output.Dispose();
+        if (_start > 0)
+        {
+            _buffer.AsSpan(_start.._end).CopyTo(_buffer);
+            (_start, _end) = (0, _end - _start);
+        }
+
+        if (_end == _buffer.Length)
+            Array.Resize(ref _buffer, 2 * _buffer.Length);
+        return _buffer.AsMemory(_end);
     }
 
-    private string ReadText(int size)
-    {
-        var bytes = new byte[size + 2];
-        _input.ReadExactly(bytes);
-        return Encoding.Latin1.GetString(bytes, 0, size);
-    }
+    private void Received(int count) =>
+        _end += count > 0 ? count : throw new EndOfStreamException("the server has left");
+}
 
-    private string ReadLine()
-    {
-        var line = new StringBuilder();
-        while (_input.ReadByte() is var letter && letter != '\n')
-            line.Append(letter >= 0 ? (char)letter : throw new EndOfStreamException("the server has left"));
-        return line.ToString().TrimEnd('\r');
-    }
+/// <param name="parts">In the order of the wire: each aggregate's header comes before its elements.</param>
+internal sealed class RedisReply(List<RedisReply.Part> parts)
+{
+    /// <param name="Line">Begins with the type.</param>
+    /// <param name="Bulk">The content of a bulk string.</param>
+    public readonly record struct Part(string Line, string? Bulk);
+
+    /// <summary>The elements with spaces between them. An error and a null keep their type prefix.</summary>
+    public string Text => string.Join(' ', Scalars.Select(part => ValueOf(part) ?? part.Line));
+
+    private IEnumerable<Part> Scalars => parts.Where(part => part.Line[0] != '*');
+
+    /// <summary>The strings, numbers and nulls of a RESP2 reply, flattened.</summary>
+    /// <exception cref="InvalidDataException">It is an error, or contains one.</exception>
+    public string?[] Values() =>
+        [
+            .. Scalars.Select(part =>
+                part.Line == "$-1" ? null : ValueOf(part) ?? throw new InvalidDataException(part.Line)
+            ),
+        ];
+
+    public override string ToString() =>
+        string.Join('|', parts.Select(part => part.Bulk is null ? part.Line : $"{part.Line}|{part.Bulk}"));
+
+    private static string? ValueOf(Part part) => part.Line is ['+' or ':', .. var text] ? text : part.Bulk;
 }

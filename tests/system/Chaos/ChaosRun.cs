@@ -86,8 +86,8 @@ internal sealed class ChaosRun(ChaosOptions options, TextWriter output)
                 _resources.Sample(formation);
             }
 
-            using var redis = await RespConnection.Open(formation.Nodes[0].Redis);
-            await redis.Ask("FLUSHALL").WaitAsync(Incident.Timeout, CancellationToken.None);
+            using var redis = await RedisPort.Open(formation.Nodes[0].Redis);
+            await redis.AskValues("FLUSHALL").WaitAsync(Incident.Timeout, CancellationToken.None);
             _round.Clear();
         }
     }

@@ -81,12 +81,12 @@ internal sealed partial class Fill(
         for (var (first, isFull) = (0, false); !isFull; first += Pipelined)
         {
             var batches = Enumerable.Range(first, Pipelined).ToArray();
-            await redis.Send(batches.Select(batch => type.Add(KeyOf(batch), batch, ElementsOf(batch))));
+            await redis.SendAsync(batches.Select(batch => type.Add(KeyOf(batch), batch, ElementsOf(batch))));
             foreach (var batch in batches)
             {
                 try
                 {
-                    await redis.Read().WaitAsync(Incident.Timeout);
+                    await redis.ReadValues().WaitAsync(Incident.Timeout);
                     _batches.Add(batch);
                 }
                 catch (InvalidDataException refusal) when (refusal.Message.StartsWith("-OOM", StringComparison.Ordinal))
@@ -161,13 +161,13 @@ internal sealed partial class Fill(
         using var redis = await Connect();
         foreach (var some in Enumerable.Range(0, count).Chunk(Pipelined))
         {
-            await redis.Send(some.Select(command));
+            await redis.SendAsync(some.Select(command));
             foreach (var _ in some)
-                replied(await redis.Read().WaitAsync(Incident.Timeout));
+                replied(await redis.ReadValues().WaitAsync(Incident.Timeout));
         }
     }
 
-    private Task<RespConnection> Connect() => RespConnection.Open(formation.Node(_nodes[0]).Redis);
+    private Task<RedisConversation> Connect() => RedisPort.Open(formation.Node(_nodes[0]).Redis);
 
     private async Task<long> DataBytes()
     {

@@ -53,8 +53,8 @@ internal sealed class PopWorkload : IWorkload
                 new(node, hasTimeout: true, "LPOP", _queue),
             ];
 
-        Task Repeat(string node, Func<RespConnection, Task> step) =>
-            Task.Run(() => RespConnection.Repeat(node, () => _stops, errors, step));
+        Task Repeat(string node, Func<RedisConversation, Task> step) =>
+            Task.Run(() => RedisPort.Repeat(node, () => _stops, errors, step));
     }
 
     public int Acknowledged => _pushed.Count + _delivered.Count;
@@ -106,8 +106,8 @@ internal sealed class PopWorkload : IWorkload
 
     public async Task Check(Incident incident, Findings findings)
     {
-        using var connection = await RespConnection.Open(incident.Observer.Redis);
-        int[] found = [.. _delivered, .. (await connection.Ask("LRANGE", _queue, "0", "-1")).Select(Number)];
+        using var connection = await RedisPort.Open(incident.Observer.Redis);
+        int[] found = [.. _delivered, .. (await connection.AskValues("LRANGE", _queue, "0", "-1")).Select(Number)];
         findings.Add(
             from copies in found.CountBy(job => job)
             where copies.Value > 1
@@ -126,26 +126,26 @@ internal sealed class PopWorkload : IWorkload
 
     private static int Number(string? job) => int.Parse(job!, CultureInfo.InvariantCulture);
 
-    private async Task Produce(RespConnection connection)
+    private async Task Produce(RedisConversation connection)
     {
-        if (_producersPause || Number((await connection.Ask("LLEN", _queue)).Single()) >= Backlog)
+        if (_producersPause || Number((await connection.AskValues("LLEN", _queue)).Single()) >= Backlog)
         {
             await Task.Delay(JobTime);
             return;
         }
 
         var jobs = Enumerable.Range(Interlocked.Add(ref _lastJob, JobsPerPush) - JobsPerPush, JobsPerPush).ToArray();
-        await connection.Ask(["LPUSH", _queue, .. jobs.Select(job => $"{job}")]);
+        await connection.AskValues(["LPUSH", _queue, .. jobs.Select(job => $"{job}")]);
         Array.ForEach(jobs, _pushed.Enqueue);
         _changed.Set();
     }
 
-    private async Task Pop(RespConnection connection, Worker worker)
+    private async Task Pop(RedisConversation connection, Worker worker)
     {
         var timeout = worker.HasTimeout ? SocketTimeout : Timeout.InfiniteTimeSpan;
         try
         {
-            if (await connection.Ask(worker.Command).WaitAsync(timeout) is [.., { } job])
+            if (await connection.AskValues(worker.Command).WaitAsync(timeout) is [.., { } job])
                 _delivered.Enqueue(Number(job));
             else
                 Interlocked.Increment(ref _emptyPops);

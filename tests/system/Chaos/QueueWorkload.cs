@@ -44,10 +44,10 @@ internal sealed class QueueWorkload : IWorkload
 
     public async Task Check(Incident incident, Findings findings)
     {
-        using var connection = await RespConnection.Open(incident.Observer.Redis);
+        using var connection = await RedisPort.Open(incident.Observer.Redis);
         Dictionary<string, int[]> lists = [];
         foreach (var list in _lists.Append(_queue))
-            lists[list] = Array.ConvertAll(await connection.Ask("LRANGE", list, "0", "-1"), Number);
+            lists[list] = Array.ConvertAll(await connection.AskValues("LRANGE", list, "0", "-1"), Number);
 
         var pushed = _pushed.ToHashSet();
         var stored = lists.SelectMany(list => list.Value.Select(job => (List: list.Key, Job: job))).ToArray();
@@ -77,20 +77,20 @@ internal sealed class QueueWorkload : IWorkload
 
     private static int Number(string? job) => int.Parse(job!, CultureInfo.InvariantCulture);
 
-    private Task Run(string node, Func<RespConnection, Task> step) =>
-        Task.Run(() => RespConnection.Repeat(node, () => _stops, _errors, step));
+    private Task Run(string node, Func<RedisConversation, Task> step) =>
+        Task.Run(() => RedisPort.Repeat(node, () => _stops, _errors, step));
 
-    private async Task Produce(RespConnection connection)
+    private async Task Produce(RedisConversation connection)
     {
         var job = ++_sent;
-        await connection.Ask("RPUSH", _queue, $"{job}");
+        await connection.AskValues("RPUSH", _queue, $"{job}");
         _pushed.Enqueue(job);
         _changed.Set();
     }
 
-    private async Task Consume(RespConnection connection, string list)
+    private async Task Consume(RedisConversation connection, string list)
     {
-        if (await connection.Ask("BLMOVE", _queue, list, "LEFT", "RIGHT", "0.2") is [{ } job])
+        if (await connection.AskValues("BLMOVE", _queue, list, "LEFT", "RIGHT", "0.2") is [{ } job])
             _delivered.Enqueue((list, Number(job)));
         _changed.Set();
     }

@@ -62,7 +62,7 @@ internal sealed class RedisHistory : IWorkload
     private Task Run(string address, ErrorReplies errors, Random random)
     {
         var hasFailed = false;
-        return RespConnection.Repeat(
+        return RedisPort.Repeat(
             address,
             () => _stops,
             errors,
@@ -70,7 +70,7 @@ internal sealed class RedisHistory : IWorkload
             {
                 // Each failed write has an unknown outcome. Retrying them throughout an outage would leave the history undecided.
                 if (hasFailed && errors.AreExpected)
-                    await connection.Ask("GET", _run);
+                    await connection.AskValues("GET", _run);
                 hasFailed = true;
                 await SendPipeline(connection, random);
                 hasFailed = false;
@@ -79,7 +79,7 @@ internal sealed class RedisHistory : IWorkload
         );
     }
 
-    private async Task SendPipeline(RespConnection connection, Random random)
+    private async Task SendPipeline(RedisConversation connection, Random random)
     {
         var (id, sentAt) = (Interlocked.Increment(ref _pipelines), _clock.Elapsed);
 
@@ -91,12 +91,12 @@ internal sealed class RedisHistory : IWorkload
         );
         try
         {
-            await connection.Send(pending.SelectMany(r => r.Commands));
+            await connection.SendAsync(pending.SelectMany(r => r.Commands));
             while (pending.TryPeek(out var request))
             {
                 string?[] reply = [];
                 foreach (var _ in request.Commands)
-                    reply = await connection.Read();
+                    reply = await connection.ReadValues();
                 Interlocked.Increment(ref _answered);
                 Record(pending.Dequeue().Explain(reply), _clock.Elapsed);
             }
