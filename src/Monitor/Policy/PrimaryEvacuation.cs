@@ -17,8 +17,9 @@ internal sealed class PrimaryEvacuation(
 
     private readonly Dictionary<PartitionId, Move> _moves = [];
 
+    /// <param name="Condition">What is wrong with the primary, in one word.</param>
     /// <param name="Until">When the primary may be asked again.</param>
-    private sealed record Move(Epoch Epoch, Instant Until);
+    private sealed record Move(Epoch Epoch, string Condition, Instant Until);
 
     public void Review(
         FormationState state,
@@ -54,17 +55,11 @@ internal sealed class PrimaryEvacuation(
         var target = isSlow
             ? fast[partition.Value % fast.Length]
             : (fast is [] ? candidates : fast).MaxBy(r => context.ReportOf(partition, r)?.Last);
-        _moves[partition] = new Move(view.Epoch, now + MoveTimeout);
+        var condition = isSlow ? "slow" : "unhealthy";
+        _moves[partition] = new Move(view.Epoch, condition, now + MoveTimeout);
         context.WakeAt(now + MoveTimeout);
         effects.Add(
-            new PolicyEffect.MoveAway(
-                partition,
-                view.Epoch,
-                primary,
-                target.Node,
-                $"{primary} is {(isSlow ? "slow" : "unhealthy")}",
-                [fault]
-            )
+            new PolicyEffect.MoveAway(partition, view.Epoch, primary, target.Node, $"{primary} is {condition}", [fault])
         );
     }
 
@@ -116,6 +111,6 @@ internal sealed class PrimaryEvacuation(
         if (!_moves.TryGetValue(ended.Partition, out var move) || move.Epoch != ended.Epoch)
             return;
         _moves[ended.Partition] = move with { Until = now + MoveAgainAfter };
-        alarms.Raise(ended.Partition, $"keeping its unhealthy primary: {reason}");
+        alarms.Raise(ended.Partition, $"keeping its {move.Condition} primary: {reason}");
     }
 }

@@ -34,6 +34,17 @@ public sealed class SlowNodeTests : PolicyStories
     }
 
     [Fact]
+    public void A_refused_handover_calls_the_primary_slow()
+    {
+        IsSlow(ReplicaA, ReplicaRole.Primary);
+
+        Spelled.Equal(
+            [Alarm("partition 0: keeping its slow primary: b is not in sync")],
+            Moves(Step(new PolicyInput.MoveEnded(P0, new(1), "b is not in sync")))
+        );
+    }
+
+    [Fact]
     public void A_primary_that_is_no_slower_than_its_peers_stays() =>
         Assert.Empty(Moves(IsSlow(ReplicaA, ReplicaRole.Primary, isOutlier: false)));
 
