@@ -34,11 +34,16 @@ internal sealed class FollowerSet(ReplicaContext context)
     {
         get
         {
-            var hasTimeout = false;
+            // An exit is no reason to doubt the links, but they may keep the restarted standby from attaching.
+            var (hasExit, hasTimeout) = (false, false);
             foreach (var follower in this)
+            {
+                hasExit |= follower is { GivenUp: true, IsRetained: true };
                 hasTimeout |= follower is { HasTimedOut: true, IsRetained: true };
-            return !hasTimeout || !context.ChecksLinks || Responsive > 1 ? LinkCheck.None
-                : _areLinksCleared ? LinkCheck.Repeated
+            }
+
+            return !(hasExit || hasTimeout) || !context.ChecksLinks || Responsive > 1 ? LinkCheck.None
+                : _areLinksCleared || !hasTimeout ? LinkCheck.Repeated
                 : LinkCheck.Awaited;
         }
     }

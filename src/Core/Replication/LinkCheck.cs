@@ -12,6 +12,6 @@ internal enum LinkCheck
     /// <summary>The last standby is not evicted until the result arrives.</summary>
     Awaited,
 
-    /// <summary>The primary was not found to be isolated, but <c>min-in-sync</c> retains the standby. A later result may differ.</summary>
+    /// <summary><c>min-in-sync</c> retains the standby, so the check continues although no eviction waits for it.</summary>
     Repeated,
 }

@@ -80,6 +80,12 @@ internal sealed class PrimaryState
         : _context.Memory.Capacity.IsFull ? UnavailabilityCause.Full
         : UnavailabilityCause.None;
 
+    /// <summary>The last entry that this primary or a predecessor may have acknowledged. Any inherited entry may have been.</summary>
+    public Position AcknowledgedAtMost =>
+        HasUnappliedBatch || _context.View.Follows
+            ? _context.Log.Last
+            : _context.Log.PositionAt(Math.Max(_data.Commit, _barrier - 1));
+
     public Instant? StallsAt => _stall?.Since + _context.Timeouts.Stall;
 
     public Instant? NextDeadline => Instant.Earliest(Writes.NextExpiry, Replicator.NextDeadline);

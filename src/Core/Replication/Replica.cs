@@ -151,12 +151,12 @@ internal sealed class Replica
 
     /// <summary>The replica's part of the node's heartbeats.</summary>
     public ReplicaStatus Status(Instant now) =>
-        new(_context.Options.Partition, Self, Role, Epoch, Last, Commit, Released, Fault, now)
+        new(_context.Options.Partition, Self, Role, Epoch, _roles.IsolatedAt ?? Last, Commit, Released, Fault, now)
         {
             IsUnconfirmed = IsUnconfirmed,
             Size = Size,
             Unavailability = Primary?.Unavailability
-                ?? (_roles.IsIsolated ? UnavailabilityCause.Isolated : UnavailabilityCause.None),
+                ?? (_roles.IsolatedAt is null ? UnavailabilityCause.None : UnavailabilityCause.Isolated),
             LinkCheck = Primary?.Followers.LinkCheck ?? LinkCheck.None,
             StallsAt = Primary?.StallsAt,
         };

@@ -30,8 +30,8 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
     /// <summary>Why the replica has failed; null if it has not.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>It was the primary of this epoch, and stepped down because its data links were broken.</summary>
-    public bool IsIsolated { get; private set; }
+    /// <summary>Its final <see cref="PrimaryState.AcknowledgedAtMost"/>, if it stepped down in this epoch because its data links were broken.</summary>
+    public Position? IsolatedAt { get; private set; }
 
     private ReplicaRole Role => context.Role;
 
@@ -84,7 +84,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
     private void EnterEpoch(View view)
     {
         Invariant.Holds(view.Epoch > _bootEpoch);
-        IsIsolated = false;
+        IsolatedAt = null;
         StepDown();
         switchover.OnNewEpoch();
         sites.OnNewEpoch();
@@ -194,7 +194,7 @@ internal sealed class ReplicaRoles(ReplicaContext context, SwitchoverState switc
             return;
         }
 
-        IsIsolated = true;
+        IsolatedAt = primary.AcknowledgedAtMost;
         StepDown();
         switchover.Abort(isolation);
         context.Note($"steps down: {isolation}");

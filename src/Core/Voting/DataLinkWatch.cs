@@ -14,6 +14,9 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LanTimeout = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long a primary must have reached no node at all before it steps down for a standby that has restarted.</summary>
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>When the newest ping that each peer has replied to was sent.</summary>
     private readonly Dictionary<NodeId, Instant> _replies = [];
 
@@ -99,6 +102,7 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
     )
     {
         var (isDecided, isolation) = Judge(status.Partition, state, peers, now);
+        isolation ??= JudgeAfterRestart(status, state, peers, now);
         var isNew = isolation is not null || (isDecided && status.LinkCheck == LinkCheck.Awaited);
         if (!isNew || ReferenceEquals(_answered.GetValueOrDefault(status.Partition), status))
             return;
@@ -137,5 +141,38 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
         }
 
         return (elapsed >= Timeout * 2, null);
+    }
+
+    /// <summary>
+    /// Handshakes use the data connections, so an isolated primary gets no heartbeats from a standby that has restarted. It steps down if
+    /// the Monitor reaches that standby. The Monitor compares the logs, and promotes this node again if the standby lacks a write.
+    /// </summary>
+    /// <remarks>Only a primary that has served does this, so it is not repeated. It must itself be eligible for that promotion.</remarks>
+    private string? JudgeAfterRestart(ReplicaStatus status, FormationState state, NodeReport[] peers, Instant now)
+    {
+        if (
+            status is not { Role: ReplicaRole.Primary, LinkCheck: LinkCheck.Repeated }
+            || state.Paused
+            || state.Maintenance.Contains(self)
+            || board.Fault is not null
+            || Array.Find(peers, peer => peer.Monitoring) is not { } monitor
+        )
+            return null;
+
+        RequestsCheck = true;
+        var repliedAt = _replies.Count > 0 ? _replies.Values.Max() : _startedAt ?? now;
+        if (now - repliedAt < RestartTimeout + (board.LatencyMargin * 2))
+            return null;
+        foreach (var node in monitor.WorkingLinks.Except(state.Maintenance))
+        {
+            if (
+                node != self
+                && state.Views[status.Partition].On(node) is not null
+                && Array.Find(peers, peer => peer.Node == node)?.Of(status.Partition) is null or { IsUnconfirmed: true }
+            )
+                return $"{self} gets no reply on any data connection, but {monitor.Node} reaches {node}";
+        }
+
+        return null;
     }
 }

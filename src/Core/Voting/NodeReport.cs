@@ -149,7 +149,7 @@ internal sealed record NodeCounters(long Writes, TimeSpan WriteTime, long Data, 
 }
 
 /// <param name="Epoch">The newest epoch that the replica knows.</param>
-/// <param name="Last">Its last entry, committed or not.</param>
+/// <param name="Last">Its last entry, committed or not. An isolated primary omits the entries that were never acknowledged.</param>
 /// <param name="Commit">The highest sequence number that it knows to be committed.</param>
 /// <param name="Released">It has released its lease and stopped serving in this epoch.</param>
 /// <param name="Idle">How long the replica has been inactive. Heartbeats carry zero until it counts as hung.</param>

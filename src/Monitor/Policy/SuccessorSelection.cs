@@ -16,18 +16,34 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
     /// Confirmed replicas come first, because each has every acknowledged write. Ties prefer replicas that are not isolated, then not
     /// slow, then the longest log.
     /// </summary>
-    public IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, IEnumerable<ReplicaId> replicas) =>
+    public IOrderedEnumerable<ReplicaId> MostCompleteFirst(
+        PartitionId partition,
+        View view,
+        IEnumerable<ReplicaId> replicas
+    ) =>
         replicas
-            .OrderBy(r => context.ReportOf(partition, r)!.IsUnconfirmed)
+            .OrderBy(r => IsUnconfirmed(partition, view, r))
             .ThenBy(r => context.ReportOf(partition, r)!.Unavailability == UnavailabilityCause.Isolated)
-            .ThenBy(r =>
-                context.ReportOf(partition, r) is { IsUnconfirmed: false } && context.WhySlow(r.Node) is not null
-            )
+            .ThenBy(r => !IsUnconfirmed(partition, view, r) && context.WhySlow(r.Node) is not null)
             .ThenByDescending(r => Mutant.AnyLogWins ? default : context.ReportOf(partition, r)!.Last);
+
+    /// <summary>
+    /// A primary normally confirms a restarted replica on the data connection. An isolated one does it through its report: it has stepped
+    /// down, so the last position that it may have acknowledged is final, and a log that reaches it has every acknowledged write.
+    /// </summary>
+    private bool IsUnconfirmed(PartitionId partition, View view, ReplicaId replica) =>
+        context.ReportOf(partition, replica) is { IsUnconfirmed: true } report
+        && !(report.Last >= IsolatedPrimary(partition, view)?.Last);
+
+    private ReplicaReport? IsolatedPrimary(PartitionId partition, View view) =>
+        context.ReportOf(partition, view.Primary) is { Unavailability: UnavailabilityCause.Isolated } report
+        && report.Epoch == view.Epoch
+            ? report
+            : null;
 
     /// <summary>The in-sync replicas that may have acknowledged writes which the target lacks.</summary>
     private ImmutableArray<ReplicaId> MayHaveMore(PartitionId partition, View view, ReplicaId target) =>
-        context.ReportOf(partition, target) is { IsUnconfirmed: true } report
+        IsUnconfirmed(partition, view, target) && context.ReportOf(partition, target) is { } report
             ? RecoveryWait.MayHaveMore(view, Mutant.AnyLogWins ? new Position(view.Epoch.Next, 0) : report.Last, node =>
                 context.ReportOf(node)?.Of(partition)
             )
@@ -35,7 +51,13 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
 
     public bool WaitsForRecovery(PartitionId partition, View view, ReplicaId target, Instant now)
     {
-        var awaited = MayHaveMore(partition, view, target);
+        // An isolated primary is the last resort, so it waits for the standbys that are still loading their logs.
+        var isIsolated = target == view.Primary && IsolatedPrimary(partition, view) is not null;
+        var awaited = isIsolated
+            ? view.InSync.RemoveAll(r =>
+                context.ReportOf(r.Node) is not { } node || node.Of(partition) is { Role: not ReplicaRole.Starting }
+            )
+            : MayHaveMore(partition, view, target);
         if (awaited.IsEmpty)
             return false;
         if (!_recoveryWaits.TryGetValue(partition, out var wait) || wait.Epoch != view.Epoch)
@@ -44,11 +66,12 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
             return false;
 
         context.WakeAt(wait.Since + context.Options.RecoveryWait);
+        var problem = isIsolated ? "is isolated" : "has restarted and may lack writes";
         alarms.Raise(
             partition,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{target.Node} has restarted and may lack writes; waiting up to {context.Options.RecoveryWait.TotalSeconds:0.###} s for {Names(awaited)}"
+                $"{target.Node} {problem}; waiting up to {context.Options.RecoveryWait.TotalSeconds:0.###} s for {Names(awaited)}"
             )
         );
         return true;
@@ -59,7 +82,7 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
     {
         var skipped = MayHaveMore(change.Partition, view, change.Target);
         var node = context.ReportOf(change.Target.Node)!;
-        var isUnconfirmed = context.ReportOf(change.Partition, change.Target)!.IsUnconfirmed;
+        var isUnconfirmed = IsUnconfirmed(change.Partition, view, change.Target);
         var minInSync = node.Profile?.MinInSync ?? 1;
         ImmutableArray<ReplicaId> lost = [.. change.Lost.Union(skipped)];
         return change with

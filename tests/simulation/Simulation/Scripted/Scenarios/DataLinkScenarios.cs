@@ -27,6 +27,42 @@ internal static class DataLinkScenarios
             LosesItsRole(c);
         });
 
+    public static ScriptedScenario The_standbys_of_an_isolated_primary_restart => new(_threeCopies, c =>
+        {
+            CutData(c, c.A);
+            var write = c.BeginWrite(c.A);
+            var epoch = c.View.Epoch;
+            c.Restart(c.B, c.C);
+            c.Within(Ms(8_000), HandsOver, () => c.Primary != c.A && c.Serves(c.Primary));
+            Expect(c.View.Epoch == epoch.Next && c.View.Unclean.IsEmpty && !write.Succeeded, HandsOver);
+            WritesResume(c, HandsOver);
+        });
+
+    /// <summary>The restarted voters have not met the primary. It counts as silent, and is replaced after the recovery wait.</summary>
+    public static ScriptedScenario All_other_nodes_restart_while_the_primary_is_isolated =>
+        new(_threeCopies with { MonitorNodes = 0 }, c =>
+        {
+            CutData(c, c.A);
+            c.Restart(c.B, c.C);
+            c.Within(Ms(15_000), NeedsNoOperator, () => c.Primary != c.A && c.Serves(c.Primary));
+            var write = c.BeginWrite(c.Primary);
+            c.Within(Ms(1_000), NeedsNoOperator, () => write.Succeeded);
+        });
+
+    /// <summary>Only the primary still has the last acknowledged write.</summary>
+    public static ScriptedScenario The_standbys_of_an_isolated_primary_restart_and_lose_entries =>
+        new(_threeCopies, c =>
+        {
+            var epoch = c.View.Epoch;
+            CutData(c, c.A);
+            c.Crash(c.B, c.C);
+            c.B.Logs[0].LoseTail(1);
+            c.C.Logs[0].LoseTail(1);
+            c.Restart(c.B, c.C);
+            c.RunFor(Ms(10_000));
+            Expect(c.Primary == c.A && c.View.Epoch <= epoch.Next, "a primary stays while no standby has its writes");
+        });
+
     public static ScriptedScenario The_data_links_of_the_only_standby_break => new(ThreeNodes, c =>
         {
             CutData(c, c.B);
