@@ -7,8 +7,8 @@ namespace Failover.Core.Detection;
 internal sealed record LatencyReport(TimeSpan? Sync, TimeSpan Paused, ImmutableArray<AckDelay> Acks)
 {
     /// <summary>
-    /// How much longer than usual a round trip takes on the least affected of its links; null if none is measured. A congested
-    /// uplink delays all links of one node, and only one of each other node.
+    /// How much longer than usual a round trip takes on the least affected of its links, including the cost of packet loss; null if
+    /// none is measured. A congested or lossy uplink delays all links of one node, and only one of each other node.
     /// </summary>
     public TimeSpan? AddedDelay { get; init; }
 }

@@ -35,14 +35,15 @@ internal sealed class RoundTrips
     /// <summary>A restarted peer may run on another host, so the baseline ignores medians that include older samples.</summary>
     public void ResetLowest() => (Lowest, _lowestFrom) = (null, _count == 0 ? 0 : _count + Window);
 
-    public void Replied(Instant sentAt, Instant now)
+    /// <returns>Whether the reply was taken as a sample.</returns>
+    public bool Replied(Instant sentAt, Instant now)
     {
         if (sentAt < _sampledAt || sentAt > now)
-            return;
+            return false;
         _sampledAt = now;
         _samples[_count++ % Window] = now - sentAt;
         if (_count <= Window / 2)
-            return;
+            return true;
 
         Span<TimeSpan> sorted = stackalloc TimeSpan[Window];
         _samples.CopyTo(sorted);
@@ -50,5 +51,6 @@ internal sealed class RoundTrips
         Median = sorted[Window / 2];
         if (_count >= Math.Max(_lowestFrom, Window) && !(Lowest <= Median))
             Lowest = Median;
+        return true;
     }
 }

@@ -136,7 +136,7 @@ internal sealed class SlowNodeDetector(TimeSpan probation)
         {
             Signal.Sync => $"a disk sync takes {Ms(value)}; its peers need at most {others}",
             Signal.Pauses => $"its process is paused for {Ms(value)} of each second; its peers for at most {others}",
-            Signal.Network => $"its network adds {Ms(value)} to every round trip; its peers' at most {others}",
+            Signal.Network => $"its network adds {Ms(value)} to the average round trip; its peers' at most {others}",
             _ => $"it delays writes from {reporter} by {Ms(value)}; its peers by at most {others}",
         };
         var max = probation * (1 << MaxDoublings);

@@ -10,6 +10,14 @@ internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board,
 
     public SlowNodeDetector Detector { get; } = new(options.SlowNodeProbation);
 
+    public StallMeter Stalls { get; } = new(start);
+
+    public void Observe(NodeId reporter, LatencyReport report, Instant now)
+    {
+        Stalls.OnReport(report.Paused, now);
+        Detector.Observe(reporter, report, now);
+    }
+
     public void OnHeartbeatTimer(TimeSpan lateness) => _pauses.Tick(lateness);
 
     public bool IsReportDue(Instant now) => now >= _reportAt;
@@ -37,7 +45,7 @@ internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board,
         }
 
         var report = new LatencyReport(board.Latencies.Syncs.TakeMean(), paused, [.. acks]) { AddedDelay = addedDelay };
-        Detector.Observe(options.Self, report, now);
+        Observe(options.Self, report, now);
         return report;
     }
 

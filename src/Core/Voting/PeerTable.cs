@@ -71,8 +71,10 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         ];
 
     /// <inheritdoc cref="LatencyReport.AddedDelay"/>
-    public TimeSpan? AddedDelay() =>
-        ByNode.Values.Where(peer => peer.ToldVerdict == Verdict.Alive).Min(peer => peer.Health.RoundTrips.Added);
+    public TimeSpan? AddedDelay(StallMeter stalls) =>
+        ByNode
+            .Values.Where(peer => peer.ToldVerdict == Verdict.Alive)
+            .Min(peer => peer.Health.RoundTrips.Added + stalls.AddedDelay(peer.Health.Node));
 
     public Peer PeerOf(NodeId node) =>
         ByNode.TryGetValue(node, out var peer) ? peer : ByNode[node] = new Peer(node, context.Options.Detection);

@@ -49,7 +49,7 @@ internal sealed partial class Voter
         Echo(peer, heartbeat, link);
         _dataLinks.OnHeartbeat(heartbeat.Report, _context.Now);
         if (heartbeat.Latency is { } latency)
-            _latency.Detector.Observe(peer.Health.Node, latency, _context.Now);
+            _latency.Observe(peer.Health.Node, latency, _context.Now);
         _peers.Judge(peer);
         // This replaces the timer, so all periodic work has to run.
         if (ClaimsOf(peer, heartbeat.Report) is not [] && _schedule.OnClaim(_context.Now))
@@ -206,7 +206,9 @@ internal sealed partial class Voter
     {
         if (!_peers.ByNode.TryGetValue(responses.Voter, out var peer))
             return;
-        peer.Health.RoundTrips.Replied(responses.SentAt, _context.Now);
+        var roundTrips = peer.Health.RoundTrips;
+        if (roundTrips.Replied(responses.SentAt, _context.Now) && roundTrips.Median is { } usual)
+            _latency.Stalls.OnRoundTrip(responses.Voter, _context.Now - responses.SentAt, usual, _context.Now);
         _schedule.OnDelay(_context.Now - responses.SentAt, _context.Now);
         _assumptions.CheckClock(peer, responses);
         if (responses.Wall is not { } wall || responses.Run != peer.Incarnation)

@@ -232,7 +232,7 @@ internal sealed partial class Voter
         var latency = reportsLatency
             ? _latency.TakeReport(
                 _peers.ByNode.Select(peer => (peer.Key, peer.Value.Health.RoundTrips.Lowest)),
-                _peers.AddedDelay(),
+                _peers.AddedDelay(_latency.Stalls),
                 _context.Now
             )
             : null;

@@ -105,6 +105,8 @@ internal sealed partial class World
     private TimeSpan Delay(Machine from, Machine to)
     {
         var delay = Latency(from, to) + RandomDelay() + CongestedUplinks.GetValueOrDefault(from);
+        if ((LossyLinks.Contains(from) || LossyLinks.Contains(to)) && _network.Chance(0.1))
+            delay += TimeSpan.FromMilliseconds(_network.Between(13, 30));
         if (!Scenario.Ordered)
             return delay;
         var arrives = Now + delay;

@@ -13,6 +13,9 @@ internal sealed partial class World
     /// <summary>The time that everything a machine sends waits in a queue.</summary>
     public Dictionary<Machine, TimeSpan> CongestedUplinks { get; } = [];
 
+    /// <summary>The machines whose links lose 10% of the packets. TCP hides each loss behind a stall.</summary>
+    public HashSet<Machine> LossyLinks { get; } = [];
+
     public TimeSpan SlowDisk(Machine machine) =>
         Scenario.SyncTime
         + DegradedDisks.GetValueOrDefault(machine)
@@ -32,6 +35,7 @@ internal sealed partial class World
         _slowDisks.Clear();
         DegradedDisks.Clear();
         CongestedUplinks.Clear();
+        LossyLinks.Clear();
 
         // A link that has become much slower than the others keeps its standby out of the in-sync set. Here the new latency is
         // permanent, so the nodes are told to accept it, as they do when a peer restarts.

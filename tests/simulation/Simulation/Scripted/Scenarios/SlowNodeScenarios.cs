@@ -35,6 +35,23 @@ internal static class SlowNodeScenarios
     public static ScriptedScenario The_uplink_of_the_primary_is_congested =>
         new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.CongestedUplinks[c.A] = Ms(60)));
 
+    public static ScriptedScenario The_links_of_the_primary_lose_packets => new(FiveNodes, c =>
+        {
+            var epoch = c.View.Epoch;
+            c.World.LossyLinks.Add(c.A);
+            WriteUntil(c, Ms(12_000), () => !c.IsInSync(c.A));
+            SlowestWrite(c, Ms(500));
+            Expect(SlowestWrite(c, Ms(20_000)) < Ms(20) && c.View.Epoch == epoch.Next, SetsNoPace);
+
+            c.World.LossyLinks.Clear();
+            WriteUntil(c, Ms(20_000), () => c.IsInSync(c.A));
+        });
+
+    public static ScriptedScenario The_links_of_a_standby_lose_packets => new(FiveNodes, c => KeepsItsPrimary(c, c.B));
+
+    public static ScriptedScenario All_links_lose_packets =>
+        new(FiveNodes, c => KeepsItsPrimary(c, [.. c.World.Machines]));
+
     public static ScriptedScenario A_standby_acknowledges_late => new(FiveNodes, c =>
         {
             var end = c.World.Now + Ms(8_000);
@@ -100,6 +117,14 @@ internal static class SlowNodeScenarios
         );
         var isAnyOutlier = c.Monitor.Process!.Board.SlowNodes.Values.Any(slowness => slowness.IsOutlier);
         Expect(isAnyOutlier == (slow.Length == 1), NothingMoves);
+    }
+
+    private static void KeepsItsPrimary(Cluster c, params Machine[] lossy)
+    {
+        var epoch = c.View.Epoch;
+        c.World.LossyLinks.UnionWith(lossy);
+        SlowestWrite(c, Ms(30_000));
+        Expect(c.View.Epoch == epoch, NothingMoves);
     }
 
     private static bool IsRecorded(Cluster c, DecisionKind kind, Machine node) =>
