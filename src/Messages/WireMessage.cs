@@ -50,6 +50,9 @@ internal sealed record NodeInfo(
     /// <summary>It is configured as part of one of two sites.</summary>
     internal bool HasSite { get; init; }
 
+    /// <summary>The newest protocol level that it supports. It is not serialized: admission takes it from the handshake.</summary>
+    internal ProtocolLevel NewestLevel { get; init; } = ProtocolLevel.Newest;
+
     public const string DataRole = "data";
 
     public const string MonitorRole = "monitor";

@@ -19,7 +19,7 @@ namespace Failover.Node.Heartbeats;
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "PostStop disposes the writer.")]
 internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
 {
-    private static readonly TimeSpan SaidAgainAfter = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WarnAgainAfter = TimeSpan.FromMinutes(10);
 
     private readonly VoterSetup _setup;
     private readonly VoterDriver _voter;
@@ -217,7 +217,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
     private void OnGarbage(InvalidHeartbeatFrame garbage)
     {
         var now = Now;
-        if (_garbage?.What == garbage.What && now - _garbageSaidAt < SaidAgainAfter)
+        if (_garbage?.What == garbage.What && now - _garbageSaidAt < WarnAgainAfter)
             return;
         (_garbage, _garbageSaidAt) = (garbage, now);
         _log.Warning("closed a heartbeat connection: {0}", garbage.What);
@@ -316,7 +316,13 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         _voter.Tell(new VoterInput.PeerAdmitted(node.Node, node.Incarnation));
         if (_dialers.Remove(node.Node, out var previous))
             previous.Dispose();
-        _dialers[node.Node] = new HeartbeatDialer(node, _self, _setup.Loop, _authenticator);
+        _dialers[node.Node] = new HeartbeatDialer(
+            node,
+            _self,
+            _setup.Loop,
+            _authenticator,
+            HeartbeatTls.Of(Context.System, _setup.Directory)
+        );
         _dialers[node.Node].Start();
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using Akka.Actor;
 using Failover.Core.Voting;
+using Failover.Transport.Sockets;
 
 namespace Failover.Node.Heartbeats;
 
@@ -10,14 +11,15 @@ namespace Failover.Node.Heartbeats;
 /// buffer is full, the frame is dropped, because the next heartbeat supersedes it. The rest of a partly written frame is sent as soon as
 /// the socket is writable.
 /// </summary>
-/// <remarks>Any thread may send; everything else runs on the event loop.</remarks>
+/// <remarks>It runs on the event loop. Without TLS, any thread may send.</remarks>
 internal sealed class HeartbeatConnection
 {
     private readonly ActorLoop _loop;
-    private readonly Socket _socket;
+    private readonly LoopSocket _link;
     private readonly IActorRef _receiver;
     private readonly MessageAuthenticator _authenticator;
     private readonly Action<HeartbeatConnection> _ended;
+    private readonly Func<bool>? _isAllowed;
     private readonly Lock _writing = new();
     private readonly DeltaBaseline _received = new();
     private ReadOnlyMemory<byte> _unsent;
@@ -27,22 +29,28 @@ internal sealed class HeartbeatConnection
 
     /// <param name="receiver">Receives each frame, and a notice of invalid input.</param>
     /// <param name="ended">Called when the peer has ended the connection or does not speak this protocol.</param>
+    /// <param name="isAllowed">
+    /// Checked before each read. A refusal is not reported, because a peer may connect just before this node admits it.
+    /// </param>
     public HeartbeatConnection(
         ActorLoop loop,
-        Socket socket,
+        LoopSocket link,
         IActorRef receiver,
         MessageAuthenticator authenticator,
-        Action<HeartbeatConnection> ended
+        Action<HeartbeatConnection> ended,
+        Func<bool>? isAllowed = null
     )
     {
         _authenticator = authenticator;
         _loop = loop;
-        _socket = socket;
+        _link = link;
         _receiver = receiver;
         _ended = ended;
-        // Stay non-blocking, so that .NET calls the kernel directly. A socket switched back to blocking would use its event thread.
-        socket.Blocking = false;
-        loop.Watch(socket, OnReadable);
+        _isAllowed = isAllowed;
+        loop.Watch(link.Socket, OnReadable);
+        // The first frames may have arrived with the end of the TLS handshake.
+        if (link.HasBuffered)
+            loop.Post(OnReadable);
     }
 
     /// <summary>The state sent to the peer so far. Only the voter uses it.</summary>
@@ -64,7 +72,7 @@ internal sealed class HeartbeatConnection
                 if (sent == 0)
                     return false;
                 _unsent = frame.AsMemory(sent);
-                if (!_unsent.IsEmpty)
+                if (!_unsent.IsEmpty || _link.HasUnsent)
                     _loop.Post(AwaitCapacity);
                 return true;
             }
@@ -78,14 +86,15 @@ internal sealed class HeartbeatConnection
     /// <summary>A partly written frame must be completed before the next one, or the peer would lose the framing.</summary>
     private bool TrySendRest()
     {
+        _link.Flush();
         _unsent = _unsent[Send(_unsent.Span)..];
-        return _unsent.IsEmpty;
+        return _unsent.IsEmpty && !_link.HasUnsent;
     }
 
     private void AwaitCapacity()
     {
         if (!_isClosed)
-            _loop.WatchCapacity(_socket, OnCapacity);
+            _link.WatchCapacity(OnCapacity);
     }
 
     private void OnCapacity()
@@ -100,20 +109,26 @@ internal sealed class HeartbeatConnection
     public void Close()
     {
         _isClosed = true;
-        _loop.Unwatch(_socket);
-        _socket.Dispose();
+        _loop.Unwatch(_link.Socket);
+        _link.Dispose();
     }
 
     private int Send(ReadOnlySpan<byte> bytes) =>
         // Errors are ignored here: the reading side sees the same failure, and reports it.
         bytes.IsEmpty
             ? 0
-            : _socket.Send(bytes, SocketFlags.None, out _);
+            : _link.Send(bytes, out _);
 
     private void OnReadable()
     {
-        if (TryRead())
+        if (_isClosed)
             return;
+        while (_isAllowed?.Invoke() != false && TryRead())
+        {
+            if (!_link.HasBuffered)
+                return;
+        }
+
         Close();
         _ended(this);
     }
@@ -124,7 +139,7 @@ internal sealed class HeartbeatConnection
     {
         if (_filled == _buffer.Length)
             Array.Resize(ref _buffer, _buffer.Length * 2);
-        var read = _socket.Receive(_buffer.AsSpan(_filled), SocketFlags.None, out var error);
+        var read = _link.Receive(_buffer.AsMemory(_filled), out var error);
         if (error == SocketError.WouldBlock)
             return true;
         _filled += read;
@@ -148,7 +163,7 @@ internal sealed class HeartbeatConnection
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(told));
             if (length is < 0 or > HeartbeatCodec.MaxFrameBytes)
-                throw new InvalidDataException($"invalid probe frame length ({length} bytes)");
+                throw new InvalidDataException($"invalid heartbeat frame length ({length} bytes)");
             var end = told + HeartbeatCodec.HeaderBytes + length;
             if (end > _filled)
                 break;

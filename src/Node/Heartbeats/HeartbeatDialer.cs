@@ -5,6 +5,7 @@ using Akka.Actor;
 using Failover.Core.Detection;
 using Failover.Core.Membership;
 using Failover.Core.Voting;
+using Failover.Transport.Sockets;
 
 namespace Failover.Node.Heartbeats;
 
@@ -41,10 +42,11 @@ internal sealed class HeartbeatDialer : IDisposable
     private readonly ActorLoop _loop;
     private readonly TimeSpan _retryEvery;
     private readonly MessageAuthenticator _authenticator;
+    private readonly HeartbeatTls? _tls;
     private readonly IPEndPoint _endpoint;
     private readonly ManualResetEventSlim _stopped = new();
     private volatile HeartbeatConnection? _connection;
-    private volatile bool _everConnected;
+    private bool _everConnected;
     private bool _complained;
 
     /// <summary>The time of the last connection or, until there is one, of the first attempt.</summary>
@@ -58,9 +60,11 @@ internal sealed class HeartbeatDialer : IDisposable
         IActorRef receiver,
         ActorLoop loop,
         MessageAuthenticator? authenticator = null,
+        HeartbeatTls? tls = null,
         TimeSpan? retryEvery = null
     )
     {
+        _tls = tls;
         _authenticator = authenticator ?? new MessageAuthenticator();
         Process = ProcessId.Of(peer.Node, peer.Incarnation);
         _peer = peer;
@@ -99,9 +103,9 @@ internal sealed class HeartbeatDialer : IDisposable
         while (!_stopped.Wait(_pause))
         {
             var (socket, refused) = Connect();
-            if (socket is not null)
+            if (socket is not null && Secure(socket) is { } link)
             {
-                _loop.Post(() => OnConnected(socket));
+                _loop.Post(() => OnConnected(link));
                 return;
             }
 
@@ -117,23 +121,39 @@ internal sealed class HeartbeatDialer : IDisposable
         }
     }
 
+    /// <returns>Null if the TLS handshake failed. The accepting node logs why.</returns>
+    private LoopSocket? Secure(Socket socket)
+    {
+        _everConnected = true;
+        var link = new LoopSocket(socket, _loop);
+        try
+        {
+            // This thread exists to block.
+            _tls?.Dial(link, _peer).GetAwaiter().GetResult();
+            return link;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
     private TimeSpan Longer(TimeSpan pause)
     {
         var longer = pause == TimeSpan.Zero ? FirstRetryIn : pause * 2;
         return longer < _retryEvery ? longer : _retryEvery;
     }
 
-    private void OnConnected(Socket socket)
+    private void OnConnected(LoopSocket link)
     {
         if (_stopped.IsSet)
         {
-            socket.Dispose();
+            link.Dispose();
             return;
         }
 
-        _everConnected = true;
         _connectedAt = Stopwatch.GetTimestamp();
-        _connection = new HeartbeatConnection(_loop, socket, _receiver, _authenticator, OnEnded);
+        _connection = new HeartbeatConnection(_loop, link, _receiver, _authenticator, OnEnded);
         Report(ProbeState.Connected);
     }
 

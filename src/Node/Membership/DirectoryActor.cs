@@ -163,7 +163,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
                     .Tell(new HandshakeMessage(info, sendHandshake.Handshake));
                 break;
             case AdmissionEffect.Met met:
-                var node = _introduced[met.Peer.Node];
+                var node = _introduced[met.Peer.Node] with { NewestLevel = met.Peer.SupportedLevels.Newest };
                 if (_setup.Directory.Add(node))
                     Context.System.EventStream.Publish(new PeerAdmitted(node));
                 RememberPeers();

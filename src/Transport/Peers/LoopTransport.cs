@@ -42,8 +42,8 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
         _problems = new(TimeProvider.System, log);
         if (config.GetBoolean("enable-ssl"))
             _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, log);
-        var alarms = TransportAlarms.Of(system);
-        (alarms.Certificate, alarms.Peers) = (_tls?.Certificate, _problems);
+        var state = TransportAlarms.Of(system);
+        (state.Tls, state.Peers) = (_tls, _problems);
         (System, Config, SchemeIdentifier) = (system, config, _tls is null ? "tcp" : "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
         _connectTimeout = config.GetTimeSpan("connection-timeout");

@@ -2,15 +2,15 @@ using Akka.Actor;
 
 namespace Failover.Transport.Peers;
 
-/// <summary>Lets a node read the alarms of its transport, which Akka.NET creates.</summary>
+/// <summary>Lets a node read the TLS settings and the alarms of its transport, which Akka.NET creates.</summary>
 internal sealed class TransportAlarms : IExtension
 {
     /// <summary>Null without TLS between nodes.</summary>
-    public CertificateFile? Certificate { get; set; }
+    public PeerTls? Tls { get; set; }
 
     public PeerProblems? Peers { get; set; }
 
-    public IEnumerable<string> Current => new[] { Certificate?.Problem, Peers?.Alarm }.OfType<string>();
+    public IEnumerable<string> Current => new[] { Tls?.Certificate.Problem, Peers?.Alarm }.OfType<string>();
 
     public static TransportAlarms Of(ActorSystem system) => system.WithExtension<TransportAlarms, Provider>();
 
