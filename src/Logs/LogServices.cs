@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using Akka.Actor;
+using Failover.Core.Membership;
 using Failover.Logs.Gateway;
 using Failover.Logs.Sources;
 using Failover.Logs.Stores;
@@ -22,8 +23,17 @@ internal static class LogServices
         services.AddSingleton(provider => SourceOf(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(SharedDirectoryOf);
         services.AddSingleton(provider =>
-            StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>())
-        );
+        {
+            var store = StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>());
+            var node = provider.GetRequiredService<INodeService>();
+            // A consumer of release 0.4.0 would continue PostgreSQL's sequence, below these numbers.
+            var isUpgraded = false;
+            store.MinNumber = () =>
+                (isUpgraded = isUpgraded || node.Current.Level >= ProtocolLevel.SafeDefaults.Value)
+                    ? (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond
+                    : 0;
+            return store;
+        });
         services.AddSingleton(provider => SetAsideIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider => LossesIn(provider.GetRequiredService<LogSettings>(), TimeProvider.System));
         services.AddSingleton(provider =>

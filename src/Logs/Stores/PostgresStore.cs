@@ -32,7 +32,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
     }
 
     /// <summary>Bisects a rejected batch to isolate the offending events.</summary>
-    private static async Task<int> Insert(
+    private async Task<int> Insert(
         NpgsqlConnection connection,
         IReadOnlyList<LogEvent> events,
         List<Refused> refused,
@@ -64,7 +64,7 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         refusal.SqlState.StartsWith("22", StringComparison.Ordinal)
         || refusal.SqlState.StartsWith("54", StringComparison.Ordinal);
 
-    private static async Task<int> CopyNew(
+    private async Task<int> CopyNew(
         NpgsqlConnection connection,
         IReadOnlyList<LogEvent> events,
         CancellationToken cancellation
@@ -82,19 +82,24 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
     }
 
     /// <summary>COPY takes half the time of an INSERT, but fails if an event is already stored.</summary>
-    private static async Task<int> Copy(
+    private async Task<int> Copy(
         NpgsqlConnection connection,
         IReadOnlyList<LogEvent> events,
         CancellationToken cancellation
     )
     {
+        // COPY may set an identity column, and needs no privilege on its sequence.
+        var number = await FirstNumber(connection, cancellation);
+        var columns = $"{(number is null ? "" : "number, ")}message_id, level, source, timestamp, message";
         await using var rows = await connection.BeginBinaryImportAsync(
-            "copy log_events (message_id, level, source, timestamp, message) from stdin (format binary)",
+            $"copy log_events ({columns}) from stdin (format binary)",
             cancellation
         );
         foreach (var one in events)
         {
             await rows.StartRowAsync(cancellation);
+            if (number++ is { } next)
+                await rows.WriteAsync(next, cancellation);
             await rows.WriteAsync(one.Id!, cancellation);
             await rows.WriteAsync(one.Level, cancellation);
             await rows.WriteAsync(one.Source, cancellation);
@@ -103,6 +108,15 @@ internal sealed class PostgresStore(string connection) : Store(Open(connection, 
         }
 
         return (int)await rows.CompleteAsync(cancellation);
+    }
+
+    /// <returns>Null if the sequence assigns the numbers.</returns>
+    private async Task<long?> FirstNumber(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        if (MinNumber() is not (> 0 and var min))
+            return null;
+        await using var command = new NpgsqlCommand("select coalesce(max(number), 0) + 1 from log_events", connection);
+        return Math.Max(min, (long)(await command.ExecuteScalarAsync(cancellation))!);
     }
 
     private static async Task<LogEvent[]> New(

@@ -43,7 +43,7 @@ internal sealed class SqliteStore(string file, ILogger? log = null) : Store(Open
         command.CommandText = """
             select max(coalesce((select max(number) from log_events), 0), coalesce((select processed from log_consumer), 0))
             """;
-        var last = (long)command.ExecuteScalar()!;
+        var last = Math.Max((long)command.ExecuteScalar()!, MinNumber() - 1);
         command.CommandText = """
             insert into log_events (number, message_id, level, source, timestamp, message)
             values (@number, @id, @level, @source, @timestamp, @message) on conflict (message_id) do nothing

@@ -15,6 +15,12 @@ internal abstract class Store(DbDataSource data) : IAsyncDisposable
     private const string Positions = "select partition, position from log_positions";
     private const string Consumer = "select epoch, node, processed, duplicates, stored_at, gap_ms from log_consumer";
 
+    /// <summary>
+    /// The lowest number for the next event, or 0 to continue the database's own count. A database that is restored would otherwise
+    /// issue numbers again, and a reader that pages by number would miss those events.
+    /// </summary>
+    public Func<long> MinNumber { get; set; } = () => 0;
+
     /// <summary>The SQL type of an auto-incrementing primary key.</summary>
     protected abstract string Counter { get; }
 

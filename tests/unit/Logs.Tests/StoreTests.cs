@@ -123,8 +123,31 @@ public sealed class StoreTests(PostgresServer postgres) : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("SQLite")]
     [InPostgres]
-    public async Task Names_the_events_that_theDatabases_encoding_lacks_and_stores_the_others_without_them(string kind)
+    public async Task A_reader_finds_the_events_of_a_database_that_lost_those_it_had_read(string kind)
+    {
+        await Open(kind);
+        Store.MinNumber = () => 1000;
+        await Store.Begin(1, "app1", default);
+        await Write(1, 10, "a", "b");
+        // The clock has not advanced.
+        await Write(1, 20, "c");
+        var read = await Store.Find(All, default);
+        await Store.DisposeAsync();
+
+        await Open(kind, file: "restored.db");
+        (Store.MinNumber, _position) = (() => 2000, null);
+        await Store.Begin(1, "app1", default);
+        await Write(1, 10, "d");
+
+        Assert.Equal([1000, 1001, 1002], read.Select(one => one.Number));
+        Assert.Equal(["d"], await Stored(All with { After = read[^1].Number }));
+    }
+
+    [Theory]
+    [InPostgres]
+    public async Task Names_the_events_that_the_databases_encoding_lacks_and_stores_the_others_without_them(string kind)
     {
         await Open(kind, "LATIN1");
         await Store.Begin(1, "app1", default);
@@ -156,7 +179,7 @@ public sealed class StoreTests(PostgresServer postgres) : IAsyncLifetime
     /// <summary>A connection to a database that is read-only stays so for as long as it lives.</summary>
     [Theory]
     [InPostgres]
-    public async Task Writes_again_as_soon_as_theDatabase_lets_it(string kind)
+    public async Task Writes_again_as_soon_as_the_database_lets_it(string kind)
     {
         await Open(kind);
         await Store.Begin(1, "app1", default);
@@ -207,11 +230,11 @@ public sealed class StoreTests(PostgresServer postgres) : IAsyncLifetime
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task Open(string kind, string encoding = "UTF8")
+    private async Task Open(string kind, string encoding = "UTF8", string file = "logs.db")
     {
         if (kind == "SQLite")
         {
-            _store = new SqliteStore(Path.Combine(_directory, "logs.db"));
+            _store = new SqliteStore(Path.Combine(_directory, file));
             return;
         }
 
