@@ -24,7 +24,10 @@ internal static class LogServices
         services.AddSingleton(SharedDirectoryOf);
         services.AddSingleton(provider =>
         {
-            var store = StoreOf(provider.GetRequiredService<LogSettings>(), provider.GetRequiredService<ILogger<Store>>());
+            var store = StoreOf(
+                provider.GetRequiredService<LogSettings>(),
+                provider.GetRequiredService<ILogger<Store>>()
+            );
             var node = provider.GetRequiredService<INodeService>();
             // A consumer of release 0.4.0 would continue PostgreSQL's sequence, below these numbers.
             var isUpgraded = false;

@@ -21,7 +21,7 @@ internal sealed class HeartbeatTls(PeerTls tls, Func<IEnumerable<NodeInfo>> admi
 
     /// <returns>Null without TLS between nodes.</returns>
     public static HeartbeatTls? Of(ActorSystem system, Membership.PeerDirectory directory) =>
-        TransportAlarms.Of(system).Tls is { } tls ? new(tls, () => directory.Nodes.Values) : null;
+        TransportState.Of(system).Tls is { } tls ? new(tls, () => directory.Nodes.Values) : null;
 
     /// <exception cref="IOException">The handshake failed, and the socket is closed.</exception>
     public async Task Dial(LoopSocket socket, NodeInfo peer)

@@ -165,7 +165,7 @@ internal sealed partial class FormationWatch(
                 split,
                 http.Certificate?.Problem,
             }.OfType<string>(),
-            .. TransportAlarms.Of(host.Actors.Context.System).Current,
+            .. TransportState.Of(host.Actors.Context.System).Alarms,
         ];
     }
 

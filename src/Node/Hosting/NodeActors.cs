@@ -82,7 +82,11 @@ internal sealed partial class NodeActors : IDisposable
         _site = settings.Site is null ? null : new SiteLifecycle(_runtime, settings.Site);
         Secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
         board.Signs = !Secrets.Current.IsEmpty;
-        if (!board.Signs && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost)))
+        if (
+            !board.Signs
+            && !NetworkExposure.HasMutualTls(settings)
+            && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost))
+        )
             LogNoSecret(settings.AnnouncedProbeHost);
         Tails = new TailFiles(Path.Combine(settings.DataDirectory, "tails"));
         // With two sites, neither acknowledges anything until it holds the site lease.
@@ -237,7 +241,8 @@ internal sealed partial class NodeActors : IDisposable
                 _settings.ProbePort,
                 _voter,
                 LoopDispatcher.LoopOf(_runtime.System),
-                MessageAuthenticator.Of(_runtime.System)
+                MessageAuthenticator.Of(_runtime.System),
+                HeartbeatTls.Of(_runtime.System, _runtime.Directory)
             );
         }
         catch (SocketException error)

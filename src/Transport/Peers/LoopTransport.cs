@@ -42,7 +42,7 @@ internal class LoopTransport : Akka.Remote.Transport.Transport
         _problems = new(TimeProvider.System, log);
         if (config.GetBoolean("enable-ssl"))
             _tls = new PeerTls(config.GetConfig("ssl"), TimeProvider.System, log);
-        var state = TransportAlarms.Of(system);
+        var state = TransportState.Of(system);
         (state.Tls, state.Peers) = (_tls, _problems);
         (System, Config, SchemeIdentifier) = (system, config, _tls is null ? "tcp" : "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size")!.Value;
