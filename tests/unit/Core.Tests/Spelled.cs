@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Globalization;
+using System.Reflection;
+using Failover.Core.Replication;
 using Failover.Core.Store;
 
 namespace Failover.Core.Tests;
@@ -15,17 +17,24 @@ internal static class Spelled
 
     public static void Same(object? expected, object? actual) => Assert.Equal(Out(expected), Out(actual));
 
-    public static string Out(object? value) =>
+    /// <summary>For codecs: compares every stored member, also those that an id or an entry leaves out of its description.</summary>
+    public static void Identical(object? expected, object? actual) =>
+        Assert.Equal(Write(expected, isExact: true), Write(actual, isExact: true));
+
+    public static string Out(object? value) => Write(value, isExact: false);
+
+    private static string Write(object? value, bool isExact) =>
         value switch
         {
             null => "null",
             string text => $"\"{text}\"",
-            LogEntry { Command: Command.Effects executed } entry => Executed(entry, executed),
-            IDictionary map => Map(map),
-            IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Out))}]",
+            bool truth => truth.ToString(),
+            LogEntry { Command: Command.Effects executed } entry when !isExact => Executed(entry, executed),
+            IDictionary map => Map(map, isExact),
+            IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(item => Write(item, isExact)))}]",
             IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
-            ValueType id => id.ToString()!,
-            _ => Record(value),
+            ValueType id when !isExact => id.ToString()!,
+            _ => Record(value, isExact),
         };
 
     /// <summary>An entry is identified by what it does to keys. The tests of the clock and of replies check the rest.</summary>
@@ -37,21 +46,24 @@ internal static class Spelled
 
     private static string Lines(IEnumerable<object?> items) => string.Join('\n', items.Select(Out));
 
-    private static string Map(IDictionary map) =>
-        "{"
-        + string.Join(
-            ", ",
-            map.Keys.Cast<object>().Select(k => $"{Out(k)}: {Out(map[k])}").Order(StringComparer.Ordinal)
-        )
-        + "}";
-
-    private static string Record(object value)
+    private static string Map(IDictionary map, bool isExact)
     {
-        var members = value
-            .GetType()
-            .GetProperties()
+        var pairs = map.Keys.Cast<object>().Select(key => $"{Write(key, isExact)}: {Write(map[key], isExact)}");
+        return $"{{{string.Join(", ", isExact ? pairs : pairs.Order(StringComparer.Ordinal))}}}";
+    }
+
+    private static string Record(object value, bool isExact)
+    {
+        var type = value.GetType();
+        // What has no setter follows from the rest; a pair's halves are the exception.
+        var isPair = type.Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal);
+        var properties = isExact
+            ? type.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+                .Where(p => p.CanWrite || isPair)
+            : type.GetProperties();
+        var members = properties
             .Where(p => p.GetMethod is { IsStatic: false } && p.GetIndexParameters().Length == 0)
-            .Select(p => $"{p.Name} = {Out(p.GetValue(value))}");
-        return $"{value.GetType().Name}({string.Join(", ", members)})";
+            .Select(p => $"{p.Name} = {Write(p.GetValue(value), isExact)}");
+        return $"{type.Name}({string.Join(", ", members)})";
     }
 }

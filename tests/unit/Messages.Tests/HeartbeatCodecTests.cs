@@ -10,7 +10,7 @@ public sealed class HeartbeatCodecTests
 {
     [Fact]
     public void Every_frame_arrives_as_it_was_sent() =>
-        Prop.ForAll(Arb.From(Frame), frame => Spelled.Same(frame, HeartbeatCodec.Decode(Body(frame))))
+        Prop.ForAll(Arb.From(Frame), frame => Spelled.Identical(frame, HeartbeatCodec.Decode(Body(frame))))
             .Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
 
     [Fact]

@@ -9,13 +9,13 @@ public sealed class StateCodecTests
     [Fact]
     public void An_acceptors_memory_is_read_as_it_was_written() =>
         Prop.ForAll(Arb.From(ArbitraryRegister.Memory), memory =>
-                Spelled.Same(memory, StateCodec.Decode(StateCodec.Encode(memory)))
+                Spelled.Identical(memory, StateCodec.Decode(StateCodec.Encode(memory)))
             )
             .Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
 
     [Fact]
     public void An_acceptor_that_was_never_asked_has_a_memory_too() =>
-        Spelled.Same(AcceptorState.Initial, StateCodec.Decode(StateCodec.Encode(AcceptorState.Initial)));
+        Spelled.Identical(AcceptorState.Initial, StateCodec.Decode(StateCodec.Encode(AcceptorState.Initial)));
 
     [Fact]
     public void Bytes_that_are_no_acceptors_memory_are_refused() =>

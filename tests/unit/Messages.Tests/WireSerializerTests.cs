@@ -16,7 +16,7 @@ public sealed class WireSerializerTests : Akka.TestKit.Xunit.TestKit
 
     [Fact]
     public void Every_message_arrives_as_it_was_sent() =>
-        Prop.ForAll(Arb.From(Arbitrary.Message), message => Spelled.Same(message, Sent(message)))
+        Prop.ForAll(Arb.From(Arbitrary.Message), message => Spelled.Identical(message, Sent(message)))
             .Check(Config.QuickThrowOnFailure.WithMaxTest(1_000));
 
     [Fact]
