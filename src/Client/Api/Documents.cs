@@ -1,31 +1,48 @@
+// The node declares its responses. Fields that this release does not know are ignored, and missing ones get their defaults.
+global using ClusterDocument = Failover.Node.Http.ClusterDocument;
+global using DecisionDocument = Failover.Node.Http.HistoryEvent;
+global using EventDocument = Failover.Node.Http.EventDocument;
+global using HistoryDocument = Failover.Node.Http.HistoryDocument;
+global using MemberDocument = Failover.Node.Status.MemberDocument;
+global using MembersDocument = Failover.Node.Status.MembersDocument;
+global using NodeDocument = Failover.Node.Http.NodeDocument;
+global using PartitionDocument = Failover.Node.Http.PartitionDocument;
+global using RecoveryDocument = Failover.Node.Http.RecoveryDocument;
+global using ReplicaDocument = Failover.Node.Status.ReplicaDocument;
+global using SiteDocument = Failover.Node.Sites.SiteDocument;
+global using VotersDocument = Failover.Node.Http.VotersDocument;
+using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Failover.Client.Api;
 
-/// <summary>The fields of <c>GET /cluster</c> that this program reads; unknown fields are ignored.</summary>
-internal sealed record ClusterDocument(
-    string? Formation,
-    long Version,
-    bool Paused,
-    string? Monitor,
-    string? Leader,
-    string? Self,
-    IReadOnlyList<NodeDocument> Nodes,
-    IReadOnlyList<PartitionDocument> Partitions,
-    IReadOnlyList<string>? Problems = null,
-    IReadOnlyList<string>? Alarms = null,
-    SiteDocument? Site = null,
-    int Level = 0,
-    IReadOnlyList<string>? LevelHeldBy = null,
-    IReadOnlyDictionary<string, string?>? Leases = null,
-    IReadOnlyList<string>? Notices = null
-);
+internal static class DocumentExtensions
+{
+    extension(NodeDocument node)
+    {
+        public bool IsReachable => node.Reachability == "reachable";
+    }
 
-/// <summary>The status that one of two sites reports.</summary>
-/// <param name="Following">The site that it replicates from; null if it is active, or has had no contact with the other yet.</param>
-internal sealed record SiteDocument(
+    extension(DecisionDocument decision)
+    {
+        public DateTimeOffset Time => ParseTime(decision.At);
+    }
+
+    extension(EventDocument happened)
+    {
+        public DateTimeOffset Time => ParseTime(happened.At);
+    }
+
+    private static DateTimeOffset ParseTime(string? text) =>
+        text is null ? default
+        : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time
+        : throw new CommandException($"a node sent an invalid time: '{text}'");
+}
+
+/// <summary>The fields of a <see cref="SiteDocument"/> that <c>site status --json</c> prints. The others are for the other site.</summary>
+internal sealed record SiteSummary(
     string Site,
     string? Active,
     long Term,
@@ -34,99 +51,18 @@ internal sealed record SiteDocument(
     double? LagSeconds,
     double? LastHeard,
     IReadOnlyList<string> Tails
-);
+)
+{
+    public static SiteSummary Of(SiteDocument site) =>
+        new(site.Site, site.Active, site.Term, site.Following, site.Lag, site.LagSeconds, site.LastHeard, site.Tails);
+}
 
 /// <summary>A primary's response to <c>GET /primary</c>. <c>GET /readiness</c> returns the same without the epoch.</summary>
 internal sealed record PrimaryDocument(string Node, long Epoch, long Partition = 0);
 
-internal sealed record NodeDocument(
-    string Node,
-    IReadOnlyList<string> Roles,
-    string? Address,
-    string? Http,
-    string? Status,
-    string? Reachability,
-    double? HeartbeatAgeMs,
-    bool Maintenance,
-    string? Version,
-    IReadOnlyList<ReplicaDocument> Replicas,
-    double? RoundTripMs = null,
-    IReadOnlyList<MemoryDocument>? Memory = null
-)
-{
-    [JsonIgnore]
-    public bool IsReachable => Reachability == "reachable";
-}
-
-internal sealed record ReplicaDocument(
-    long Partition,
-    string? Reported,
-    string? Assigned,
-    long? Epoch,
-    PositionDocument? Position,
-    long? Lag
-);
-
-internal sealed record MemoryDocument(string Share, long UsedBytes, long LimitBytes);
-
-internal sealed record PositionDocument(long Epoch, long Sequence);
-
-internal sealed record PartitionDocument(long Partition, long Epoch, string? Primary, bool Serving);
-
-internal sealed record VotersDocument(IReadOnlyList<string> Voters, IReadOnlyList<string> Former);
-
-internal sealed record MembersDocument(
-    long Version,
-    int Partitions,
-    int? Copies,
-    int Moving,
-    IReadOnlyList<MemberDocument> Nodes,
-    IReadOnlyList<string> Obstacles
-);
-
-internal sealed record MemberDocument(
-    string Node,
-    string Stage,
-    string? Zone,
-    bool Reachable,
-    bool Voter,
-    int Replicas,
-    int Primaries
-);
-
-internal sealed record RecoveryDocument(
-    string Node,
-    string Formation,
-    int InSync,
-    int Behind,
-    int Missing,
-    IReadOnlyList<string> Former,
-    IReadOnlyDictionary<string, int> Reachable
-);
-
-internal sealed record HistoryDocument(IReadOnlyList<DecisionDocument> Events);
-
-internal sealed record DecisionDocument(
-    long Version,
-    DateTimeOffset At,
-    string Kind,
-    long? Partition,
-    long? Epoch,
-    string? From,
-    string? To,
-    string Reason,
-    IReadOnlyList<string> Evidence,
-    PhasesDocument? PhasesMs
-);
-
-/// <summary>The duration of each phase in milliseconds, from the end of the previous one.</summary>
-internal sealed record PhasesDocument(double? Drained, double? Detected, double? Decided, double? Promoted);
-
 internal sealed record WrittenDocument(long Version, long Epoch, long? Updated = null);
 
 internal sealed record OperationDocument(string Message, long Version = 0);
-
-internal sealed record EventDocument(DateTimeOffset At, string? Node, string? Message);
 
 /// <summary>An event for the log pipeline.</summary>
 internal sealed record NewLogEvent(string Id, string Level, string Source, string Message);
@@ -164,7 +100,7 @@ internal sealed record LogPartitionDocument(string Partition, long Offset, long 
 [JsonSerializable(typeof(LogStatusDocument))]
 [JsonSerializable(typeof(ClusterDocument))]
 [JsonSerializable(typeof(PrimaryDocument))]
-[JsonSerializable(typeof(SiteDocument[]))]
+[JsonSerializable(typeof(SiteSummary[]))]
 [JsonSerializable(typeof(VotersDocument))]
 [JsonSerializable(typeof(MembersDocument))]
 [JsonSerializable(typeof(RecoveryDocument))]

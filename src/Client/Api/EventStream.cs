@@ -12,18 +12,18 @@ internal static class EventStream
     private static readonly TimeSpan ReconnectAfter = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Returns when it is cancelled.</summary>
-    /// <param name="tell">Called with a line for each event, from one thread at a time.</param>
+    /// <param name="write">Called with a line for each event, from one thread at a time.</param>
     /// <param name="only">The kind of events to report; null for all.</param>
-    /// <exception cref="IOException"><paramref name="tell"/> could not write a line.</exception>
+    /// <exception cref="IOException"><paramref name="write"/> could not write a line.</exception>
     /// <exception cref="CommandException">Every reachable node rejects the token.</exception>
     public static async Task FollowAsync(
         FormationClient client,
-        Action<string> tell,
+        Action<string> write,
         CancellationToken cancel,
         string? only = null
     )
     {
-        var one = new Lock();
+        var writing = new Lock();
         Exception? failure = null;
         ConcurrentDictionary<Uri, bool> isRefusedBy = [];
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -40,7 +40,7 @@ internal static class EventStream
                     await using var body = await client.OpenAsync(endpoint, "/events", stop.Token);
                     isRefusedBy.TryRemove(endpoint, out _);
                     await foreach (var item in SseParser.Create(body).EnumerateAsync(stop.Token))
-                        if ((only is null || only == item.EventType) && !TryTell(Line(item)))
+                        if ((only is null || only == item.EventType) && !TryWrite(Line(item)))
                             await stop.CancelAsync();
                 }
                 catch (Exception e)
@@ -68,12 +68,12 @@ internal static class EventStream
             }
         }
 
-        bool TryTell(string line)
+        bool TryWrite(string line)
         {
             try
             {
-                lock (one)
-                    tell(line);
+                lock (writing)
+                    write(line);
                 return true;
             }
             catch (IOException e)
@@ -86,7 +86,7 @@ internal static class EventStream
 
     private static string Line(SseItem<string> item)
     {
-        var told = JsonSerializer.Deserialize(item.Data, DocumentsContext.Default.EventDocument)!;
-        return $"{told.At.ToLocalTime():HH:mm:ss.fff}  {told.Node, -10} {item.EventType, -10} {told.Message ?? item.Data}";
+        var happened = JsonSerializer.Deserialize(item.Data, DocumentsContext.Default.EventDocument)!;
+        return $"{happened.Time.ToLocalTime():HH:mm:ss.fff}  {happened.Node, -10} {item.EventType, -10} {happened.Message ?? item.Data}";
     }
 }

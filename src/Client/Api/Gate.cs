@@ -104,7 +104,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
         && FormationApi
             .Parse(answer, DocumentsContext.Default.HistoryDocument)
             .Events?.Where(e => e.Partition == role.Partition && e.Epoch == role.Epoch)
-            .Min(e => (DateTimeOffset?)e.At)
+            .Min(e => (DateTimeOffset?)e.Time)
             < TimeProvider.System.GetUtcNow() - settled - ClocksDiffer;
 
     private static string? Text(ApiResponse answer, string member) =>

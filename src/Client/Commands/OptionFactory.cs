@@ -30,7 +30,7 @@ internal static class OptionFactory
         new(name) { Description = description, HelpName = value };
 
     /// <summary>An integer option with inclusive bounds.</summary>
-    public static Option<long?> Number(string name, string description, long least, long max, long? otherwise = null)
+    public static Option<long?> Number(string name, string description, long min, long max, long? otherwise = null)
     {
         var option = new Option<long?>(name) { Description = description, HelpName = "N" };
         if (otherwise is not null)
@@ -39,9 +39,9 @@ internal static class OptionFactory
         {
             if (
                 result.Tokens is [var token]
-                && !(long.TryParse(token.Value, out var value) && value >= least && value <= max)
+                && !(long.TryParse(token.Value, out var value) && value >= min && value <= max)
             )
-                result.AddError($"{name} must be a whole number from {least} to {max}, not '{token.Value}'");
+                result.AddError($"{name} must be a whole number from {min} to {max}, not '{token.Value}'");
         });
         return option;
     }

@@ -26,8 +26,8 @@ internal static class SiteCommands
                     if (parsed.GetValue(connection.Json))
                         connection.Print(
                             JsonSerializer.SerializeToElement(
-                                sites.Select(site => site.Document).ToArray(),
-                                DocumentsContext.Default.SiteDocumentArray
+                                sites.Select(site => SiteSummary.Of(site.Document)).ToArray(),
+                                DocumentsContext.Default.SiteSummaryArray
                             )
                         );
                     else
@@ -87,12 +87,12 @@ internal static class SiteCommands
 
     private static (SiteDocument Document, Uri Node) Choose(
         IReadOnlyList<(SiteDocument Document, Uri Node)> sites,
-        Func<SiteDocument, bool> isMeant,
-        string otherwise
+        Func<SiteDocument, bool> matches,
+        string error
     ) =>
-        sites.FirstOrDefault(site => isMeant(site.Document)) is { Node: not null } found
+        sites.FirstOrDefault(site => matches(site.Document)) is { Node: not null } found
             ? found
-            : throw new CommandException(otherwise);
+            : throw new CommandException(error);
 
     /// <summary>One status per site, from the known node with the most complete information.</summary>
     private static async Task<IReadOnlyList<(SiteDocument Document, Uri Node)>> SitesAsync(

@@ -153,7 +153,12 @@ internal sealed class UpCommand(CommandEnvironment environment, LocalFormation l
             Task<ClusterDocument[]> ReadyAsync() =>
                 Task.WhenAll(
                     formation.Sites.Select(nodes =>
-                        local.WaitAsync(client, nodes, told => IsReady(told, nodes.Count, formation.Partitions), cancel)
+                        local.WaitAsync(
+                            client,
+                            nodes,
+                            cluster => IsReady(cluster, nodes.Count, formation.Partitions),
+                            cancel
+                        )
                     )
                 );
         }

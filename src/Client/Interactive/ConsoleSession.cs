@@ -169,13 +169,13 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             foreach (var one in DecisionView.After(_seen, history))
             {
                 _seen = one.Version;
-                Tell(DecisionView.Line(one));
+                Notify(DecisionView.Line(one));
             }
         }
     }
 
     /// <summary>Shows a line above the one that is being typed, or after the command that is running.</summary>
-    private void Tell(string line)
+    private void Notify(string line)
     {
         if (!_isTyping)
             _pendingLines.Enqueue(line);
@@ -187,7 +187,7 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
     private static DecisionDocument ToDocument(HistoryEvent one) =>
         new(
             one.Version,
-            DateTimeOffset.FromUnixTimeMilliseconds(one.At.UnixMilliseconds),
+            DateTimeOffset.FromUnixTimeMilliseconds(one.At.UnixMilliseconds).ToString("O"),
             JsonNamingPolicy.KebabCaseLower.ConvertName($"{one.Kind}"),
             one.Partition?.Value,
             one.Epoch.Value,
@@ -195,8 +195,21 @@ internal sealed partial class ConsoleSession(CommandEnvironment environment) : I
             one.To?.Value,
             one.Explanation,
             one.Evidence,
-            one.Phases is { } phases ? new(phases.Drained, phases.Detected, phases.Decided, phases.Promoted) : null
+            one.Phases is { } phases ? Durations(phases) : null
         );
+
+    private static Dictionary<string, double> Durations(PhaseTimes phases)
+    {
+        Dictionary<string, double> durations = new()
+        {
+            ["detected"] = phases.Detected,
+            ["decided"] = phases.Decided,
+            ["promoted"] = phases.Promoted,
+        };
+        if (phases.Drained is { } drained)
+            durations["drained"] = drained;
+        return durations;
+    }
 
     /// <summary>Quoted text may span several lines.</summary>
     [GeneratedRegex("""(?:(?<!\S)(?:'[^']*'|"[^"]*")|[^\r\n])+""")]

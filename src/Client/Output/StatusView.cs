@@ -48,8 +48,8 @@ internal static class StatusView
         : site.Active is null ? $"site {site.Site} has had no contact with the other site yet"
         : $"site {site.Site} is active in term {site.Term}, "
             + (
-                site is { LastHeard: { } heard, Lag: var unsent }
-                    ? $"the other site is behind by {(unsent is null ? "an unknown amount" : $"at most {unsent} entries")} (last contact {heard:0.0} s ago)"
+                site is { LastHeard: { } age, Lag: var unsent }
+                    ? $"the other site is behind by {(unsent is null ? "an unknown amount" : $"at most {unsent} entries")} (last contact {age:0.0} s ago)"
                     : "the other site is unreachable"
             );
 

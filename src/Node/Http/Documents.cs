@@ -1,6 +1,10 @@
+using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+
+// The CLI reads these documents.
+[assembly: InternalsVisibleTo("Failover.Client.Tests")]
 
 namespace Failover.Node.Http;
 
