@@ -12,9 +12,9 @@ internal sealed class MapReader(NodeContext context, RouterClient router)
     /// <inheritdoc cref="INodeService.ReadPartitions"/>
     public async Task<ServiceResult<StoredMap[]>> ReadPartitions(
         string replica,
+        PartitionId[]? partitions,
         TimeSpan timeout,
-        CancellationToken cancellation,
-        PartitionId[]? partitions
+        CancellationToken cancellation
     )
     {
         (timeout, var unroutable) = await router.UntilRoutable(timeout, cancellation).ConfigureAwait(false);

@@ -234,7 +234,7 @@ internal sealed class NodeService(NodeContext context, RouterClient router, Node
         TimeSpan timeout,
         CancellationToken cancellation,
         PartitionId[]? partitions = null
-    ) => _maps.ReadPartitions(replica, timeout, cancellation, partitions);
+    ) => _maps.ReadPartitions(replica, partitions, timeout, cancellation);
 
     /// <param name="node">Null: the primary, linearizably.</param>
     private async Task<ServiceResult<(StoredValue?, StoredMap?)>> ReadFrom(
