@@ -102,6 +102,9 @@ internal sealed partial class Voter
     /// <summary>Whether this process has read the state from a majority. Until then, nothing acts on it.</summary>
     public bool IsRead => _context.IsRead;
 
+    /// <summary>The changes that this node has proposed, and whose outcome is not known yet.</summary>
+    public IEnumerable<Change> PendingChanges => _proposals.Values.Select(pending => pending.Proposal.Change);
+
     /// <summary>When <see cref="Step"/> must next be called.</summary>
     public Instant NextDeadline
     {

@@ -59,7 +59,7 @@ internal sealed class Campaign(IReadOnlyList<Profile> profiles, string? mutant, 
     {
         var world = new World(scenario, log);
         var (rule, what) = Outcome.Of(world.Run, mutant);
-        return new Outcome(rule, what, world.TraceHash, world.Steps, world.AcknowledgedWrites)
+        return new Outcome(rule, what, world.TraceHash, world.Steps, world.Workload.AcknowledgedWrites)
         {
             Coverage = world.Coverage,
         };

@@ -23,14 +23,14 @@ internal static class ScaleRun
         var (spare, lost) = (world.Machines[^1], world.Machines[nodes / 2]);
         Phase(
             "add a node",
-            () => world.ChangeMembers(spare, null),
+            () => world.Members.ChangeMembers(spare, null),
             () => world.Register.Newest!.StageOf(spare.Name) is not null && IsWell()
         );
-        Phase("a node dies: failover", () => world.Lose([lost]), () => world.Ledgers.All(Serves));
+        Phase("a node dies: failover", () => world.Processes.Lose([lost]), () => world.Ledgers.All(Serves));
         Phase("its copies are rebuilt", () => { }, IsWell);
         return 0;
 
-        bool IsWell() => world.WhatIsWrong() is null;
+        bool IsWell() => world.Progress.WhatIsWrong() is null;
 
         bool Serves(Checks.PartitionLedger ledger) =>
             world.MachineOf(ledger.NewestView!.Primary.Node).Process?.ReplicaOf(ledger.Partition)?.Replica.Serves
@@ -42,7 +42,7 @@ internal static class ScaleRun
             long[] before = [.. world.Machines.Select(m => m.MessagesSent)];
             begin();
             if (!world.RunUntil(start + TimeSpan.FromSeconds(30), done))
-                throw new Violation("progress", $"{name}: {world.WhatIsWrong()}");
+                throw new Violation("progress", $"{name}: {world.Progress.WhatIsWrong()}");
 
             var (seconds, state) = ((world.Now - start).TotalSeconds, world.Register.Newest!);
             double[] rates = [.. world.Machines.Select(m => (m.MessagesSent - before[m.Index]) / seconds)];

@@ -1,15 +1,18 @@
 using Failover.Simulation.Checks;
 using Failover.Simulation.Clients;
+using Failover.Simulation.Infrastructure;
+using Failover.Simulation.Injection;
 using Failover.Simulation.Nodes;
+using Failover.Simulation.Operators;
 using Failover.Simulation.Scenarios;
 
 namespace Failover.Simulation;
 
 /// <summary>
-/// Virtual time, a network, machines and clients, all driven by one thread from one seed (TigerBeetle's VOPR and
+/// Virtual time and the parts of a simulated formation, all driven by one thread from one seed (TigerBeetle's VOPR and
 /// FoundationDB's simulator are the models). What runs on the machines is the real core.
 /// </summary>
-internal sealed partial class World
+internal sealed class World
 {
     /// <summary>Something that happens at a machine, or in the world when <paramref name="At"/> is null.</summary>
     /// <param name="Run">Only this run of the machine's process; 0: whichever runs then.</param>
@@ -22,6 +25,8 @@ internal sealed partial class World
     private long _order;
     private long _sameInstant;
     private ulong _trace = 14695981039346656037;
+    private readonly Action<string>? _log;
+    private readonly Dictionary<NodeId, Machine> _byName;
 
     public World(Scenario scenario, Action<string>? log)
     {
@@ -29,8 +34,8 @@ internal sealed partial class World
         _log = log;
         var random = new SeededRandom(scenario.Seed ^ 0xD1B54A32D192ED03);
         Random = random.Fork();
-        _network = random.Fork();
-        _clientSeeds = random.Fork();
+        Network = new(this, random.Fork(), scenario.Nodes + scenario.Spares + scenario.Outsiders.Count);
+        Workload = new(this, random.Fork());
         Ledgers =
         [
             .. Enumerable.Range(0, scenario.Partitions).Select(p => new PartitionLedger(this, new PartitionId(p))),
@@ -55,7 +60,9 @@ internal sealed partial class World
                     Joins = true,
                 }),
         ];
-        Copies = scenario.Copies;
+        (Disks, Clocks, Processes, Monitors) = (new(this), new(this), new(this), new(this));
+        (Faults, DiskFaults, Intruders, Progress) = (new(this), new(this), new(this), new(this));
+        (Members, Voting, Recovery, Upgrade) = (new(this), new(this), new(this), new(this));
         Voters = [.. Machines.Where(m => !m.Joins).Take(scenario.MaxVoters).Select(m => m.Name).OrderBy(n => n)];
         Outsiders =
         [
@@ -71,14 +78,9 @@ internal sealed partial class World
             ),
         ];
         ExecutionRandom = random.Fork();
-        _everyone = [.. Machines, .. Outsiders];
+        Everyone = [.. Machines, .. Outsiders];
         _byName = Machines.ToDictionary(m => m.Name);
-        _cut = new bool[_everyone.Length, _everyone.Length];
-        _dataCut = new int[_everyone.Length, _everyone.Length];
-        _lastDelivery = new TimeSpan[_everyone.Length, _everyone.Length];
     }
-
-    private readonly Action<string>? _log;
 
     public Scenario Scenario { get; }
 
@@ -93,8 +95,8 @@ internal sealed partial class World
     /// <summary>Strangers, twins and copies that bear the same names.</summary>
     public IReadOnlyList<Machine> Outsiders { get; }
 
-    private readonly Machine[] _everyone;
-    private readonly Dictionary<NodeId, Machine> _byName;
+    /// <summary>The machines and the outsiders.</summary>
+    public IReadOnlyList<Machine> Everyone { get; }
 
     public System.Collections.Immutable.ImmutableArray<NodeId> Voters { get; }
 
@@ -103,6 +105,34 @@ internal sealed partial class World
     public RegisterLedger Register { get; }
 
     public TriggeredFaults Triggers { get; }
+
+    public Network Network { get; }
+
+    public Disks Disks { get; }
+
+    public Clocks Clocks { get; }
+
+    public Processes Processes { get; }
+
+    public MonitorPlacement Monitors { get; }
+
+    public FaultInjector Faults { get; }
+
+    public DiskFaults DiskFaults { get; }
+
+    public Intruders Intruders { get; }
+
+    public MemberOperator Members { get; }
+
+    public VoterOperator Voting { get; }
+
+    public RecoveryOperator Recovery { get; }
+
+    public RollingUpgrade Upgrade { get; }
+
+    public Workload Workload { get; }
+
+    public ProgressCheck Progress { get; }
 
     public Coverage Coverage { get; } = new();
 
@@ -113,11 +143,14 @@ internal sealed partial class World
 
     public long Steps { get; private set; }
 
+    public bool Logs => _log is not null;
+
+    /// <summary>The faults have stopped.</summary>
+    public bool IsHealed { get; private set; }
+
     public Machine MachineOf(NodeId node) => _byName[node];
 
-    public Machine At(string address) => _everyone.First(m => m.Address == address);
-
-    public bool Logs => _log is not null;
+    public Machine At(string address) => Everyone.First(m => m.Address == address);
 
     public void Log(string line) => _log?.Invoke($"{Now.TotalMilliseconds, 10:0.000} {line}");
 
@@ -132,10 +165,11 @@ internal sealed partial class World
         _queue.Enqueue(new Event(null, 0, action), (Later(Now + delay).Ticks, _order++));
 
     /// <summary>Plans something for one run of a machine's process; it never happens if that run ends first.</summary>
-    public void For(Machine machine, TimeSpan at, Action action) =>
-        _queue.Enqueue(new Event(machine, machine.Run, action), (Later(at).Ticks, _order++));
+    public void For(Machine machine, TimeSpan at, Action action) => For(machine, machine.Run, at, action);
 
-    private TimeSpan Later(TimeSpan at) => at > Now ? at : Now;
+    /// <param name="run">Only this run of the machine's process; 0: whichever runs then.</param>
+    public void For(Machine machine, long run, TimeSpan at, Action action) =>
+        _queue.Enqueue(new Event(machine, run, action), (Later(at).Ticks, _order++));
 
     /// <summary>Lets time pass until <paramref name="end"/>, or until <paramref name="done"/> says so.</summary>
     public bool RunUntil(TimeSpan end, Func<bool>? done = null) => RunUntil(end, done, TimeSpan.FromMilliseconds(20));
@@ -166,6 +200,60 @@ internal sealed partial class World
         Now = end;
         return done?.Invoke() ?? true;
     }
+
+    /// <summary>An operator proposes the change at any running node, and ignores the outcome.</summary>
+    public void Ask(Change change) => Surviving()?.Process!.Propose(change, TimeSpan.FromSeconds(2), _ => { });
+
+    public IEnumerable<Machine> Others(Machine machine) => Machines.Where(m => m != machine);
+
+    public string ZoneOf(Machine machine) => $"zone{machine.Index % Scenario.Zones}";
+
+    public void Run()
+    {
+        Start();
+        RunUntil(Scenario.FaultsFor);
+        foreach (var fault in Triggers.Waiting)
+            Coverage.Faults.Skip($"{fault.Kind}: its trigger never fired");
+        Finish();
+    }
+
+    /// <summary>Ends the faults, and runs the final checks.</summary>
+    public void Finish()
+    {
+        IsHealed = !DiskFaults.MajorityIsLost;
+        if (IsHealed)
+            new Healing(this).Run();
+        else
+            Workload.Stop();
+        Progress.CheckWhatIsLeft();
+    }
+
+    public void Start()
+    {
+        foreach (var machine in Machines)
+        {
+            if (Scenario.IsUpgrade && !machine.Joins && Random.Below(3) != 0)
+                machine.SupportedLevels = Machine.LastRelease;
+            if (machine.HasData)
+                machine.Logs = [.. Enumerable.Range(0, Scenario.Partitions).Select(_ => Disks.NewLog())];
+            After(TimeSpan.FromMilliseconds(Random.Between(0, 200)), () => Processes.Start(machine));
+        }
+
+        Workload.Start();
+        Intruders.Plan();
+        new FaultSchedule(this).Plan();
+        if (Scenario.ReadsFromDeposed)
+            new StaleReader(this).Poll();
+    }
+
+    /// <summary>A random machine whose process runs; null if there is none.</summary>
+    public Machine? Surviving()
+    {
+        var able = Machines.Where(m => m is { Process: not null, Paused: false }).ToArray();
+        return able.Length == 0 ? null : Random.Pick(able);
+    }
+
+    private TimeSpan Later(TimeSpan at) => at > Now ? at : Now;
 
     private void Advance(long ticks)
     {

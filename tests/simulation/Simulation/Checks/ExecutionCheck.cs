@@ -34,7 +34,7 @@ internal sealed class ExecutionCheck(World world, IReadOnlyDictionary<RequestTok
         {
             if (entry.Decode() is not (var command, { } session))
                 continue;
-            if (world.TimedOut.Contains(IdOf(session)))
+            if (world.Workload.TimedOut.Contains(IdOf(session)))
                 throw new Violation(TimeoutRule, $"{entry.Position} executes {session}");
             if (owed > 0)
                 throw new Violation(ConsumerRule, $"{entry.Position} executes while {owed} replies are owed");

@@ -10,7 +10,7 @@ internal static class HistoryCheck
     public static bool IsExempt(World world, PartitionLedger ledger, TimeSpan askedAt, TimeSpan repliedAt)
     {
         world.Coverage.Replies.Plan();
-        if (!ledger.OverlapsLoss(askedAt, repliedAt))
+        if (!ledger.Losses.OverlapsLoss(askedAt, repliedAt))
             return false;
         world.Coverage.Replies.Skip("in flight between a lost write and the promotion that lost it");
         return true;
@@ -19,7 +19,7 @@ internal static class HistoryCheck
     public static void Run(World world, IEnumerable<Client> clients)
     {
         // So far it holds reads and expiries. An exempt one may or may not have taken effect.
-        var history = world.History;
+        var history = world.Workload.History;
         for (var i = 0; i < history.Count; i++)
         {
             var (ledger, operation) = (world.Ledgers[history[i].Key[1] - '0'], history[i]);

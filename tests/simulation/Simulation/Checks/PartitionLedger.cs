@@ -8,38 +8,49 @@ namespace Failover.Simulation.Checks;
 /// One partition's committed entries, as an outsider sees them: the first replica to commit a sequence fixes it, and all
 /// that follows is held against that.
 /// </summary>
-internal sealed partial class PartitionLedger(World world, PartitionId partition)
+internal sealed class PartitionLedger(World world, PartitionId partition)
 {
     public const string VersionRule = "versions never go back";
 
     private readonly List<LogEntry> _committed = [];
-    private readonly Reference _reference = new(world.Scenario.SessionCapacity);
 
     /// <summary>Whatever any replica ever took as committed, also while it was cut off from a forced promotion.</summary>
     private readonly Dictionary<Position, LogEntry> _everCommitted = [];
-    private readonly Dictionary<Position, TimeSpan> _committedAt = [];
 
+    private readonly Dictionary<Position, TimeSpan> _committedAt = [];
     private readonly Dictionary<Epoch, (View View, TimeSpan ChosenAt)> _views = [];
 
-    /// <summary>Acknowledged writes and where they stand.</summary>
-    private readonly Dictionary<SessionStamp, long> _acknowledged = [];
-    private View? _newest;
-    private Epoch _newestAcknowledged;
-    private Epoch _newestServing;
-    private long _lastAcknowledged;
-
-    /// <summary>Of all acknowledged writes, including lost ones.</summary>
-    private long _highestVersion;
-
-    /// <summary>An operator accepted data loss, and the replica he chose has not led yet: its log says what was lost.</summary>
-    private Epoch _forced;
+    /// <summary>False until the primary of <see cref="Forced"/> has begun to lead: its log says what was lost.</summary>
     private bool _reconciled = true;
+
+    public Reference Reference { get; } = new(world.Scenario.SessionCapacity);
+
+    /// <summary>The newest epoch whose primary has committed an entry or begun to serve.</summary>
+    public Epoch NewestServing { get; private set; }
+
+    /// <summary>The view of each epoch, and when the epoch began.</summary>
+    public IReadOnlyDictionary<Epoch, (View View, TimeSpan ChosenAt)> Views => _views;
+
+    public IReadOnlyDictionary<Position, TimeSpan> CommittedAt => _committedAt;
+
+    /// <summary>The newest epoch whose promotion may have lost acknowledged writes.</summary>
+    public Epoch Forced { get; private set; }
+
+    public AnswerCheck Answers => field ??= new(world, this);
+
+    public LossCheck Losses => field ??= new(world, this);
+
+    public PlacementCheck Placement => field ??= new(this);
+
+    public TimeCheck Time => field ??= new(world, this);
 
     public PartitionId Partition => partition;
 
     public long Count => _committed.Count;
 
-    public View? NewestView => _newest;
+    public View? NewestView { get; private set; }
+
+    public Position PositionAt(long sequence) => _committed[(int)sequence - 1].Position;
 
     public void ViewChosen(View view, View? previous, ImmutableArray<HistoryEvent> history, bool isRecovered = false)
     {
@@ -51,17 +62,20 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             throw new Violation("one primary per epoch", $"{view} after {previous}");
         if (!view.Contains(view.Primary))
             throw new Violation("a primary is in sync", $"{view}");
-        NoneIsDeleted(view);
-        _newest = view;
-        _views[view.Epoch] = (view, previous?.Epoch == view.Epoch ? _views[view.Epoch].ChosenAt : world.Now);
+        Placement.NoneIsDeleted(view);
+        NewestView = view;
+        _views[view.Epoch] = (view, previous?.Epoch == view.Epoch ? Views[view.Epoch].ChosenAt : world.Now);
         if (
             isRecovered
             || history.Any(h =>
-                h.Partition == partition && h.Epoch > previous?.Epoch && h.Epoch <= view.Epoch && MayLose(h, previous!)
+                h.Partition == partition
+                && h.Epoch > previous?.Epoch
+                && h.Epoch <= view.Epoch
+                && Losses.MayLose(h, previous!)
             )
         )
         {
-            _forced = view.Epoch;
+            Forced = view.Epoch;
             _reconciled = false;
         }
 
@@ -81,17 +95,17 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         foreach (var entry in replica.Data.AppliedInStep.Concat(answered))
             _everCommitted.TryAdd(entry.Position, entry);
         var commits = replica.Role is ReplicaRole.Promoting && replica.Data.AppliedInStep.Count > 0;
-        if ((commits || replica.Role is ReplicaRole.Primary or ReplicaRole.Draining) && replica.Epoch > _newestServing)
-            _newestServing = replica.Epoch;
+        if ((commits || replica.Role is ReplicaRole.Primary or ReplicaRole.Draining) && replica.Epoch > NewestServing)
+            NewestServing = replica.Epoch;
         // After a restore, a new primary may begin its next handover in the step of its promotion.
         if (
             !_reconciled
-            && replica.Epoch >= _forced
+            && replica.Epoch >= Forced
             && replica.Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining
         )
             Reconcile(replica);
-        OrphansAreKept(shell, effects);
-        if (replica.Epoch < _forced)
+        Losses.OrphansAreKept(shell, effects);
+        if (replica.Epoch < Forced)
         {
             // Cut off from a forced promotion: what it commits counts no more, and it must not acknowledge it.
             shell.SeenCommit = replica.Commit;
@@ -107,22 +121,35 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         foreach (var effect in effects)
         {
             // One that was deposed meanwhile may not know it yet; it cannot answer anybody.
-            if (effect is ReplicaEffect.Serving && replica.Epoch == _newest?.Epoch && replica.Commit < before)
+            if (effect is ReplicaEffect.Serving && replica.Epoch == NewestView?.Epoch && replica.Commit < before)
                 throw new Violation(
                     "acknowledged writes survive",
                     $"{shell.Self} serves in {replica.Epoch} with {replica.Commit} of {before} committed entries"
                 );
         }
 
-        if (Count > before && _newest is not null && _reconciled)
-            InSyncHoldsCommitted(_newest);
+        if (Count > before && NewestView is not null && _reconciled)
+            InSyncHoldsCommitted(NewestView);
+    }
+
+    /// <summary>The map a replica shows is what its committed entries add up to.</summary>
+    public void SameMap(ReplicaHost shell)
+    {
+        var expected = Reference.At(shell.Replica.Commit);
+        var actual = shell.Replica.Entries;
+        if (
+            expected.Time != actual.Time
+            || expected.Items.Keys.Count(key => expected.Find(key) is not null) != actual.LiveItems.Count()
+            || actual.Items.Any(item => expected.Items.GetValueOrDefault($"{item.Key}")?.Matches(item) != true)
+        )
+            throw new Violation("replicas hold the same map", $"{shell.Self} at {shell.Replica.Commit}");
     }
 
     private void Follow(ReplicaHost shell, Replica replica)
     {
         if (replica.Commit < shell.SeenCommit)
         {
-            if (_forced == default)
+            if (Forced == default)
                 throw new Violation("commits never go back", $"{shell.Self}: {shell.SeenCommit} to {replica.Commit}");
             shell.SeenCommit = Math.Min(replica.Commit, Count);
         }
@@ -132,7 +159,7 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             SnapshotTaken(shell, next);
         foreach (var entry in replica.Data.AppliedInStep)
             Agree(shell, entry);
-        shell.Changes.Compare(_reference);
+        shell.Changes.Compare(Reference);
         shell.SeenCommit = replica.Commit;
     }
 
@@ -156,36 +183,35 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         if (entry is { Session: null, Command: Command.Delete delete })
             OnExpired(delete);
         if (
-            _views.GetValueOrDefault(entry.Position.Epoch).View is { IsBelowFloor: false } view
+            Views.GetValueOrDefault(entry.Position.Epoch).View is { IsBelowFloor: false } view
             && entry.Position.Version <= view.Floor.Value
         )
             throw new Violation("a restore raises versions", $"{entry.Position} has version {entry.Position.Version}");
-        if (entry.Position.Epoch == shell.Replica.Epoch && entry.Position.Version <= _highestVersion)
+        if (entry.Position.Epoch == shell.Replica.Epoch && entry.Position.Version <= Answers.HighestVersion)
             throw new Violation(
                 VersionRule,
-                $"{entry.Position} has version {entry.Position.Version}, after {_highestVersion}"
+                $"{entry.Position} has version {entry.Position.Version}, after {Answers.HighestVersion}"
             );
-        if (StampOf(entry) is { } stamp)
-            OnStamp(stamp);
+        Time.OnCommitted(entry);
         _committed.Add(entry);
         _committedAt[entry.Position] = world.Now;
-        _reference.Apply(entry);
+        Reference.Apply(entry);
     }
 
     /// <summary>The holder of a lock with a time to live counts on it for so long, by a clock that may run a little slower than the primary's.</summary>
     private void OnExpired(Command.Delete delete)
     {
-        if (_reference.At(Count).Find($"{delete.Key}") is not { } value || value.Version != delete.IfVersion)
+        if (Reference.At(Count).Find($"{delete.Key}") is not { } value || value.Version != delete.IfVersion)
             return;
-        var lived = world.Now - _committedAt[_committed.FindLast(e => e.Position.Version == value.Version).Position];
+        var lived = world.Now - CommittedAt[_committed.FindLast(e => e.Position.Version == value.Version).Position];
         if (lived.Ticks < value.Deadline * 0.95)
             throw new Violation(
                 "a key lives as long as it was told to",
                 $"{delete.Key}: {lived} of {new TimeSpan(value.Deadline)}"
             );
         var now = world.Now.Ticks;
-        world.History.Add(
-            new Operation(world.NextOperation(), OperationKind.CompareAndDelete, $"{delete.Key}", now, now)
+        world.Workload.History.Add(
+            new Operation(world.Workload.NextOperation(), OperationKind.CompareAndDelete, $"{delete.Key}", now, now)
             {
                 Expected = value.Text,
             }
@@ -198,19 +224,6 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
             throw new Violation("committed prefixes agree", $"{shell.Self} skipped to {at}, known are {Count}");
         if (shell.Replica.Data.AppliedInStep.Count == 0)
             SameMap(shell);
-    }
-
-    /// <summary>The map a replica shows is what its committed entries add up to.</summary>
-    public void SameMap(ReplicaHost shell)
-    {
-        var expected = _reference.At(shell.Replica.Commit);
-        var actual = shell.Replica.Entries;
-        if (
-            expected.Time != actual.Time
-            || expected.Items.Keys.Count(key => expected.Find(key) is not null) != actual.LiveItems.Count()
-            || actual.Items.Any(item => expected.Items.GetValueOrDefault($"{item.Key}")?.Matches(item) != true)
-        )
-            throw new Violation("replicas hold the same map", $"{shell.Self} at {shell.Replica.Commit}");
     }
 
     /// <summary>Every replica that the register counts as in sync holds all that is committed, where it survives.</summary>
@@ -244,20 +257,12 @@ internal sealed partial class PartitionLedger(World world, PartitionId partition
         var had = replica.Commit - replica.Data.AppliedInStep.Count;
         if (kept == _committed.Count && had <= kept)
             return;
-        RecordLoss(_committed[kept..]);
-        _orphans.UnionWith(_acknowledged.Values.Where(s => s > kept).Select(s => _committed[(int)s - 1].Position));
+        Losses.RecordLoss(_committed[kept..], Answers.ForgetAfter(kept).Select(PositionAt));
         _committed.RemoveRange(kept, _committed.Count - kept);
         // An earlier forced failover may have lost what this replica still had: it is back now.
         for (var sequence = kept + 1; sequence <= had; sequence++)
             _committed.Add(_everCommitted[new Position(log.Epochs.Last(e => e.First <= sequence).Epoch, sequence)]);
-        _reference.Reset(_committed);
-        _stamps.Clear();
-        _stamps.AddRange(_committed.Select(StampOf).OfType<Stamp>());
-        _lastAcknowledged = Math.Min(_lastAcknowledged, kept);
-        foreach (var (request, sequence) in _acknowledged.ToArray())
-        {
-            if (sequence > kept)
-                _acknowledged.Remove(request);
-        }
+        Reference.Reset(_committed);
+        Time.Reset(_committed);
     }
 }

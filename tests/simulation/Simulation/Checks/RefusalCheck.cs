@@ -18,7 +18,7 @@ internal sealed class RefusalCheck(World world)
     {
         foreach (var (partition, command) in _refused)
         {
-            if (world.Ledgers[partition.Value].OutcomeOf(command) is { } outcome)
+            if (world.Ledgers[partition.Value].Answers.OutcomeOf(command) is { } outcome)
                 throw new Violation("a refused write has no effect", $"{command} was committed at {outcome.At}");
         }
     }

@@ -18,7 +18,7 @@ internal sealed class RegisterLedger(World world)
     {
         if (state.AcceptedAt == Ballot.None || state.AcceptedAt != state.Promised || state.State is not { } accepted)
             return;
-        if (accepted.Formation == world.PreviousFormation)
+        if (accepted.Formation == world.Recovery.PreviousFormation)
             return;
         if (!_acceptedBy.TryGetValue(state.AcceptedAt, out var voters))
             _acceptedBy.Add(state.AcceptedAt, voters = []);
@@ -75,7 +75,7 @@ internal sealed class RegisterLedger(World world)
         if (newest is not null && newest.Formation != state.Formation)
             throw new Violation("register is linear", "another formation was founded");
         _chosen.Add(state.Version, state);
-        if (state.Level > (newest?.Level ?? default) && world.LeftBehind(state) is { } machine)
+        if (state.Level > (newest?.Level ?? default) && world.Upgrade.LeftBehind(state) is { } machine)
             throw new Violation(
                 "nobody is left behind",
                 $"level {state.Level} chosen, which {machine.Name} does not speak"
@@ -91,7 +91,7 @@ internal sealed class RegisterLedger(World world)
         {
             world.Ledgers[partition.Value].ViewChosen(view, newest?.ViewOf(partition), state.History);
             if (newest?.Version == state.Version - 1)
-                world.Ledgers[partition.Value].Placed(view, state, newest);
+                world.Ledgers[partition.Value].Placement.Placed(view, state, newest);
         }
 
         foreach (var node in state.Members.Keys.Where(n => state.StageOf(n) == MemberStage.Removed))
@@ -99,14 +99,14 @@ internal sealed class RegisterLedger(World world)
             if (state.VoterConfiguration.All.Contains(node) || state.Views.Values.Any(v => v.On(node) is not null))
                 throw new Violation("nothing depends on a removed node", $"{node} in version {state.Version}");
             if (newest?.StageOf(node) != MemberStage.Removed)
-                world.Removed(node);
+                world.Members.Removed(node);
         }
     }
 
     /// <summary>A proposer calls a state committed: it must have been chosen.</summary>
     public void Committed(FormationState state)
     {
-        if (state.Formation == world.PreviousFormation)
+        if (state.Formation == world.Recovery.PreviousFormation)
             return;
         if (!_chosen.TryGetValue(state.Version, out var chosen) || !Same(chosen, state))
             throw new Violation("register is linear", $"version {state.Version} called committed but never chosen");

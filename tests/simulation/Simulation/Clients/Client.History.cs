@@ -21,22 +21,22 @@ internal sealed partial class Client
         {
             var ledger = world.Ledgers[request.Partition.Value];
             var isExempt = result is not null && HistoryCheck.IsExempt(world, ledger, request.AskedAt, at);
-            var outcome = result is null || isExempt ? ledger.OutcomeOf(request.Command!) : (result, at);
+            var outcome = result is null || isExempt ? ledger.Answers.OutcomeOf(request.Command!) : (result, at);
             if (outcome is not var (known, returnedAt))
                 continue;
 
-            var id = world.NextOperation();
+            var id = world.Workload.NextOperation();
             Write Set(string key, string? value, TimeSpan ttl) =>
                 Expiring(new Write(key, value), ttl, request, returnedAt);
             // A lost version is used again, so a condition on it says nothing about the value.
-            var sawLostVersion = request.Saw is { } saw && ledger.IsLost(saw.Version);
+            var sawLostVersion = request.Saw is { } saw && ledger.Losses.IsLost(saw.Version);
             var units = request.Command is Command.Execute pipeline
                 ? Script
                     .Of(pipeline)
                     .Zip(Script.Replies(known), (script, reply) => AccessesOf(script, reply.Split(' '), Set))
                 : [AccessesOf(request, known, Set).RemoveAll(access => sawLostVersion && access is not Write)];
             foreach (var accesses in units.Where(unit => !unit.IsEmpty))
-                world.History.Add(
+                world.Workload.History.Add(
                     Operation.Atomic(id, request.AskedAt.Ticks, returnedAt.Ticks, accesses) with
                     {
                         Pipeline = id,
@@ -71,7 +71,7 @@ internal sealed partial class Client
 
         var (ledger, skew) = (world.Ledgers[request.Partition.Value], world.Scenario.ClockSkew);
         var from = request.AskedAt + (ttl * (1 - skew));
-        return request.AskedAt >= ledger.SteadySince
+        return request.AskedAt >= ledger.Time.SteadySince
             ? write with
             {
                 ExpiresFrom = from.Ticks,
@@ -79,7 +79,7 @@ internal sealed partial class Client
             }
             : write with
             {
-                ExpiresFrom = world.WrongClockVotedAlone ? 0 : (from - ledger.Drift).Ticks,
+                ExpiresFrom = world.Clocks.WrongClockVotedAlone ? 0 : (from - ledger.Time.Drift).Ticks,
             };
     }
 

@@ -145,7 +145,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
         var attempt = ++_attempt;
         var to = _favourite ?? random.Pick(world.Machines);
         request.MayHaveHappened |= request.Command is not null;
-        world.SendFromClient(to, process => Arrive(process, request, attempt));
+        world.Network.SendFromClient(to, process => Arrive(process, request, attempt));
         world.After(TimeSpan.FromMilliseconds(random.Between(100, _hasSession ? 400 : 2_000)) + _writeTakes, () =>
         {
             if (attempt == _attempt)
@@ -156,7 +156,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
     private void Arrive(Process process, Request request, long attempt)
     {
         void Reply(RequestOutcome outcome) =>
-            world.SendToClient(() => OnAnswer(request, attempt, process.Machine, outcome));
+            world.Network.SendToClient(() => OnAnswer(request, attempt, process.Machine, outcome));
         if (!_hasSession)
         {
             void End(RoutingResult answer) =>
@@ -213,9 +213,9 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
             case RequestOutcome.ReadOne read:
                 _favourite = from;
                 _saw[request.Key] = read.Value;
-                world.History.Add(
+                world.Workload.History.Add(
                     new Operation(
-                        world.NextOperation(),
+                        world.Workload.NextOperation(),
                         OperationKind.Read,
                         request.Key,
                         request.AskedAt.Ticks,
@@ -253,7 +253,7 @@ internal sealed partial class Client(World world, int number, SeededRandom rando
     /// <summary>Refused because it may have been carried out before: nobody knows.</summary>
     private void OnForgotten(Request request)
     {
-        if (world.Scenario.SessionCapacity >= world.Names)
+        if (world.Scenario.SessionCapacity >= world.Workload.Names)
             throw new Violation("exactly once", $"{_name} was told that its own request {request.Number} has expired");
         GiveUp(request);
     }

@@ -31,13 +31,15 @@ internal sealed class QueueWorker(World world, SeededRandom random)
             hasEnded = true;
         }
 
-        var request = new ClientRequest(default, Draw(), "", _requestTimeout, _ => world.SendToClient(End));
+        var request = new ClientRequest(default, Draw(), "", _requestTimeout, _ => world.Network.SendToClient(End));
         var (node, accepted) = (random.Pick(world.Machines), default(Process));
-        world.SendFromClient(node, process => (accepted = process).Tell(new RouterInput.Submitted(request)));
+        world.Network.SendFromClient(node, process => (accepted = process).Tell(new RouterInput.Submitted(request)));
         world.After(_socketTimeout, () =>
         {
             if (!hasEnded)
-                world.SendFromClient(node, process => Disconnect(request, process == accepted ? process : null));
+                world.Network.SendFromClient(node, process =>
+                    Disconnect(request, process == accepted ? process : null)
+                );
             End();
         });
     }

@@ -17,14 +17,14 @@ internal sealed partial class Process
     public void Send(NodeId to, Action<Process> deliver, bool isData = true)
     {
         if (to == _machine.Name)
-            _world.Send(_machine, _machine, deliver);
+            _world.Network.Send(_machine, _machine, deliver);
         if (!_peers.TryGetValue(to, out var other))
             return;
         var sender = new Sender(_id, _admission.Admission.Peers.Formation);
         if (isData)
-            _world.SendData(_machine, other, Receive);
+            _world.Network.SendData(_machine, other, Receive);
         else
-            _world.Send(_machine, other, Receive);
+            _world.Network.Send(_machine, other, Receive);
 
         void Receive(Process p)
         {
@@ -38,7 +38,7 @@ internal sealed partial class Process
         switch (effect)
         {
             case AdmissionEffect.SendHandshake sendHandshake:
-                _world.SendData(_machine, _world.At(sendHandshake.Address), p =>
+                _world.Network.SendData(_machine, _world.At(sendHandshake.Address), p =>
                     p.Tell(new AdmissionInput.HandshakeReceived(sendHandshake.Handshake))
                 );
                 break;
@@ -51,11 +51,11 @@ internal sealed partial class Process
                 Tell(new VoterInput.PeerRemoved(forgot.Peer.Node));
                 break;
             case AdmissionEffect.RestartWithIncarnation above:
-                _world.RestartWithIncarnation(_machine, above.Known);
+                _world.Processes.RestartWithIncarnation(_machine, above.Known);
                 break;
-            case AdmissionEffect.Entered when _world.IsCopy(_machine):
+            case AdmissionEffect.Entered when _world.Intruders.IsCopy(_machine):
                 // Nobody can tell it from the original, which must be silent just now. That no disk is used twice is relied on.
-                _world.TakeAway(_machine);
+                _world.Intruders.TakeAway(_machine);
                 break;
             case AdmissionEffect.LogMessage noted when _world.Logs:
                 _world.Log($"{_machine.Address} notes: {noted.Message}");
@@ -73,7 +73,10 @@ internal sealed partial class Process
 
     /// <summary>The members under whose names it sees a live, empty duplicate. To this process, they have lost their disks.</summary>
     public IEnumerable<NodeId> Replaced =>
-        _peers.Values.Where(_world.IsTwin).Select(twin => twin.Name).Where(node => ReportOf(node) is not null);
+        _peers
+            .Values.Where(_world.Intruders.IsTwin)
+            .Select(twin => twin.Name)
+            .Where(node => ReportOf(node) is not null);
 
     private void OnMet(PeerIdentity peer)
     {
@@ -89,7 +92,7 @@ internal sealed partial class Process
                 $"{_machine.Name} hears {previous.Address} as {peer.Node}, and now {machine.Address}"
             );
         if (machine.IsOutsider && !_machine.IsOutsider)
-            _world.After(TimeSpan.FromMilliseconds(200), () => _world.TakeAway(machine));
+            _world.After(TimeSpan.FromMilliseconds(200), () => _world.Intruders.TakeAway(machine));
         _peers[peer.Node] = machine;
         _links.Remove(machine);
         Tell(_met[peer.Node] = new VoterInput.PeerAdmitted(peer.Node, peer.Incarnation));
@@ -101,7 +104,7 @@ internal sealed partial class Process
         foreach (var other in _peers.Values.ToArray())
         {
             var known = _links.GetValueOrDefault(other);
-            if (known.Open || _world.Refuses(_machine, other) is not { } refused)
+            if (known.Open || _world.Network.Refuses(_machine, other) is not { } refused)
                 continue;
             if (!refused)
                 _links[other] = (other.Run, Open: true);

@@ -27,9 +27,9 @@ internal sealed partial class Process
     {
         _replicas[replica.Id.Value] = null;
         _deleting.Add(replica.Id);
-        _world.For(_machine, _world.Now + _world.Scenario.DiskLatency + _world.SlowDisk(_machine), () =>
+        _world.For(_machine, _world.Now + _world.Scenario.DiskLatency + _world.Disks.SlowDisk(_machine), () =>
         {
-            _world.Delete(_machine, replica);
+            _world.Disks.Delete(_machine, replica);
             _deleting.Remove(replica.Id);
             Tell(new VoterInput.ReplicaDeleted(replica.Id));
         });

@@ -53,7 +53,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
         Board = new SharedNodeStatus(world.Scenario.Partitions);
         Profile = new(world.ZoneOf(machine), machine.HasData, MayMonitor: true)
         {
-            Copies = world.Copies,
+            Copies = world.Members.Copies,
             MinInSync = settings.MinInSync,
             AwaitsAdd = machine.Joins,
         };
@@ -101,8 +101,8 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
     /// <summary>The changes of voters that this node's deciders have proposed, and whose proposals have not ended.</summary>
     public IEnumerable<Change.OfVoters> VoterChanges => _voterChanges;
 
-    /// <inheritdoc cref="Voter.PendingEvictions"/>
-    public IEnumerable<Change> PendingEvictions => _voter.Voter.PendingEvictions;
+    /// <summary>The evictions that this node's primaries have proposed, and whose outcome is not known yet.</summary>
+    public IEnumerable<Change> PendingEvictions => _voter.Voter.PendingChanges.OfType<Change.RemoveInSync>();
 
     public TimeSpan StartedAt { get; }
 
@@ -123,14 +123,18 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
 
     public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(2);
 
-    public WallTime WallNow => _world.WallAt(_machine.WallError);
+    public WallTime WallNow => _world.Clocks.WallAt(_machine.WallError);
 
     public void Start()
     {
         if (_machine.HasData)
             _voter.Add(_standIn = NewPolicy(PolicyRole.StandIn));
         // An older release takes every process for one of its own that it hears of.
-        foreach (var other in _world.IsForeignNode(_machine) ? _world.Machines.Where(m => m.Name != _machine.Name) : [])
+        foreach (
+            var other in _world.Intruders.IsForeignNode(_machine)
+                ? _world.Machines.Where(m => m.Name != _machine.Name)
+                : []
+        )
             OnMet(new PeerIdentity(other.Name, new Incarnation(other.Run), other.Address));
         Tell(AdmissionInput.DeadlineReached.Instance);
         Tell(VoterInput.DeadlineReached.Instance);
@@ -139,7 +143,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
 
     public void Tell(VoterInput input)
     {
-        if (_world.Rules?.Intercept(_machine, input, _voter.Tell) != true)
+        if (_world.Network.Rules?.Intercept(_machine, input, _voter.Tell) != true)
             _voter.Tell(input);
     }
 
@@ -191,10 +195,12 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 Connect();
                 var link = new Link(_machine, _machine.Run);
                 foreach (var other in _peers.Values)
-                    _world.Send(_machine, other, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, link)));
+                    _world.Network.Send(_machine, other, p =>
+                        p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, link))
+                    );
                 break;
             case VoterEffect.Vote { Link: Link asked } vote:
-                _world.Send(
+                _world.Network.Send(
                     _machine,
                     asked.From,
                     p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Votes)),
@@ -206,7 +212,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 break;
             case VoterEffect.ProbeDataLink probe:
                 var (reply, run) = (new VoterInput.DataLinkReplied(probe.To, probe.SentAt), _machine.Run);
-                Send(probe.To, p => _world.SendData(p._machine, _machine, _ => Tell(reply), run));
+                Send(probe.To, p => _world.Network.SendData(p._machine, _machine, _ => Tell(reply), run));
                 break;
             case VoterEffect.SaveVotes save:
                 Save(save.State);
@@ -246,7 +252,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
         if (_world.Logs)
             _world.Log($"{_machine.Name} decides: {effect}");
         if (effect is PolicyEffect.Propose { Change: Change.RaiseLevel or Change.Create { Level.Value: > 4 } })
-            _world.LevelProposedAt ??= _world.Now;
+            _world.Upgrade.LevelProposedAt ??= _world.Now;
         switch (effect)
         {
             case PolicyEffect.Propose propose when !_machine.IsOutsider:
@@ -254,23 +260,23 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 if (propose.Change is Change.OfVoters change)
                     _voterChanges.Add(change);
                 if (propose.Change is Change.Promote promote)
-                    _world.Ledgers[promote.Partition.Value].PromotionDecided(promote, Replaced);
+                    _world.Ledgers[promote.Partition.Value].Losses.PromotionDecided(promote, Replaced);
                 break;
             case PolicyEffect.SwitchOver healthy:
-                _world.SendData(_machine, _world.MachineOf(healthy.Primary), p =>
+                _world.Network.SendData(_machine, _world.MachineOf(healthy.Primary), p =>
                     p.SwitchOver(healthy.Partition, to: null)
                 );
                 break;
             case PolicyEffect.MoveAway move:
                 var run = _machine.Run;
                 void Answer(Process from, RequestOutcome outcome) =>
-                    _world.SendData(
+                    _world.Network.SendData(
                         from._machine,
                         _machine,
                         _ => Tell(policy, PolicyInput.MoveEnded.With(move, outcome)),
                         run
                     );
-                _world.SendData(_machine, _world.MachineOf(move.Primary), p =>
+                _world.Network.SendData(_machine, _world.MachineOf(move.Primary), p =>
                     p.Ask(move.Partition, move.Request, outcome => Answer(p, outcome))
                 );
                 break;
@@ -289,18 +295,23 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 var (id, run, request) = (pending.Id, _machine.Run, pending.NextAttempt());
                 Send(ask.Node, p =>
                     p.Ask(pending.Partition, request, outcome =>
-                        _world.SendData(p._machine, _machine, _ => Tell(new RouterInput.Answered(id, outcome)), run)
+                        _world.Network.SendData(
+                            p._machine,
+                            _machine,
+                            _ => Tell(new RouterInput.Answered(id, outcome)),
+                            run
+                        )
                     )
                 );
                 break;
             case RouterEffect.End { Request: ClientRequest pending } end:
                 if (Now >= pending.Deadline && pending.Stamp is { } session)
-                    _world.TimedOut.Add((session.Client, session.Request));
+                    _world.Workload.TimedOut.Add((session.Client, session.Request));
                 if (
                     end.Answer is RoutingResult.Outcome { Value: RequestOutcome.Refused }
                     && pending.Command is { } refused
                 )
-                    _world.Refusals.Add(pending.Partition, refused);
+                    _world.Workload.Refusals.Add(pending.Partition, refused);
                 pending.Answered(end.Answer);
                 break;
         }
@@ -317,12 +328,12 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
 
         _world.For(
             _machine,
-            _world.Now + (_world.Scenario.DiskLatency * _world.Random.Unit()) + _world.SlowDisk(_machine),
+            _world.Now + (_world.Scenario.DiskLatency * _world.Random.Unit()) + _world.Disks.SlowDisk(_machine),
             () =>
             {
                 _machine.Acceptor = votes;
                 // While the original is frozen, a twin may learn what that one promised, and vote in its place.
-                if (!_machine.IsOutsider || _world.IsTwin(_machine))
+                if (!_machine.IsOutsider || _world.Intruders.IsTwin(_machine))
                     _world.Register.Persisted(_machine.Name, votes);
                 Tell(VoterInput.VotesSaved.Instance);
             }

@@ -119,13 +119,13 @@ internal sealed class ReplicaHost : IReplicaHost
     {
         var token = new RequestToken(++_lastToken);
         var input = request(token);
-        if (_world.IsFormer(_machine))
+        if (_world.Recovery.IsFormer(_machine))
         {
             answered(RequestOutcome.NotPrimary.Instance);
             return;
         }
 
-        _requests.Add(token, Ledger.Submitted(input, answered));
+        _requests.Add(token, Ledger.Answers.Submitted(input, answered));
 
         // Half of the reads try the shortcut of a client that is connected to the primary.
         if (
@@ -148,7 +148,7 @@ internal sealed class ReplicaHost : IReplicaHost
 
     public void Tell(ReplicaInput input)
     {
-        if (_world.Rules?.Intercept(_machine, input, Deliver) != true)
+        if (_world.Network.Rules?.Intercept(_machine, input, Deliver) != true)
             Deliver(input);
     }
 
@@ -186,9 +186,9 @@ internal sealed class ReplicaHost : IReplicaHost
     public void Stepped(List<ReplicaEffect> effects)
     {
         _world.Trace(Replica.Last.Sequence, Replica.Commit);
-        while (_logged < Replica.Last.Sequence && !_world.IsFormer(_machine) && Replica.View?.Primary == Self)
+        while (_logged < Replica.Last.Sequence && !_world.Recovery.IsFormer(_machine) && Replica.View?.Primary == Self)
         {
-            Ledger.Executed(new Position(Replica.Epoch, ++_logged), _world.Now);
+            Ledger.Time.Executed(new Position(Replica.Epoch, ++_logged), _world.Now);
             if (
                 Replica.Data.Log.Holds(_logged)
                 && Replica.Data.Log[_logged] is var entry
@@ -198,7 +198,7 @@ internal sealed class ReplicaHost : IReplicaHost
         }
 
         _logged = Replica.Last.Sequence;
-        if (!_machine.IsOutsider && !_world.IsFormer(_machine))
+        if (!_machine.IsOutsider && !_world.Recovery.IsFormer(_machine))
         {
             Ledger.Observe(this, effects);
             _executions.Stepped(_appended, effects);
@@ -227,7 +227,7 @@ internal sealed class ReplicaHost : IReplicaHost
             case ReplicaEffect.Response answer:
                 if (!_requests.Remove(answer.Token, out var request))
                     throw new Violation("one answer per request", $"{answer} at {Self.Node}");
-                Ledger.Answered(this, request, answer.Outcome);
+                Ledger.Answers.Answered(this, request, answer.Outcome);
                 request.Answered(answer.Outcome);
                 break;
             case ReplicaEffect.Delete:
@@ -263,7 +263,7 @@ internal sealed class ReplicaHost : IReplicaHost
             {
                 request.Run(new ScriptExecutor(_world.ExecutionRandom, isDetached: true));
                 if (request.Batch.Entries is [var first, ..])
-                    Ledger.Detached(first.Position.Epoch, request.Batch.Keys.Now, startedAt);
+                    Ledger.Time.Detached(first.Position.Epoch, request.Batch.Keys.Now, startedAt);
                 Tell(new ReplicaInput.DetachedEnded(request));
             }
         );
@@ -277,7 +277,9 @@ internal sealed class ReplicaHost : IReplicaHost
         _syncingSince = Now;
         _world.For(
             _machine,
-            _world.Now + (_world.Scenario.DiskLatency * _world.Random.Between(0.5, 1.5)) + _world.SlowDisk(_machine),
+            _world.Now
+                + (_world.Scenario.DiskLatency * _world.Random.Between(0.5, 1.5))
+                + _world.Disks.SlowDisk(_machine),
             () =>
             {
                 if (_log.Failing)

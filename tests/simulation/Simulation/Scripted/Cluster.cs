@@ -22,7 +22,7 @@ internal sealed class Cluster
     public Cluster(Scenario setup, Action<string>? log)
     {
         World = new World(setup, log);
-        World.Rules = Messages = new MessageRules(World);
+        World.Network.Rules = Messages = new MessageRules(World);
     }
 
     public World World { get; }
@@ -53,8 +53,8 @@ internal sealed class Cluster
     {
         World.Start();
         Until(() => World.Machines.All(m => m.Process is not null));
-        World.MoveMonitor(Monitor);
-        Until(() => World.WhatIsWrong() is null);
+        World.Monitors.MoveTo(Monitor);
+        Until(() => World.Progress.WhatIsWrong() is null);
         Until(() => World.Machines.All(m => m.Process?.State is { Members.Count: > 0 }));
         SwitchOver(A);
         Write();
@@ -83,7 +83,7 @@ internal sealed class Cluster
     public void Within(TimeSpan time, string rule, Func<bool> condition)
     {
         if (!World.StepUntil(World.Now + time, condition))
-            throw new Violation(rule, $"not within {time.TotalMilliseconds} ms; {World.WhatIsWrong()}");
+            throw new Violation(rule, $"not within {time.TotalMilliseconds} ms; {World.Progress.WhatIsWrong()}");
     }
 
     /// <summary>A safety requirement of the scenario.</summary>
@@ -126,12 +126,12 @@ internal sealed class Cluster
         Until(() => write.Succeeded);
     }
 
-    public void Crash(params Machine[] nodes) => Array.ForEach(nodes, World.Crash);
+    public void Crash(params Machine[] nodes) => Array.ForEach(nodes, World.Processes.Crash);
 
     /// <summary>Stops the Monitor and crashes its node. The Monitor does not move to another one.</summary>
     public void LoseMonitor()
     {
-        World.MoveMonitor(null);
+        World.Monitors.MoveTo(null);
         Crash(Monitor);
     }
 
@@ -146,9 +146,9 @@ internal sealed class Cluster
     public void Restart(params Machine[] nodes)
     {
         Crash(nodes);
-        Array.ForEach(nodes, World.StartProcess);
+        Array.ForEach(nodes, World.Processes.Start);
         if (nodes.Contains(Monitor))
-            World.MoveMonitor(Monitor);
+            World.Monitors.MoveTo(Monitor);
     }
 
     /// <summary>Cuts the node's links in both directions: to the given nodes, or to all.</summary>
@@ -156,8 +156,8 @@ internal sealed class Cluster
     {
         foreach (var other in from.Length > 0 ? from : World.Machines.Where(m => m != node))
         {
-            World.Cut(node, other, true);
-            World.Cut(other, node, true);
+            World.Network.Cut(node, other, true);
+            World.Network.Cut(other, node, true);
         }
     }
 

@@ -20,13 +20,13 @@ internal static class ClockScenarios
     public static ScriptedScenario One_of_two_wall_clocks_is_behind_before_an_outage => new(ThreeNodes, c =>
         {
             c.CrashStandby(c.B);
-            c.World.SetWallClock(c.A, -_hour);
+            c.World.Clocks.SetWallClock(c.A, -_hour);
             c.RunFor(Ms(5_000));
             c.Write();
             c.Write();
 
             c.Crash(c.A, c.Monitor);
-            c.World.SetWallClock(c.A, TimeSpan.Zero);
+            c.World.Clocks.SetWallClock(c.A, TimeSpan.Zero);
             c.Restart(c.A, c.Monitor);
             WriteInNextEpoch(c);
         });
@@ -36,7 +36,7 @@ internal static class ClockScenarios
             c.CrashStandby(c.B);
             c.Write();
             c.Crash(c.A, c.Monitor);
-            c.World.SetWallClock(c.A, _hour);
+            c.World.Clocks.SetWallClock(c.A, _hour);
             c.Restart(c.A, c.Monitor);
             WriteInNextEpoch(c);
         });
@@ -49,7 +49,7 @@ internal static class ClockScenarios
             c.Crash(c.A, c.B);
             entries.Drop();
             foreach (var node in c.World.Machines)
-                c.World.SetWallClock(node, -_hour);
+                c.World.Clocks.SetWallClock(node, -_hour);
             c.RunFor(Ms(1_000));
 
             c.Restart(c.A, c.B);

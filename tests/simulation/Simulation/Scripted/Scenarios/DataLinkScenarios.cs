@@ -117,7 +117,7 @@ internal static class DataLinkScenarios
         });
 
     private static Action CutData(Cluster c, Machine node) =>
-        c.World.CutData(node, [.. c.World.Machines.Where(other => other != node)]);
+        c.World.Network.CutData(node, [.. c.World.Machines.Where(other => other != node)]);
 
     private static void LosesItsRole(Cluster c)
     {

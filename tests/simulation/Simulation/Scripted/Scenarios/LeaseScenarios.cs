@@ -17,7 +17,7 @@ internal static class LeaseScenarios
     public static ScriptedScenario A_firewall_makes_a_live_primary_look_dead => new(ThreeNodes, c =>
         {
             UntilLeaseLasts(c, Ms(30));
-            c.World.Reset(c.A, Ms(2_000));
+            c.World.Network.Reset(c.A, Ms(2_000));
             c.Until(() => c.Serves(c.B));
             ExpectNoRead(c);
         });
@@ -27,7 +27,7 @@ internal static class LeaseScenarios
         new(ThreeNodes with { HasLongLease = true }, c =>
         {
             UntilLeaseLasts(c, Ms(1_300));
-            c.World.Reset(c.A, Ms(5_000));
+            c.World.Network.Reset(c.A, Ms(5_000));
             c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Promoting });
             c.RunFor(Ms(30));
             Expect(!c.Serves(c.B), "a successor waits for its predecessor's grants");
@@ -40,7 +40,7 @@ internal static class LeaseScenarios
         new(ThreeNodes, c =>
         {
             UntilLeaseLasts(c, Ms(30));
-            c.World.Reset(c.A, Ms(2_000));
+            c.World.Network.Reset(c.A, Ms(2_000));
             c.Until(() => ReplicaOn(c.B) is { Role: ReplicaRole.Promoting });
             c.Restart(c.Monitor);
             c.Until(() => c.Serves(c.B));

@@ -58,7 +58,7 @@ internal static class MembershipScenarios
 
             c.SwitchOver(c.A);
             var prepares = c.Messages.Hold(m =>
-                c.World.LevelProposedAt is not null && m.From == c.Monitor && m.Body is RegisterMessage.Prepare
+                c.World.Upgrade.LevelProposedAt is not null && m.From == c.Monitor && m.Body is RegisterMessage.Prepare
             );
             c.B.SupportedLevels = ProtocolLevelRange.Own;
             c.Restart(c.B);

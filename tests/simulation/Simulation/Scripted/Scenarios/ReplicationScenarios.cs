@@ -31,7 +31,7 @@ internal static class ReplicationScenarios
         new(ThreeNodes with { RetainedEntries = 1 }, c =>
         {
             c.CrashStandby(c.B);
-            c.World.Wipe(c.B);
+            c.World.Disks.Wipe(c.B);
             for (var i = 0; i < 30; i++)
                 c.Write();
             var snapshot = c.Messages.Copy(m => m.Body is ReplicaMessage.SnapshotPart);
@@ -52,8 +52,8 @@ internal static class ReplicationScenarios
             var entries = c.Messages.Hold(m => m.To == c.B && m.Body is ReplicaMessage.Replicate);
             var write = c.BeginWrite(c.A);
             c.Crash(c.B);
-            c.World.Wipe(c.B);
-            c.World.StartProcess(c.B);
+            c.World.Disks.Wipe(c.B);
+            c.World.Processes.Start(c.B);
             c.Until(() => c.View.InSync.Length == 1);
             c.Settle();
             Expect(write.Outcome is null, "enough hold what is acknowledged");
@@ -68,7 +68,7 @@ internal static class ReplicationScenarios
             var prepares = c.Messages.Hold(m => m.From == c.A && m.Body is RegisterMessage.Prepare);
             var attaches = c.Messages.Record(m => m.From == c.B && m.Body is ReplicaMessage.Attach);
             c.Crash(c.B);
-            c.World.Wipe(c.B);
+            c.World.Disks.Wipe(c.B);
             var write = c.BeginWrite(c.A);
             c.Restart(c.B);
             c.Until(() => attaches.HasMatched && prepares.HasMatched);
@@ -90,7 +90,7 @@ internal static class ReplicationScenarios
             c.Until(() => prepares.HasMatched);
 
             c.Crash(c.B);
-            c.World.Wipe(c.B);
+            c.World.Disks.Wipe(c.B);
             var attaches = c.Messages.Record(m => m.Body is ReplicaMessage.Attach attach && attach.From != lost);
             c.Restart(c.B);
             c.Until(() => attaches.HasMatched);

@@ -12,38 +12,42 @@ internal static class SlowNodeScenarios
     private const string SetsNoPace = "one slow node does not set the pace";
 
     public static ScriptedScenario A_standby_has_a_slow_disk =>
-        new(FiveNodes, c => LeavesAndReturns(c, c.B, () => c.World.DegradedDisks[c.B] = Ms(200)));
+        new(FiveNodes, c => LeavesAndReturns(c, c.B, () => c.World.Disks.Degraded[c.B] = Ms(200)));
 
     public static ScriptedScenario The_primary_has_a_slow_disk =>
-        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.DegradedDisks[c.A] = Ms(200)));
+        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.Disks.Degraded[c.A] = Ms(200)));
 
     public static ScriptedScenario The_primary_has_a_slow_disk_and_the_monitor_is_down => new(FiveNodes, c =>
         {
             c.LoseMonitor();
-            c.World.DegradedDisks[c.A] = Ms(200);
+            c.World.Disks.Degraded[c.A] = Ms(200);
             WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.A));
             SlowestWrite(c, Ms(500));
             Expect(SlowestWrite(c, Ms(2_000)) < Ms(20), SetsNoPace);
         });
 
     public static ScriptedScenario A_standby_is_throttled =>
-        new(FiveNodes, c => LeavesAndReturns(c, c.B, () => c.World.Throttle(c.B, Ms(80), c.World.Now + Ms(8_000))));
+        new(FiveNodes, c =>
+            LeavesAndReturns(c, c.B, () => c.World.Processes.Throttle(c.B, Ms(80), c.World.Now + Ms(8_000)))
+        );
 
     public static ScriptedScenario The_primary_is_throttled =>
-        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.Throttle(c.A, Ms(80), c.World.Now + Ms(8_000))));
+        new(FiveNodes, c =>
+            LeavesAndReturns(c, c.A, () => c.World.Processes.Throttle(c.A, Ms(80), c.World.Now + Ms(8_000)))
+        );
 
     public static ScriptedScenario The_uplink_of_the_primary_is_congested =>
-        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.CongestedUplinks[c.A] = Ms(60)));
+        new(FiveNodes, c => LeavesAndReturns(c, c.A, () => c.World.Network.CongestedUplinks[c.A] = Ms(60)));
 
     public static ScriptedScenario The_links_of_the_primary_lose_packets => new(FiveNodes, c =>
         {
             var epoch = c.View.Epoch;
-            c.World.LossyLinks.Add(c.A);
+            c.World.Network.LossyLinks.Add(c.A);
             WriteUntil(c, Ms(12_000), () => !c.IsInSync(c.A));
             SlowestWrite(c, Ms(500));
             Expect(SlowestWrite(c, Ms(20_000)) < Ms(20) && c.View.Epoch == epoch.Next, SetsNoPace);
 
-            c.World.LossyLinks.Clear();
+            c.World.Network.LossyLinks.Clear();
             WriteUntil(c, Ms(20_000), () => c.IsInSync(c.A));
         });
 
@@ -73,7 +77,7 @@ internal static class SlowNodeScenarios
     /// <summary>The standby times out on every message, so waiting for it to catch up would stall writes again and again.</summary>
     public static ScriptedScenario A_standby_needs_two_seconds_for_a_sync => new(ThreeNodes, c =>
         {
-            c.World.DegradedDisks[c.B] = Ms(2_000);
+            c.World.Disks.Degraded[c.B] = Ms(2_000);
             c.Write();
             c.Until(() => !c.IsInSync(c.B));
             Expect(SlowestWrite(c, Ms(15_000)) < Ms(20), SetsNoPace);
@@ -82,7 +86,7 @@ internal static class SlowNodeScenarios
     /// <summary>When the healthy standby dies, the slow one is better than no second copy.</summary>
     public static ScriptedScenario An_evicted_standby_is_needed_again => new(FiveNodes, c =>
         {
-            c.World.DegradedDisks[c.B] = Ms(200);
+            c.World.Disks.Degraded[c.B] = Ms(200);
             WriteUntil(c, Ms(3_000), () => !c.IsInSync(c.B));
             c.Crash(c.C);
             WriteUntil(c, Ms(2_000), () => c.IsInSync(c.B));
@@ -98,8 +102,8 @@ internal static class SlowNodeScenarios
         Expect(SlowestWrite(c, end - c.World.Now) < Ms(20) && !c.IsInSync(slow), SetsNoPace);
         Expect(IsRecorded(c, DecisionKind.NodeSlow, slow), "a slow node is in the history");
 
-        c.World.DegradedDisks.Clear();
-        c.World.CongestedUplinks.Clear();
+        c.World.Disks.Degraded.Clear();
+        c.World.Network.CongestedUplinks.Clear();
         Expect(SlowestWrite(c, Ms(1_000)) < Ms(20) && !c.IsInSync(slow), "a slow node returns slowly");
         WriteUntil(c, Ms(3_000), () => c.IsInSync(slow) && IsRecorded(c, DecisionKind.NodeSlowCleared, slow));
     }
@@ -108,7 +112,7 @@ internal static class SlowNodeScenarios
     {
         var view = c.View;
         foreach (var node in slow)
-            c.World.DegradedDisks[node] = Ms(200);
+            c.World.Disks.Degraded[node] = Ms(200);
         SlowestWrite(c, Ms(8_000));
         Expect(c.View == view && c.State.History.All(e => e.Kind != DecisionKind.InSyncRemoved), NothingMoves);
         Expect(
@@ -122,7 +126,7 @@ internal static class SlowNodeScenarios
     private static void KeepsItsPrimary(Cluster c, params Machine[] lossy)
     {
         var epoch = c.View.Epoch;
-        c.World.LossyLinks.UnionWith(lossy);
+        c.World.Network.LossyLinks.UnionWith(lossy);
         SlowestWrite(c, Ms(30_000));
         Expect(c.View.Epoch == epoch, NothingMoves);
     }

@@ -12,7 +12,7 @@ internal static class StandInScenarios
             for (var round = 0; round < 12; round++)
             {
                 var primary = c.Primary;
-                c.World.MoveMonitor(primary);
+                c.World.Monitors.MoveTo(primary);
                 c.RunFor(Ms(600));
                 for (var end = c.World.Now + Ms(100 + (23 * round)); c.World.Now < end; )
                     c.Write();
@@ -20,7 +20,7 @@ internal static class StandInScenarios
                 c.Crash(primary);
 
                 c.Within(Ms(70), "a stand-in takes over at once", () => c.Serves(c.Primary));
-                c.World.StartProcess(primary);
+                c.World.Processes.Start(primary);
                 c.Until(() => c.IsInSync(primary));
             }
         });

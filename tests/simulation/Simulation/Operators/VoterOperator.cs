@@ -1,12 +1,12 @@
 using Failover.Simulation.Nodes;
 using Failover.Simulation.Scenarios;
 
-namespace Failover.Simulation;
+namespace Failover.Simulation.Operators;
 
-/// <summary>What operators do to the list of voters, and where they are interrupted.</summary>
-internal sealed partial class World
+/// <summary>Operators who change the list of voters, and are sometimes interrupted.</summary>
+internal sealed class VoterOperator(World world)
 {
-    private static readonly TimeSpan _commandTimeout = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Whose votes operators have asked to be taken away; nobody knows which of the commands get through.</summary>
     private readonly HashSet<Machine> _removals = [];
@@ -14,16 +14,16 @@ internal sealed partial class World
     /// <summary>One entry for each step of an operator's command that has not ended.</summary>
     private readonly List<Process> _commanding = [];
 
-    private bool IsChangingVoters => _commanding.Any(p => p.Machine.Process == p);
+    public bool IsChangingVoters => _commanding.Any(p => p.Machine.Process == p);
 
     /// <summary>One node stays dead at the end: what is left must be a majority of any list.</summary>
-    private int FewestVoters => Scenario.OneStaysDead ? 3 : 1;
+    private int FewestVoters => world.Scenario.OneStaysDead ? 3 : 1;
 
-    private int Running => Machines.Count(m => m is { Process: not null, Paused: false });
+    private int Running => world.Machines.Count(m => m is { Process: not null, Paused: false });
 
-    private string? AdministerVoters(Fault fault, Machine machine)
+    public string? Administer(Fault fault, Machine machine)
     {
-        var partition = new PartitionId(fault.Index % Scenario.Partitions);
+        var partition = new PartitionId(fault.Index % world.Scenario.Partitions);
         switch (fault.Kind)
         {
             case FaultKind.RemoveVoter or FaultKind.AddVoter or FaultKind.ChainOfVoters when Running == 0:
@@ -32,37 +32,33 @@ internal sealed partial class World
             case FaultKind.RemoveVoter when !MayRemove(machine):
                 return "too few voters would be left";
             case FaultKind.RemoveVoter:
-                ChangeVoters(Surviving(), Remove(machine));
-                After(fault.For, () => ChangeVoters(Surviving(), new Change.AddVoter(machine.Name)));
+                ChangeVoters(world.Surviving(), Remove(machine));
+                world.After(fault.For, () => ChangeVoters(world.Surviving(), new Change.AddVoter(machine.Name)));
                 break;
-            case FaultKind.AddVoter when Register.Newest is { } state:
-                var silent = Machines.FirstOrDefault(m => !state.Voters.Contains(m.Name)) ?? machine;
-                ChangeVoters(Surviving(), new Change.AddVoter(silent.Name));
+            case FaultKind.AddVoter when world.Register.Newest is { } state:
+                var silent = world.Machines.FirstOrDefault(m => !state.Voters.Contains(m.Name)) ?? machine;
+                ChangeVoters(world.Surviving(), new Change.AddVoter(silent.Name));
                 break;
             case FaultKind.ChainOfVoters:
-                var at = Surviving();
-                var changes = 2 + Random.Below(3);
+                var at = world.Surviving();
+                var changes = 2 + world.Random.Below(3);
                 Chain(at, () => changes-- > 0 ? NextOfChain(at) : null, mortal: true);
                 break;
             case FaultKind.RivalOperators:
                 Rival();
                 break;
-            case FaultKind.ReplaceVotersOfPrimary when Ledgers[partition.Value].NewestView is { } view:
-                ReplaceVotersOf(MachineOf(view.Primary.Node), fault, partition);
+            case FaultKind.ReplaceVotersOfPrimary when world.Ledgers[partition.Value].NewestView is { } view:
+                ReplaceVotersOf(world.MachineOf(view.Primary.Node), fault, partition);
                 break;
         }
 
         return null;
     }
 
-    private bool MayRemove(Machine machine) =>
-        _removals.Contains(machine) || Machines.Count - _removals.Count > FewestVoters;
+    public bool WasAskedToLeave(Machine machine) => _removals.Contains(machine);
 
-    private Machine? Surviving()
-    {
-        var able = Machines.Where(m => m is { Process: not null, Paused: false }).ToArray();
-        return able.Length == 0 ? null : Random.Pick(able);
-    }
+    private bool MayRemove(Machine machine) =>
+        _removals.Contains(machine) || world.Machines.Count - _removals.Count > FewestVoters;
 
     /// <summary>
     /// The most dangerous moment for a lease that outdated voters have granted: (1) some voters hear nothing of the primary
@@ -71,21 +67,22 @@ internal sealed partial class World
     /// </summary>
     private void ReplaceVotersOf(Machine primary, Fault fault, PartitionId partition)
     {
-        var others = Others(primary).OrderBy(_ => Random.Next()).ToArray();
+        var others = world.Others(primary).OrderBy(_ => world.Random.Next()).ToArray();
         var deaf = others[..(others.Length / 2)];
         foreach (var one in deaf)
-            CutThenHeal([(primary, one), (one, primary)], fault.For + TimeSpan.FromSeconds(1));
-        After(
-            TimeSpan.FromMilliseconds(Random.Between(340, 480)) + TimeSpan.FromSeconds(Scenario.HasLongLease ? 2 : 0),
+            world.Network.CutThenHeal([(primary, one), (one, primary)], fault.For + TimeSpan.FromSeconds(1));
+        world.After(
+            TimeSpan.FromMilliseconds(world.Random.Between(340, 480))
+                + TimeSpan.FromSeconds(world.Scenario.HasLongLease ? 2 : 0),
             () =>
             {
-                if (_healed)
+                if (world.IsHealed)
                 {
-                    Coverage.Faults.Skip($"{fault.Kind}: the faults had stopped");
+                    world.Coverage.Faults.Skip($"{fault.Kind}: the faults had stopped");
                     return;
                 }
 
-                CutThenHeal(primary, FaultKind.CutOff, fault.For);
+                world.Network.CutThenHeal(primary, FaultKind.CutOff, fault.For);
                 var leaving = new Queue<Machine>(others.Except(deaf));
                 // Whoever replaces a node replaces it in its role as well, and does not wait until it counts as dead.
                 Chain(
@@ -102,15 +99,18 @@ internal sealed partial class World
     /// <param name="mortal">Now and then the node dies between two steps.</param>
     private void Chain(Machine? at, Func<Change?> next, bool mortal, Action? then = null)
     {
-        if (_healed || next() is not { } change)
+        if (world.IsHealed || next() is not { } change)
             then?.Invoke();
         else
-            ChangeVoters(at, change, () => Chain(at, next, mortal, then), dies: mortal && Random.Below(8) == 0);
+            ChangeVoters(at, change, () => Chain(at, next, mortal, then), dies: mortal && world.Random.Below(8) == 0);
     }
 
     private void Rival()
     {
-        var able = Machines.Where(m => m is { Process: not null, Paused: false }).OrderBy(_ => Random.Next()).ToArray();
+        var able = world
+            .Machines.Where(m => m is { Process: not null, Paused: false })
+            .OrderBy(_ => world.Random.Next())
+            .ToArray();
         if (able.Length < 2)
             return;
         foreach (var (at, rival) in new[] { (able[0], able[1]), (able[1], able[0]) })
@@ -128,12 +128,12 @@ internal sealed partial class World
 
     private Change NextOfChain(Machine? at)
     {
-        var voters = Register.Newest?.Voters ?? Voters;
-        var silent = Machines.Where(m => !voters.Contains(m.Name)).ToArray();
-        var removable = Machines.Where(m => m != at && voters.Contains(m.Name) && MayRemove(m)).ToArray();
-        if (removable.Length == 0 || (silent.Length > 0 && Random.Below(3) == 0))
-            return new Change.AddVoter(Random.Pick(silent.Length > 0 ? silent : Machines).Name);
-        return Remove(Random.Pick(removable));
+        var voters = world.Register.Newest?.Voters ?? world.Voters;
+        var silent = world.Machines.Where(m => !voters.Contains(m.Name)).ToArray();
+        var removable = world.Machines.Where(m => m != at && voters.Contains(m.Name) && MayRemove(m)).ToArray();
+        if (removable.Length == 0 || (silent.Length > 0 && world.Random.Below(3) == 0))
+            return new Change.AddVoter(world.Random.Pick(silent.Length > 0 ? silent : world.Machines).Name);
+        return Remove(world.Random.Pick(removable));
     }
 
     /// <summary>An operator's command: the step asked for, then the steps that end it, unless the node dies meanwhile.</summary>
@@ -147,12 +147,14 @@ internal sealed partial class World
         void Step(Change next)
         {
             _commanding.Add(process);
-            process.Propose(next, _commandTimeout, outcome =>
+            process.Propose(next, CommandTimeout, outcome =>
             {
                 _commanding.Remove(process);
                 var isHalf = outcome is ProposalOutcome.Done { State.Previous.IsEmpty: false };
                 if (isHalf && dies)
-                    After(TimeSpan.Zero, () => CrashThenStart(at, _commandTimeout * Random.Unit(), wipe: false));
+                    world.After(TimeSpan.Zero, () =>
+                        world.Processes.CrashThenStart(at, CommandTimeout * world.Random.Unit(), wipe: false)
+                    );
                 else if (isHalf)
                     Step(new Change.SettleVoters());
                 else

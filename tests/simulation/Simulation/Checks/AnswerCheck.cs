@@ -4,23 +4,31 @@ using Failover.Simulation.Nodes;
 
 namespace Failover.Simulation.Checks;
 
-/// <summary>The answers to clients.</summary>
-internal sealed partial class PartitionLedger
+/// <summary>Compares the answers to clients with the committed entries.</summary>
+internal sealed class AnswerCheck(World world, PartitionLedger ledger)
 {
+    /// <summary>Acknowledged writes and where they stand.</summary>
+    private readonly Dictionary<SessionStamp, long> _acknowledged = [];
+
+    private Epoch _newestAcknowledged;
+    private long _lastAcknowledged;
     private readonly Dictionary<Command, SessionStamp> _sessionOf = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Of all acknowledged writes, including lost ones.</summary>
+    public long HighestVersion { get; private set; }
 
     public PendingRequest Submitted(ReplicaInput input, Action<RequestOutcome> answered)
     {
         if (input is ReplicaInput.Write { Session: { } session } write)
-            _reference.Submitted(_sessionOf[write.Command] = session, write.Command);
+            ledger.Reference.Submitted(_sessionOf[write.Command] = session, write.Command);
         return new PendingRequest(input, answered, world.Now, _lastAcknowledged);
     }
 
     /// <summary>A command's logged result, and when it was committed; null if it never took effect.</summary>
     public (CommandResult Result, TimeSpan At)? OutcomeOf(Command command) =>
         _sessionOf.TryGetValue(command, out var session)
-        && _reference.Find(session) is { Result: not CommandResult.SessionExpired } found
-            ? (found.Result, _committedAt.GetValueOrDefault(_committed[(int)found.Sequence - 1].Position, world.Now))
+        && ledger.Reference.Find(session) is { Result: not CommandResult.SessionExpired } found
+            ? (found.Result, ledger.CommittedAt.GetValueOrDefault(ledger.PositionAt(found.Sequence), world.Now))
             : null;
 
     public void Answered(ReplicaHost shell, PendingRequest request, RequestOutcome outcome)
@@ -48,15 +56,39 @@ internal sealed partial class PartitionLedger
         }
     }
 
+    /// <summary>A promotion has lost the entries after <paramref name="kept"/>.</summary>
+    /// <returns>The sequences of those that were acknowledged.</returns>
+    public long[] ForgetAfter(long kept)
+    {
+        _lastAcknowledged = Math.Min(_lastAcknowledged, kept);
+        var lost = _acknowledged.Where(write => write.Value > kept).ToArray();
+        foreach (var (request, _) in lost)
+            _acknowledged.Remove(request);
+        return [.. lost.Select(write => write.Value)];
+    }
+
+    /// <summary>Whether a write that was acknowledged is in the log where it was.</summary>
+    public void NothingLost()
+    {
+        foreach (var (request, sequence) in _acknowledged)
+        {
+            if (ledger.Reference.Find(request)?.Sequence != sequence)
+                throw new Violation("acknowledged writes survive", $"{request} at {sequence}");
+        }
+    }
+
     private void MayAnswer(ReplicaHost shell, Epoch epoch)
     {
-        if (!_views.TryGetValue(epoch, out var entered) || entered.View.Primary != shell.Self)
+        if (!ledger.Views.TryGetValue(epoch, out var entered) || entered.View.Primary != shell.Self)
             throw new Violation("only the epoch's primary answers", $"{shell.Self} in epoch {epoch}");
         if (epoch < _newestAcknowledged)
             throw new Violation("older epochs are silent", $"{shell.Self} in {epoch} after {_newestAcknowledged}");
         // Stronger than the promise, but what leases are for: a primary is not deposed while it may still answer.
-        if (_newest!.Epoch > epoch && !IsInOverlap(shell, epoch))
-            throw new Violation("no answer after deposition", $"{shell.Self} in {epoch}, the register says {_newest}");
+        if (ledger.NewestView!.Epoch > epoch && !IsInOverlap(shell, epoch))
+            throw new Violation(
+                "no answer after deposition",
+                $"{shell.Self} in {epoch}, the register says {ledger.NewestView}"
+            );
         if (entered.ChosenAt < world.MachineOf(shell.Self.Node).Process!.StartedAt)
             throw new Violation("no serving on old memory", $"{shell.Self} in epoch {epoch} of an earlier process");
         _newestAcknowledged = epoch;
@@ -64,18 +96,18 @@ internal sealed partial class PartitionLedger
 
     /// <summary>A primary that a firewall makes look dead may use up its lease, until its successor commits anything.</summary>
     private bool IsInOverlap(ReplicaHost shell, Epoch epoch) =>
-        _newest!.Epoch == epoch.Next
-        && _newestServing <= epoch
-        && _forced <= epoch
+        ledger.NewestView!.Epoch == epoch.Next
+        && ledger.NewestServing <= epoch
+        && ledger.Forced <= epoch
         && world.MachineOf(shell.Self.Node).Process is { HasLookedDead: true }
-        && world.Now - _views[epoch.Next].ChosenAt <= Core.Leases.LeaseOverlap.EndsWithin;
+        && world.Now - ledger.Views[epoch.Next].ChosenAt <= Core.Leases.LeaseOverlap.EndsWithin;
 
     private void OnAcknowledged(ReplicaHost shell, ReplicaInput.Write write, CommandResult result)
     {
         // A straggler of a request that the client has long given up, or a retry of one that was forgotten.
-        if (result is CommandResult.SessionExpired && _reference.IsRefused(write.Session!))
+        if (result is CommandResult.SessionExpired && ledger.Reference.IsRefused(write.Session!))
             return;
-        if (_reference.Find(write.Session!) is not { } applied)
+        if (ledger.Reference.Find(write.Session!) is not { } applied)
             throw new Violation(
                 "acknowledged means committed",
                 $"{shell.Self} acknowledged {write.Command} with {result}"
@@ -92,7 +124,7 @@ internal sealed partial class PartitionLedger
             );
         _acknowledged.TryAdd(write.Session!, applied.Sequence);
         _lastAcknowledged = Math.Max(_lastAcknowledged, applied.Sequence);
-        _highestVersion = Math.Max(_highestVersion, _committed[(int)applied.Sequence - 1].Position.Version);
+        HighestVersion = Math.Max(HighestVersion, ledger.PositionAt(applied.Sequence).Version);
     }
 
     /// <summary>The replies after a pipeline's last change are not logged.</summary>
@@ -104,7 +136,7 @@ internal sealed partial class PartitionLedger
         var (logged, replies) = (Script.Replies(applied.Result), Script.Replies(result));
         return replies.Take(logged.Length).SequenceEqual(logged)
             && Observes(
-                _reference.At(applied.Sequence),
+                ledger.Reference.At(applied.Sequence),
                 Script.Of(pipeline)[logged.Length..],
                 replies[logged.Length..]
             );
@@ -132,9 +164,9 @@ internal sealed partial class PartitionLedger
         var rule = "reads are fresh and committed";
         for (var commit = shell.Replica.Commit; commit >= oldest; commit--)
         {
-            if (!explains(_reference.At(commit)))
+            if (!explains(ledger.Reference.At(commit)))
                 continue;
-            if (explains(OnArrival(commit, shell, read)))
+            if (explains(ledger.Time.OnArrival(commit, shell, read)))
                 return;
             rule = "no key outlives its deadline";
         }
@@ -155,15 +187,5 @@ internal sealed partial class PartitionLedger
         var max = expected?.Deadline > 0 ? Math.Max(expected.Deadline - map.Time, TimeSpan.TicksPerMillisecond) : 0;
         return (value?.Json.ToString(), value?.Version) == (expected?.Text, expected?.Version)
             && !(value?.Ttl.Ticks > max);
-    }
-
-    /// <summary>Whether a write that was acknowledged is in the log where it was.</summary>
-    public void NothingLost()
-    {
-        foreach (var (request, sequence) in _acknowledged)
-        {
-            if (_reference.Find(request)?.Sequence != sequence)
-                throw new Violation("acknowledged writes survive", $"{request} at {sequence}");
-        }
     }
 }

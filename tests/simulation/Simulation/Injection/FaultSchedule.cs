@@ -2,7 +2,7 @@ using Failover.Simulation.Nodes;
 using Failover.Simulation.Scenarios;
 using static Failover.Simulation.Scenarios.FaultKind;
 
-namespace Failover.Simulation;
+namespace Failover.Simulation.Injection;
 
 /// <summary>Injects the scenario's faults. One that is impossible at its time is retried, and counted as skipped if it stays so.</summary>
 internal sealed class FaultSchedule(World world)
@@ -46,7 +46,7 @@ internal sealed class FaultSchedule(World world)
 
     private void Attempt(Fault fault)
     {
-        if (world.Happen(fault) is not { } reason)
+        if (world.Faults.Happen(fault) is not { } reason)
             return;
         if (world.Logs)
             world.Log($"    not possible: {reason}");

@@ -3,7 +3,7 @@ using Failover.Simulation.Nodes;
 namespace Failover.Simulation.Checks;
 
 /// <summary>When a promotion may lose acknowledged entries, and that the remaining copies are kept.</summary>
-internal sealed partial class PartitionLedger
+internal sealed class LossCheck(World world, PartitionLedger ledger)
 {
     /// <summary>Acknowledged entries that a promotion has lost.</summary>
     private readonly HashSet<Position> _orphans = [];
@@ -13,6 +13,7 @@ internal sealed partial class PartitionLedger
 
     /// <summary>Each spans from the commit of the first entry that a promotion lost to that promotion.</summary>
     private readonly List<(TimeSpan From, TimeSpan To)> _losses = [];
+
     private readonly HashSet<long> _lostVersions = [];
 
     /// <summary>Whether a request that was in flight during this time may have seen entries that were lost afterwards.</summary>
@@ -25,7 +26,7 @@ internal sealed partial class PartitionLedger
         _replaced.UnionWith(replaced.Select(node => (promote.Epoch, promote.Target.Node, node)));
 
     /// <summary>An operator accepted the loss, or a damaged log leads because no intact in-sync replica was to be had.</summary>
-    private bool MayLose(HistoryEvent decision, View previous)
+    public bool MayLose(HistoryEvent decision, View previous)
     {
         if (decision.Kind == DecisionKind.Forced)
             return true;
@@ -43,28 +44,31 @@ internal sealed partial class PartitionLedger
         )
             return true;
 
-        var hasWaited = world.Now - _views[previous.Epoch].ChosenAt >= world.Scenario.RecoveryWait * 0.95;
+        var hasWaited = world.Now - ledger.Views[previous.Epoch].ChosenAt >= world.Scenario.RecoveryWait * 0.95;
         return (hasWaited || decision.Kind == DecisionKind.ForcedInSync)
             && decision.Evidence.Any(e => e.Contains("may have writes", StringComparison.Ordinal));
     }
 
-    private void RecordLoss(List<LogEntry> lost)
+    public void RecordLoss(List<LogEntry> lost, IEnumerable<Position> acknowledged)
     {
+        _orphans.UnionWith(acknowledged);
         if (lost is not [var first, ..])
             return;
-        _losses.Add((_committedAt.GetValueOrDefault(first.Position), world.Now));
+        _losses.Add((ledger.CommittedAt.GetValueOrDefault(first.Position), world.Now));
         _lostVersions.UnionWith(lost.Select(entry => entry.Position.Version));
     }
 
-    private SimulatedLog DiskOf(NodeId node) => world.MachineOf(node).Logs[partition.Value];
-
-    private void OrphansAreKept(ReplicaHost shell, List<ReplicaEffect> effects)
+    public void OrphansAreKept(ReplicaHost shell, List<ReplicaEffect> effects)
     {
         var tail = (effects.Find(e => e is ReplicaEffect.KeepTail) as ReplicaEffect.KeepTail)?.Tail;
         var isDeleted = effects.Contains(ReplicaEffect.Delete.Instance);
 
         // A failed replica follows no views, and is retired by one that it has not adopted.
-        if (tail is not null && _forced == default && (isDeleted ? NewestView : shell.Replica.View)!.Unclean.IsEmpty)
+        if (
+            tail is not null
+            && ledger.Forced == default
+            && (isDeleted ? ledger.NewestView : shell.Replica.View)!.Unclean.IsEmpty
+        )
             throw new Violation("no false alarm", $"{shell.Self} keeps a tail after {tail.Shared}");
         if (_orphans.Count == 0)
             return;
@@ -72,7 +76,7 @@ internal sealed partial class PartitionLedger
         var log = shell.Replica.Data.Log;
         // A later forced failover may have made an orphan part of the log again.
         foreach (
-            var orphan in shell.Orphans.Where(o => o.Sequence > Count || _committed[(int)o.Sequence - 1].Position != o)
+            var orphan in shell.Orphans.Where(o => o.Sequence > ledger.Count || ledger.PositionAt(o.Sequence) != o)
         )
         {
             if ((isDeleted || !log.Agrees(orphan)) && tail?.Entries.Any(e => e.Position == orphan) != true)
@@ -81,4 +85,6 @@ internal sealed partial class PartitionLedger
 
         shell.Orphans = [.. _orphans.Where(o => log.Holds(o.Sequence) && log.Agrees(o))];
     }
+
+    private SimulatedLog DiskOf(NodeId node) => world.MachineOf(node).Logs[ledger.Partition.Value];
 }

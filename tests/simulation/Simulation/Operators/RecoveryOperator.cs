@@ -1,9 +1,9 @@
 using Failover.Simulation.Nodes;
 
-namespace Failover.Simulation;
+namespace Failover.Simulation.Operators;
 
 /// <summary>An operator rebuilds the formation from one node, and the former members come back all the same.</summary>
-internal sealed partial class World
+internal sealed class RecoveryOperator(World world)
 {
     /// <summary>It goes on among the former members. No client reaches it, and the ledgers ignore it.</summary>
     public FormationId? PreviousFormation { get; private set; }
@@ -11,26 +11,30 @@ internal sealed partial class World
     public bool IsFormer(Machine machine) => machine.Formation is { } formation && formation == PreviousFormation;
 
     /// <returns>Null if the formation was rebuilt; otherwise the reason.</returns>
-    private string? Recover(Machine survivor, TimeSpan othersDownFor)
+    public string? Recover(Machine survivor, TimeSpan othersDownFor)
     {
         var known = new[] { survivor.Process?.State, survivor.Acceptor.State }.MaxBy(state => state?.Version);
-        if (_healed)
+        if (world.IsHealed)
             return "the faults had stopped";
         if (survivor is not { HasData: true, Process: { } process })
             return "the survivor is down or has no data";
         if (
             known is null
             || known.Formation != survivor.Formation
-            || Machines.Any(m => m.Formation is null && !m.Joins)
+            || world.Machines.Any(m => m.Formation is null && !m.Joins)
         )
             return "a node has not joined the formation";
 
-        foreach (var machine in Machines)
-            CrashThenStart(machine, machine == survivor ? TimeSpan.FromMilliseconds(10) : othersDownFor, wipe: false);
-        var wall = WallAt(TimeSpan.FromMilliseconds(10));
+        foreach (var machine in world.Machines)
+            world.Processes.CrashThenStart(
+                machine,
+                machine == survivor ? TimeSpan.FromMilliseconds(10) : othersDownFor,
+                wipe: false
+            );
+        var wall = world.Clocks.WallAt(TimeSpan.FromMilliseconds(10));
         survivor.Acceptor = Recovery.Rebuild(
             known,
-            new FormationId(Random.Guid()),
+            new FormationId(world.Random.Guid()),
             process.Profile,
             new ChangeAuthor(wall, survivor.Name),
             partition => survivor.Logs[partition.Value] is var log ? (log.Data, log.Last.Epoch) : default
@@ -38,19 +42,21 @@ internal sealed partial class World
         var state = survivor.Acceptor.State!;
         survivor.Formation = state.Formation;
         PreviousFormation = state.Formation == known.Formation ? null : known.Formation;
-        Register.Recovered(state);
+        world.Register.Recovered(state);
         return null;
     }
 
     /// <summary>The former members get empty directories, and wait to be added.</summary>
-    private void ResetPreviousMembers()
+    public void ResetPreviousMembers()
     {
         foreach (
-            var machine in Machines.Where(m => IsFormer(m) || (PreviousFormation is not null && m.Formation is null))
+            var machine in world.Machines.Where(m =>
+                IsFormer(m) || (PreviousFormation is not null && m.Formation is null)
+            )
         )
         {
-            Crash(machine);
-            Wipe(machine);
+            world.Processes.Crash(machine);
+            world.Disks.Wipe(machine);
             (machine.Acceptor, machine.Formation, machine.Joins) = (AcceptorState.Initial, null, true);
         }
     }

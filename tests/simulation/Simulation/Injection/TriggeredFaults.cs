@@ -2,7 +2,7 @@ using Failover.Simulation.Checks;
 using Failover.Simulation.Nodes;
 using Failover.Simulation.Scenarios;
 
-namespace Failover.Simulation;
+namespace Failover.Simulation.Injection;
 
 /// <summary>Faults that wait for a state which lasts only milliseconds, and which a randomly timed fault would miss.</summary>
 internal sealed class TriggeredFaults(World world)
@@ -57,7 +57,7 @@ internal sealed class TriggeredFaults(World world)
                 ledger.NewestView.Epoch > epoch
                 && RoleOf(PrimaryOf(ledger), ledger) is ReplicaRole.Promoting or ReplicaRole.Primary,
             () => _waiting.Remove(fault),
-            finish: () => world.LetThrough(primary, spread)
+            finish: () => world.Network.LetThrough(primary, spread)
         );
     }
 
@@ -71,7 +71,7 @@ internal sealed class TriggeredFaults(World world)
             () =>
             {
                 _waiting.Remove(fault);
-                world.CutThenHeal(primary, FaultKind.CutOff, fault.For);
+                world.Network.CutThenHeal(primary, FaultKind.CutOff, fault.For);
                 world.After(fault.For, () => MakePrimary(primary, ledger, () => { }));
             },
             finish: () => primary.ScriptDelay = TimeSpan.Zero
@@ -83,7 +83,7 @@ internal sealed class TriggeredFaults(World world)
     {
         var primary = PrimaryOf(ledger);
         var standbys = StandbysOf(ledger);
-        world.CutThenHeal([.. standbys.Select(standby => (primary, standby))], Ms(1_000));
+        world.Network.CutThenHeal([.. standbys.Select(standby => (primary, standby))], Ms(1_000));
         When(() => ledger.NewestView!.InSync.Length == 1 && PrimaryOf(ledger) == primary, AwaitCommit);
 
         void AwaitCommit()
@@ -95,7 +95,7 @@ internal sealed class TriggeredFaults(World world)
         void Crash()
         {
             _waiting.Remove(fault);
-            world.CrashThenStart(primary, fault.For, wipe: false);
+            world.Processes.CrashThenStart(primary, fault.For, wipe: false);
             world.After(Ms(300), () => standbys[0].Process?.Force(ledger.Partition, acceptDataLoss: true));
         }
     }
@@ -108,14 +108,14 @@ internal sealed class TriggeredFaults(World world)
         {
             var primary = PrimaryOf(ledger);
             foreach (var standby in StandbysOf(ledger).Where(standby => standby != BadDisk))
-                world.CutThenHeal([(primary, standby)], Ms(1_000));
-            world.After(Ms(50), () => world.CrashThenStart(primary, Ms(30), wipe: false));
+                world.Network.CutThenHeal([(primary, standby)], Ms(1_000));
+            world.After(Ms(50), () => world.Processes.CrashThenStart(primary, Ms(30), wipe: false));
             WhenDecided<Change.Promote>(
                 promote => promote.Partition == ledger.Partition && promote.Target.Node == BadDisk.Name,
                 (policy, _) =>
                 {
                     _waiting.Remove(fault);
-                    world.Pause(policy, Ms(Random.Between(50, 250)));
+                    world.Processes.Pause(policy, Ms(Random.Between(50, 250)));
                     LoseTail(ledger);
                 }
             );
@@ -129,7 +129,7 @@ internal sealed class TriggeredFaults(World world)
 
         void DropStandbys()
         {
-            world.CutThenHeal([.. StandbysOf(ledger).Select(standby => (BadDisk, standby))], Ms(700));
+            world.Network.CutThenHeal([.. StandbysOf(ledger).Select(standby => (BadDisk, standby))], Ms(700));
             When(() => ledger.NewestView!.InSync.Length == 1, () => When(IsRejoining, Damage));
         }
 
@@ -153,8 +153,8 @@ internal sealed class TriggeredFaults(World world)
     {
         if (StandbysOf(ledger) is [var leaving, ..])
         {
-            world.ChangeMembers(null, leaving);
-            world.After(Ms(1_000), () => world.ChangeMembers(leaving, null));
+            world.Members.ChangeMembers(null, leaving);
+            world.After(Ms(1_000), () => world.Members.ChangeMembers(leaving, null));
         }
 
         WhenDecided<Change.Place>(
@@ -162,8 +162,8 @@ internal sealed class TriggeredFaults(World world)
             (policy, place) =>
             {
                 _waiting.Remove(fault);
-                world.Pause(policy, fault.For * Random.Unit());
-                world.CrashThenStart(KeptStandby(place) ?? PrimaryOf(ledger), fault.For, wipe: false);
+                world.Processes.Pause(policy, fault.For * Random.Unit());
+                world.Processes.CrashThenStart(KeptStandby(place) ?? PrimaryOf(ledger), fault.For, wipe: false);
             }
         );
 
@@ -178,7 +178,7 @@ internal sealed class TriggeredFaults(World world)
 
     private void LoseTail(PartitionLedger ledger)
     {
-        world.CrashThenStart(BadDisk, TimeSpan.Zero, wipe: false);
+        world.Processes.CrashThenStart(BadDisk, TimeSpan.Zero, wipe: false);
         BadDisk.Logs[ledger.Partition.Value].LoseTail(1 + Random.Below(5));
     }
 
@@ -189,7 +189,7 @@ internal sealed class TriggeredFaults(World world)
             () =>
             {
                 if (PrimaryOf(ledger) != machine)
-                    world.SendFromClient(PrimaryOf(ledger), p => p.SwitchOver(ledger.Partition, machine.Name));
+                    world.Network.SendFromClient(PrimaryOf(ledger), p => p.SwitchOver(ledger.Partition, machine.Name));
                 When(() => PrimaryOf(ledger) == machine && Serves(machine, ledger), then);
             }
         );
