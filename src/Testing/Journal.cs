@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Event;
 using Failover.Core.Consensus;
-using Failover.Core.Voting;
 using Failover.Messages;
 
 namespace Failover.Testing;
@@ -16,7 +15,6 @@ internal sealed class Journal
 
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly ConcurrentDictionary<NodeId, FormationState> _states = new();
-    private readonly ConcurrentDictionary<(NodeId By, NodeId Of), VoterEffect.Observed> _observed = new();
     private readonly long _start = TimeProvider.System.GetTimestamp();
     private TaskCompletionSource _changed = NewSignal();
     private string? _failure;
@@ -27,12 +25,6 @@ internal sealed class Journal
     /// <summary>The newest state that any running node has reported.</summary>
     public FormationState? State => _states.Values.MaxBy(s => s.Version);
 
-    /// <summary>A node's latest observation of another node, or of itself.</summary>
-    public VoterEffect.Observed? Observed(NodeId by, NodeId of) => _observed.GetValueOrDefault((by, of));
-
-    /// <summary>The number of lines that contain the text.</summary>
-    public int Count(string text) => _lines.Count(l => l.Contains(text, StringComparison.Ordinal));
-
     public void Add(NodeId node, object what)
     {
         switch (what)
@@ -42,9 +34,6 @@ internal sealed class Journal
                 break;
             case StateLearned learned:
                 Learn(node, learned.State);
-                break;
-            case VoterEffect.Observed observed:
-                _observed[(node, observed.Node)] = observed;
                 break;
             case OperatorEvent operatorEvent:
                 Note($"{node}: {operatorEvent.Kind}: {operatorEvent.Message}");
@@ -76,18 +65,13 @@ internal sealed class Journal
     }
 
     /// <summary>Discards the reports of a node that has ended.</summary>
-    public void Forget(NodeId node)
-    {
-        _states.TryRemove(node, out _);
-        foreach (var key in _observed.Keys.Where(k => k.By == node))
-            _observed.TryRemove(key, out _);
-    }
+    public void Forget(NodeId node) => _states.TryRemove(node, out _);
 
     /// <summary>Waits until the condition holds. It is checked after each event.</summary>
     /// <exception cref="TimeoutException">The message includes the journal.</exception>
-    public async Task Until(string what, Func<Task<bool>> holds, TimeSpan? timeout = null)
+    public async Task Until(string what, Func<Task<bool>> holds, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(timeout ?? Timeout);
+        using var limit = new CancellationTokenSource(timeout);
         while (true)
         {
             ThrowIfFailed();

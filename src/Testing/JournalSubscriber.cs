@@ -15,7 +15,6 @@ internal sealed class JournalSubscriber : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(OperatorEvent));
         Context.System.EventStream.Subscribe(Self, typeof(LogEvent));
         Context.ActorSelection($"/user/{ActorNames.Voter}").Tell(ReadFormation.Instance);
-        Context.ActorSelection($"/user/{ActorNames.Voter}").Tell(ObserveNodes.Instance);
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);

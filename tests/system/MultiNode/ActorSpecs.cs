@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
+using Akka.TestKit;
 using Failover.Node;
 using Failover.Node.Api;
 using Failover.Node.Routing;
@@ -8,32 +8,33 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.MultiNode;
 
-public sealed class ActorSpecs
+public sealed class ActorSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task An_actor_runs_once_and_answers_messages_of_the_programs_own_types_also_after_a_kill()
     {
-        var diary = new ConcurrentQueue<string>();
-        await using var formation = await Found(diary);
+        var lifecycle = CreateTestProbe();
+        await using var formation = await StartBilling(lifecycle.Ref);
         var (first, second) = (formation.Primary, formation.Standby);
         foreach (var node in formation.Running)
-            Assert.Equal(new Billed("Ada", 1, first, 42), await Pay(formation, node));
+            await Pay(CustomerOn(formation[node])).ExpectMsgAsync(new Billed("Ada", 1, first, 42), Journal.Timeout);
 
         var epoch = formation.View.Epoch;
         await formation.Kill(first);
-        await formation.Until("the others know the new primary", () =>
-            formation.Running.All(n => formation.Journal.StateAt(new(n))?.ViewOf(new(0))?.Epoch > epoch)
-        );
+        await formation.ExpectEpochAfter(epoch);
         foreach (var node in formation.Running)
-            Assert.Equal(new Billed("Ada", 2, second, 42), await Pay(formation, node));
+            await Pay(CustomerOn(formation[node])).ExpectMsgAsync(new Billed("Ada", 2, second, 42), Journal.Timeout);
 
-        Assert.Equal([$"{first} begins in 1", $"{first} ends in 1", $"{second} begins in 2"], diary);
+        await lifecycle.ExpectMsgAsync($"{first} begins in 1");
+        await lifecycle.ExpectMsgAsync($"{first} ends in 1");
+        await lifecycle.ExpectMsgAsync($"{second} begins in 2");
+        await lifecycle.ExpectNoMsgAsync(TimeSpan.Zero);
     }
 
     [Fact]
     public async Task No_message_is_lost_when_the_actor_moves_in_order()
     {
-        await using var formation = await Found([]);
+        await using var formation = await StartBilling(ActorRefs.Nobody);
         var second = formation.Standby;
 
         // Each asks again as soon as it is answered, until the actor has moved.
@@ -44,25 +45,33 @@ public sealed class ActorSpecs
 
         async Task AskUntilMoved(string via)
         {
-            while ((await Pay(formation, via)).By != second) { }
+            var customer = CustomerOn(formation[via]);
+            while ((await Pay(customer).ExpectMsgAsync<Billed>(Journal.Timeout)).By != second) { }
         }
     }
 
-    private static Task<Formation> Found(ConcurrentQueue<string> diary) =>
-        Formation.Found(
+    private Task<Formation> StartBilling(IActorRef lifecycle) =>
+        StartFormation(
             new FormationPlan
             {
                 Configure = program =>
                     program
                         .AddPrimaryActor<Billing>("billing", (_, _, resolver, term) => resolver.Props<Billing>(term))
-                        .Services.AddSingleton(diary),
+                        .Services.AddSingleton(lifecycle),
             }
         );
 
-    private static Task<Billed> Pay(Formation formation, string via) =>
-        formation[via]
-            .App.Services.GetRequiredService<IRequiredActor<Billing>>()
-            .ActorRef.Ask<Billed>(new Bill("Ada", new Amount(42)), Journal.Timeout);
+    /// <summary>The probe lives in the node's actor system, so that a reply from another node reaches it through remoting.</summary>
+    private Customer CustomerOn(RunningNode node) =>
+        new(CreateTestProbe(node.System), node.App.Services.GetRequiredService<IRequiredActor<Billing>>().ActorRef);
+
+    private static TestProbe Pay(Customer customer)
+    {
+        customer.Probe.Send(customer.Billing, new Bill("Ada", new Amount(42)));
+        return customer.Probe;
+    }
+
+    private sealed record Customer(TestProbe Probe, IActorRef Billing);
 
     private sealed record Amount(decimal Euros);
 
@@ -72,18 +81,18 @@ public sealed class ActorSpecs
 
     private sealed class Billing : ReceiveActor
     {
-        private readonly ConcurrentQueue<string> _diary;
+        private readonly IActorRef _lifecycle;
         private readonly string _node;
         private readonly PrimaryTerm _term;
 
-        public Billing(ConcurrentQueue<string> diary, INodeService node, PrimaryTerm term)
+        public Billing(IActorRef lifecycle, INodeService node, PrimaryTerm term)
         {
-            (_diary, _node, _term) = (diary, node.Self.Value, term);
+            (_lifecycle, _node, _term) = (lifecycle, node.Self.Value, term);
             Receive<Bill>(bill => Sender.Tell(new Billed(bill.To, term.Epoch, _node, bill.Amount.Euros)));
         }
 
-        protected override void PreStart() => _diary.Enqueue($"{_node} begins in {_term.Epoch}");
+        protected override void PreStart() => _lifecycle.Tell($"{_node} begins in {_term.Epoch}");
 
-        protected override void PostStop() => _diary.Enqueue($"{_node} ends in {_term.Epoch}");
+        protected override void PostStop() => _lifecycle.Tell($"{_node} ends in {_term.Epoch}");
     }
 }

@@ -1,21 +1,21 @@
-using Failover.Node.Api;
-using Microsoft.Extensions.DependencyInjection;
-
 namespace Failover.MultiNode;
 
-public sealed class AlarmSpecs
+public sealed class AlarmSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task An_ignored_setting_raises_an_alarm()
     {
-        await using var formation = await TestFormation.StartAsync(
-            new TestFormationOptions { DataNodes = 1, Settings = ["failover.health.command = check"] }
+        await using var formation = await StartFormation(
+            new FormationPlan(Monitors: 0, Apps: 1) { Settings = ["failover.health.command = check"] }
         );
-        var node = formation["app1"].Services.GetRequiredService<INodeService>();
 
-        await formation.WaitUntilAsync("an alarm is raised", () => node.Current.Alarms.Length == 1);
+        await AwaitAssertAsync(() => Assert.Single(formation.AlarmsOf("app1")));
 
-        Assert.StartsWith("app1: failover.health.command is ignored", node.Current.Alarms[0], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "app1: failover.health.command is ignored",
+            formation.AlarmsOf("app1")[0],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -24,8 +24,8 @@ public sealed class AlarmSpecs
         using TestCertificates ours = new(),
             theirs = new("a stranger");
         var (path, foreign) = (ours.Secret(), theirs.Secret());
-        await using var formation = await TestFormation.StartAsync(
-            new TestFormationOptions
+        await using var formation = await StartFormation(
+            new FormationPlan(Monitors: 0, Apps: 3)
             {
                 Settings =
                 [
@@ -34,24 +34,24 @@ public sealed class AlarmSpecs
                 ],
             }
         );
-        await formation["app3"].KillAsync();
+        await formation.Kill("app3");
         foreach (var file in new[] { "tls.crt", "tls.key" })
             File.WriteAllText(Path.Combine(path, file), File.ReadAllText(Path.Combine(foreign, file)));
 
-        await formation["app3"].StartAsync();
+        await formation.Start("app3");
         // The nodes share this file. While it is unusable, each keeps the certificate that it has.
         File.WriteAllText(Path.Combine(path, "tls.crt"), "");
 
-        await formation.WaitUntilAsync("app1 names the issuer", () => Reports("app1", "issued by 'a stranger'"));
-        await formation.WaitUntilAsync("app3 is rejected", () => Reports("app3", "it closed the connection"));
+        await AwaitAlarm("app1", "issued by 'a stranger'");
+        await AwaitAlarm("app3", "it closed the connection");
 
-        bool Reports(string node, string reason) =>
-            formation[node]
-                .Services.GetRequiredService<INodeService>()
-                .Current.Alarms.Any(alarm =>
+        Task AwaitAlarm(string node, string reason) =>
+            AwaitAssertAsync(() =>
+                Assert.Contains(formation.AlarmsOf(node), alarm =>
                     alarm.StartsWith($"{node}: TLS connections to ", StringComparison.Ordinal)
                     && alarm.Contains(reason, StringComparison.Ordinal)
-                );
+                )
+            );
     }
 
     [Fact]
@@ -60,20 +60,18 @@ public sealed class AlarmSpecs
         using var certificates = new TestCertificates();
         var path = certificates.Secret(days: 3);
         string[] keys = ["failover.http.certificate.path", "akka.remote.dot-netty.tcp.ssl.certificate.path"];
-        await using var formation = await TestFormation.StartAsync(
-            new TestFormationOptions
+        await using var formation = await StartFormation(
+            new FormationPlan(Monitors: 0, Apps: 1)
             {
-                DataNodes = 1,
                 Settings = ["akka.remote.dot-netty.tcp.enable-ssl = on", .. keys.Select(key => $"{key} = \"{path}\"")],
             }
         );
-        var node = formation["app1"].Services.GetRequiredService<INodeService>();
 
-        await formation.WaitUntilAsync("two alarms are raised", () => node.Current.Alarms.Length == 2);
+        await AwaitAssertAsync(() => Assert.Equal(2, formation.AlarmsOf("app1").Length));
 
         Assert.Equal(
             keys.Select(key => $"app1: {key}: the certificate"),
-            node.Current.Alarms.Select(alarm => alarm.Split(" expires on ")[0])
+            formation.AlarmsOf("app1").Select(alarm => alarm.Split(" expires on ")[0])
         );
     }
 }

@@ -2,23 +2,23 @@ using Failover.Core.Consensus;
 
 namespace Failover.MultiNode;
 
-public sealed class BootstrapSpecs
+public sealed class BootstrapSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task A_formation_founds_itself()
     {
-        await using var formation = await Formation.Found(atOnce: true);
+        await using var formation = await StartFormation(atOnce: true);
 
         Assert.Equal(DecisionKind.Created, formation.State.History[0].Kind);
         Assert.Equal(new Epoch(1), formation.View.Epoch);
-        Assert.Equal("monitor1", await formation.UntilMonitored());
-        Assert.Single(formation.Names.Select(n => formation.Journal.StateAt(new(n))!.Formation).Distinct());
+        Assert.Equal("monitor1", await formation.AwaitMonitor());
+        Assert.Single(formation.Names.Select(n => formation.ProbeOf(n).State!.Formation).Distinct());
     }
 
     [Fact]
     public async Task A_write_on_any_node_is_on_both_replicas()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
 
         foreach (var node in formation.Names)
             await formation.Put(node, $"from-{node}", "1");
@@ -28,6 +28,6 @@ public sealed class BootstrapSpecs
             .. formation.Names.Select(n => new KeyValuePair<string, string>($"from-{n}", "1")),
         ];
         Assert.Equal(written.OrderBy(e => e.Key), await formation.Map("primary"));
-        await formation.UntilHeldBy(written, "app1", "app2");
+        await formation.AwaitEntries(written, "app1", "app2");
     }
 }

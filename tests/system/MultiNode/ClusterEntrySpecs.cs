@@ -4,13 +4,13 @@ using Failover.Node.Hosting;
 namespace Failover.MultiNode;
 
 /// <summary>Which node starts the Akka.NET cluster after a full restart.</summary>
-public sealed class ClusterEntrySpecs
+public sealed class ClusterEntrySpecs : MultiNodeSpec
 {
     /// <summary>When its timeout ends, the first seed starts a cluster without asking again.</summary>
     [Fact]
     public async Task No_node_starts_a_cluster_while_the_first_seed_waits_for_an_absent_one()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         foreach (var node in formation.Running.ToArray())
             await formation.Kill(node);
         formation.LoseDisk("monitor1");
@@ -21,7 +21,7 @@ public sealed class ClusterEntrySpecs
 
         await formation.Start("monitor1");
         await formation.StartAll();
-        await formation.UntilAllAreMembers();
+        await formation.AwaitMembers();
 
         var first = Cluster.Get(formation["monitor1"].System).SelfMember;
         Assert.All(["app1", "app2"], app =>
@@ -33,8 +33,8 @@ public sealed class ClusterEntrySpecs
     [Trait("Tier", "Slow")]
     public async Task A_node_in_a_second_cluster_restarts_and_joins_the_majority()
     {
-        await using var formation = await Formation.Found();
-        await formation.UntilAllAreMembers();
+        await using var formation = await StartFormation();
+        await formation.AwaitMembers();
         foreach (var node in formation.Running.ToArray())
             await formation.Kill(node);
         await formation.Start("app1");
@@ -42,30 +42,25 @@ public sealed class ClusterEntrySpecs
         stray.SetIsolated(true);
         await second.JoinAsync(second.SelfAddress);
         await formation.StartAll();
-        await formation.Until("the others have a cluster", () =>
-            Cluster.Get(formation["monitor1"].System).State.Members.Count == 2
-        );
+        await AwaitAssertAsync(() => Assert.Equal(2, Cluster.Get(formation["monitor1"].System).State.Members.Count));
         stray.SetIsolated(false);
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(20);
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(20);
 
-        await formation.Until("the majority shows the alarm", ShowsSplit);
-        await formation.UntilEnded(stray);
+        await AwaitAssertAsync(() => Assert.Contains(formation.AlarmsOf("monitor1"), IsSplit));
+        await formation.ExpectExit(stray);
         await formation.Kill("app1");
         await formation.Start("app1");
 
         Assert.Equal(ExitReason.Removed, stray.Ending);
-        await formation.UntilAllAreMembers();
-        await writer.Writes(20);
+        await formation.AwaitMembers();
+        await writer.ExpectWrites(20);
         await writer.Stop();
-        await formation.UntilAllInSync();
-        await formation.UntilHeldBy(writer.Acknowledged, "app1", "app2");
-        await formation.Until("the alarm has cleared", () => !ShowsSplit());
+        await formation.AwaitInSync();
+        await formation.AwaitEntries(writer.Acknowledged, "app1", "app2");
+        await AwaitAssertAsync(() => Assert.DoesNotContain(formation.AlarmsOf("monitor1"), IsSplit));
 
-        bool ShowsSplit() =>
-            formation["monitor1"]
-                .Service.Current.Alarms.Any(alarm =>
-                    alarm.StartsWith("app1: it is in a separate Akka.NET cluster", StringComparison.Ordinal)
-                );
+        static bool IsSplit(string alarm) =>
+            alarm.StartsWith("app1: it is in a separate Akka.NET cluster", StringComparison.Ordinal);
     }
 }

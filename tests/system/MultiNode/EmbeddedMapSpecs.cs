@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Threading.Channels;
+using Akka.Actor;
 using Failover.Client;
 using Failover.Node;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,37 +7,37 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Failover.MultiNode;
 
 /// <summary>The map and the locks of a node inside an application.</summary>
-public sealed class EmbeddedMapSpecs
+public sealed class EmbeddedMapSpecs : MultiNodeSpec
 {
     [Fact]
     [Trait("Tier", "Slow")]
     public async Task A_service_releases_its_lock_at_a_switchover_and_stops_in_time_when_it_cannot()
     {
-        var events = Channel.CreateUnbounded<string>();
+        var events = CreateTestProbe();
         await using var formation = await TestFormation.StartAsync(
             new TestFormationOptions
             {
                 Settings = LongLease.Settings,
                 // A second registration must not start a second instance.
                 Configure = builder =>
-                    builder
-                        .AddPrimaryService<Holder>()
-                        .AddPrimaryService<Holder>()
-                        .Services.AddSingleton(events.Writer),
+                    builder.AddPrimaryService<Holder>().AddPrimaryService<Holder>().Services.AddSingleton(events.Ref),
             }
         );
-        using var timeout = new CancellationTokenSource(Journal.Timeout);
-        Assert.Equal(["starts", "holds"], await Next(2));
+        await Expect("starts", "holds");
         await formation.WaitUntilInSyncAsync();
 
         var second = await formation.SwitchOverAsync();
-        Assert.Equal(["stops", "starts", "holds"], await Next(3));
+        await Expect("stops", "starts", "holds");
 
         // Disposing the formation fails if the service outlives its term.
         second.Isolate();
-        Assert.Equal(["stops", "starts"], await Next(2));
+        await Expect("stops", "starts");
 
-        ValueTask<string[]> Next(int count) => events.Reader.ReadAllAsync(timeout.Token).Take(count).ToArrayAsync();
+        async Task Expect(params string[] messages)
+        {
+            foreach (var message in messages)
+                await events.ExpectMsgAsync(message);
+        }
     }
 
     [Fact]
@@ -88,18 +88,18 @@ public sealed class EmbeddedMapSpecs
         }
     }
 
-    private sealed class Holder(ChannelWriter<string> events, MapLocks locks) : IPrimaryService
+    private sealed class Holder(IActorRef events, MapLocks locks) : IPrimaryService
     {
         public async Task RunAsync(PrimaryTerm term)
         {
-            events.TryWrite("starts");
+            events.Tell("starts");
             await using (await locks.AcquireAsync("job", TimeSpan.FromHours(1), term.Lost))
             {
-                events.TryWrite("holds");
+                events.Tell("holds");
                 await Task.Delay(Timeout.Infinite, term.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            events.TryWrite("stops");
+            events.Tell("stops");
         }
     }
 }

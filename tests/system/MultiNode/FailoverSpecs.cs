@@ -2,21 +2,21 @@ using Failover.Core.Consensus;
 
 namespace Failover.MultiNode;
 
-public sealed class FailoverSpecs
+public sealed class FailoverSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task The_standby_is_promoted_when_the_primary_dies_and_has_every_acknowledged_write()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
-        var writers = formation.Running.Select(n => Writer.Start(formation, n)).ToArray();
-        await Task.WhenAll(writers.Select(w => w.Writes(20)));
+        var writers = formation.Running.Select(formation.StartWriter).ToArray();
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(20)));
 
         // The dying node's own client is cut off with it; the others only wait.
         var orphan = writers.Single(w => w.Via == primary);
         await formation.Kill(primary);
         var others = writers.Except([orphan]).ToArray();
-        await Task.WhenAll(others.Select(w => w.Writes(20)));
+        await Task.WhenAll(others.Select(w => w.ExpectWrites(20)));
 
         Assert.Equal(standby, formation.Primary);
         Assert.Equal(new Epoch(2), formation.View.Epoch);
@@ -28,12 +28,12 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task The_history_tells_why_and_how_long_each_step_took()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
 
         await formation.Kill(primary);
-        await formation.Until("the failover's steps are recorded", () =>
-            formation.Journal.State?.History.Any(e => e.Phases is not null) == true
+        await formation.ExpectState("the failover's steps are recorded", state =>
+            state.History.Any(e => e.Phases is not null)
         );
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);
@@ -45,65 +45,65 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task A_restarted_former_primary_joins_as_standby_and_is_in_sync()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var previous = formation.Primary;
         await formation.Put("monitor1", "before", "1");
 
         await formation.Kill(previous);
         await formation.Put("monitor1", "meanwhile", "2");
         await formation.Start(previous);
-        await formation.UntilAllInSync();
+        await formation.AwaitInSync();
 
         Assert.Equal(previous, formation.Standby);
         await formation.Put(previous, "after", "3");
-        await formation.UntilHeldBy([new("before", "1"), new("meanwhile", "2"), new("after", "3")], "app1", "app2");
+        await formation.AwaitEntries([new("before", "1"), new("meanwhile", "2"), new("after", "3")], "app1", "app2");
     }
 
     [Fact]
     public async Task A_primary_that_is_restarted_faster_than_it_is_missed_is_told_from_its_former_self()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var previous = formation.Primary;
         await formation.Put("monitor1", "before", "1");
 
         await formation.Kill(previous);
         await formation.Start(previous);
-        await formation.UntilLedAfter(new Epoch(1));
-        await formation.UntilAllInSync();
+        await formation.ExpectEpochAfter(new Epoch(1));
+        await formation.AwaitInSync();
 
         await formation.Put("monitor1", "after", "2");
-        await formation.UntilHeldBy([new("before", "1"), new("after", "2")], "app1", "app2");
+        await formation.AwaitEntries([new("before", "1"), new("after", "2")], "app1", "app2");
     }
 
     [Fact]
     public async Task Killing_the_monitor_disturbs_no_write()
     {
-        await using var formation = await Formation.Found();
-        var writers = new[] { Writer.Start(formation, "app1"), Writer.Start(formation, "app2") };
-        await Task.WhenAll(writers.Select(w => w.Writes(20)));
+        await using var formation = await StartFormation();
+        var writers = new[] { formation.StartWriter("app1"), formation.StartWriter("app2") };
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(20)));
 
         await formation.Kill("monitor1");
-        await Task.WhenAll(writers.Select(w => w.Writes(100)));
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(100)));
 
         await Task.WhenAll(writers.Select(w => w.Stop()));
         Assert.Equal(new Epoch(1), formation.View.Epoch);
         Assert.Equal(2, formation.View.InSync.Length);
-        await formation.UntilHeldBy(writers.SelectMany(w => w.Acknowledged), "app1", "app2");
+        await formation.AwaitEntries(writers.SelectMany(w => w.Acknowledged), "app1", "app2");
     }
 
     [Fact]
     public async Task Of_three_monitors_another_one_takes_over_and_decides_the_next_failover()
     {
         // Without a Monitor nobody may decide for longer than this spec waits.
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan(Monitors: 3).With("failover.monitor.absence-timeout = 10 m")
         );
-        var (monitor, primary) = (await formation.UntilMonitored(), formation.Primary);
+        var (monitor, primary) = (await formation.AwaitMonitor(), formation.Primary);
 
         await formation.Kill(monitor);
-        await formation.UntilMonitored();
+        await formation.AwaitMonitor();
         await formation.Kill(primary);
-        await formation.UntilLedAfter(new Epoch(1));
+        await formation.ExpectEpochAfter(new Epoch(1));
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);
         Assert.StartsWith("monitor", failover.By.Value, StringComparison.Ordinal);
@@ -114,11 +114,11 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task When_the_node_of_the_Monitor_is_stopped_another_one_takes_it_over()
     {
-        await using var formation = await Formation.Found(new FormationPlan(Monitors: 2));
-        var monitor = await formation.UntilMonitored();
+        await using var formation = await StartFormation(new FormationPlan(Monitors: 2));
+        var monitor = await formation.AwaitMonitor();
 
         await formation.Stop(monitor);
-        var next = await formation.UntilMonitored();
+        var next = await formation.AwaitMonitor();
 
         Assert.NotEqual(monitor, next);
         Assert.StartsWith("monitor", next, StringComparison.Ordinal);
@@ -127,26 +127,26 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task Killing_a_standby_lets_writes_go_on_and_it_joins_again()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var standby = formation.Standby;
-        var writers = new[] { Writer.Start(formation, "monitor1"), Writer.Start(formation, formation.Primary) };
-        await Task.WhenAll(writers.Select(w => w.Writes(20)));
+        var writers = new[] { formation.StartWriter("monitor1"), formation.StartWriter(formation.Primary) };
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(20)));
 
         await formation.Kill(standby);
-        await Task.WhenAll(writers.Select(w => w.Writes(20)));
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(20)));
         await formation.Start(standby);
-        await formation.UntilAllInSync();
-        await Task.WhenAll(writers.Select(w => w.Writes(20)));
+        await formation.AwaitInSync();
+        await Task.WhenAll(writers.Select(w => w.ExpectWrites(20)));
 
         await Task.WhenAll(writers.Select(w => w.Stop()));
         Assert.Equal(new Epoch(1), formation.View.Epoch);
-        await formation.UntilHeldBy(writers.SelectMany(w => w.Acknowledged), "app1", "app2");
+        await formation.AwaitEntries(writers.SelectMany(w => w.Acknowledged), "app1", "app2");
     }
 
     [Fact]
     public async Task A_write_sent_twice_under_one_session_is_carried_out_once_across_a_failover()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var first = await formation.Put("monitor1", "k", "1", new("client", 1));
 
         await formation.Kill(formation.Primary);
@@ -162,7 +162,7 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task A_stand_in_takes_over_when_the_monitor_and_the_primary_are_lost_together()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan(Apps: 4).With("failover.monitor.absence-timeout = 300 ms")
         );
         var primary = formation.Primary;
@@ -170,7 +170,7 @@ public sealed class FailoverSpecs
 
         await formation.Kill("monitor1");
         await formation.Kill(primary);
-        await formation.UntilLedAfter(new Epoch(1));
+        await formation.ExpectEpochAfter(new Epoch(1));
 
         var failover = formation.State.History.Single(e => e.Kind == DecisionKind.Failover);
         Assert.Equal(failover.To, failover.By);
@@ -181,17 +181,17 @@ public sealed class FailoverSpecs
     [Fact]
     public async Task Primaries_of_several_partitions_are_spread_and_fail_over_alone()
     {
-        await using var formation = await Formation.Found(new FormationPlan().With("failover.partitions = 4"));
+        await using var formation = await StartFormation(new FormationPlan().With("failover.partitions = 4"));
         var partitions = Enumerable.Range(0, 4).Select(i => new PartitionId(i)).ToArray();
         var led = partitions.ToLookup(p => formation.ViewOf(p).Primary.Node.Value);
         Assert.Equal([("app1", 2), ("app2", 2)], led.Select(l => (l.Key, l.Count())).Order());
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(50);
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(50);
 
         await formation.Kill("app1");
-        await writer.Writes(50);
+        await writer.ExpectWrites(50);
 
-        await formation.UntilHeldBy(await writer.Stop(), "app2");
+        await formation.AwaitEntries(await writer.Stop(), "app2");
         Assert.All(partitions, p => Assert.Equal("app2", formation.ViewOf(p).Primary.Node.Value));
         Assert.All(led["app2"], p => Assert.Equal(new Epoch(1), formation.ViewOf(p).Epoch));
         Assert.All(led["app1"], p => Assert.Equal(new Epoch(2), formation.ViewOf(p).Epoch));

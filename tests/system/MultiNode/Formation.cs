@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Cluster;
 using Failover.Core.Consensus;
 using Failover.Core.Store;
@@ -6,14 +8,17 @@ using Failover.Node.Routing;
 
 namespace Failover.MultiNode;
 
-/// <summary>A <see cref="TestFormation"/> with access to the nodes' internals. Nodes that exit stay down, for the spec to inspect.</summary>
+/// <summary>A <see cref="TestFormation"/> with a probe on each running node. Nodes that exit stay down, for the spec to inspect.</summary>
 internal sealed class Formation : IAsyncDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly ConcurrentDictionary<string, NodeProbe> _probes = new();
+    private readonly MultiNodeSpec _spec;
     private readonly TestFormation _nodes;
 
-    private Formation(TestFormation nodes, FormationPlan plan) => (_nodes, Plan) = (nodes, plan);
+    private Formation(MultiNodeSpec spec, TestFormation nodes, FormationPlan plan) =>
+        (_spec, _nodes, Plan) = (spec, nodes, plan);
 
     public static PartitionId P0 { get; } = new(0);
 
@@ -24,8 +29,6 @@ internal sealed class Formation : IAsyncDisposable
         set => (field, _nodes.Options) = (value, value.ToOptions());
     }
 
-    public Journal Journal => _nodes.Journal;
-
     public IEnumerable<string> Names => _nodes.Nodes.Select(node => node.Name);
 
     public IEnumerable<string> Running => Names.Where(node => _nodes[node].IsRunning);
@@ -33,7 +36,9 @@ internal sealed class Formation : IAsyncDisposable
     public RunningNode this[string node] => _nodes[node].Run;
 
     /// <summary>The newest committed state that a running node knows.</summary>
-    public FormationState State => Journal.State ?? throw new InvalidOperationException($"no state yet\n{Journal}");
+    public FormationState State =>
+        _probes.Values.Select(probe => probe.State).OfType<FormationState>().MaxBy(state => state.Version)
+        ?? throw new InvalidOperationException("no node knows a state");
 
     public View View => ViewOf(P0);
 
@@ -42,24 +47,45 @@ internal sealed class Formation : IAsyncDisposable
     /// <summary>The one other in-sync replica of partition 0.</summary>
     public string Standby => View.InSync.Single(r => r != View.Primary).Node.Value;
 
-    /// <summary>The node that the Monitor singleton runs on.</summary>
-    public string? Monitor =>
-        Running.FirstOrDefault(n => Journal.Observed(new(n), new(n))?.Report is { Monitoring: true });
-
     public View ViewOf(PartitionId partition) => State.ViewOf(partition)!;
 
-    /// <inheritdoc cref="TestFormation.Bootstrap"/>
-    public static async Task<Formation> Found(FormationPlan? plan = null, bool atOnce = false)
+    public NodeProbe ProbeOf(string node) => _probes[node];
+
+    public ImmutableArray<string> AlarmsOf(string node) => this[node].Service.Current.Alarms;
+
+    /// <summary>Subscribes probes to nodes that have bootstrapped, and takes ownership of the nodes.</summary>
+    public static async Task<Formation> Attach(MultiNodeSpec spec, TestFormation nodes, FormationPlan plan)
     {
-        plan ??= new FormationPlan();
-        var nodes = new TestFormation(plan.ToOptions()) { Supervises = false };
-        return new Formation(await nodes.Bootstrap(atOnce).ConfigureAwait(false), plan);
+        var formation = new Formation(spec, nodes, plan);
+        try
+        {
+            await formation.StartAll();
+            await formation.ExpectState("the first state", _ => true);
+            return formation;
+        }
+        catch
+        {
+            await formation.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Starts every node that is not running.</summary>
     public Task StartAll() => Task.WhenAll(Names.Select(Start));
 
-    public Task Start(string node) => _nodes[node].StartAsync();
+    public async Task Start(string node)
+    {
+        if (_probes.ContainsKey(node))
+            return;
+        // Created first, so that nothing delays the subscription.
+        var probe = new NodeProbe(_spec);
+        await _nodes[node].StartAsync().ConfigureAwait(false);
+        probe.Subscribe(this[node].System);
+        _probes[node] = probe;
+    }
+
+    /// <summary>Starts a client of the node that writes one key after the other.</summary>
+    public Writer StartWriter(string via) => new(this, via, _spec.CreateTestProbe());
 
     /// <summary>Starts a second node with the same name, other ports and an empty directory.</summary>
     public Task<RunningNode> StartTwin(string node) =>
@@ -79,57 +105,64 @@ internal sealed class Formation : IAsyncDisposable
     public string SeedsWith(string address) =>
         $"akka.cluster.seed-nodes = [\"{string.Join("\", \"", Names.Select(AddressOf).Append(address))}\"]";
 
-    public Task Kill(string node) => _nodes[node].KillAsync();
+    public Task Kill(string node) => Detach(node).KillAsync();
 
-    public Task Stop(string node) => _nodes[node].StopAsync();
+    public Task Stop(string node) => Detach(node).StopAsync();
 
     /// <summary>Deletes the data directory of a node that is not running.</summary>
     public void LoseDisk(string node) => Directory.Delete(_nodes[node].DataDirectory, recursive: true);
 
-    public Task Until(string what, Func<bool> holds) => _nodes.WaitUntilAsync(what, holds);
+    /// <summary>Expects the state of every running node to meet the condition.</summary>
+    public Task ExpectState(string description, Func<FormationState, bool> condition) =>
+        Task.WhenAll(_probes.Select(node => node.Value.ExpectState($"{node.Key}: {description}", condition)));
 
-    public Task Until(string what, Func<Task<bool>> holds) => _nodes.WaitUntilAsync(what, holds);
+    /// <summary>Expects partition 0 to get a primary in a later epoch.</summary>
+    public Task ExpectEpochAfter(Epoch epoch) =>
+        ExpectState($"an epoch after {epoch}", state => state.ViewOf(P0)?.Epoch > epoch);
 
-    public Task UntilAllInSync() => _nodes.WaitUntilInSyncAsync();
-
-    /// <summary>Waits until partition 0 has a primary in a later epoch than this.</summary>
-    public Task UntilLedAfter(Epoch epoch) =>
-        Until($"a primary leads after epoch {epoch}", () => Journal.State?.ViewOf(P0)?.Epoch > epoch);
-
-    /// <summary>Waits until a node has ended by itself.</summary>
-    public async Task UntilEnded(RunningNode host)
+    /// <summary>Expects a node to exit by itself.</summary>
+    public async Task ExpectExit(RunningNode node)
     {
-        try
-        {
-            await host.System.WhenTerminated.WaitAsync(Journal.Timeout).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            throw new TimeoutException($"the node never ended\n{Journal}");
-        }
+        var (probe, guardian) = (_spec.CreateTestProbe(), ((ExtendedActorSystem)node.System).Guardian);
+        await probe.WatchAsync(guardian);
+        await probe.ExpectTerminatedAsync(guardian);
+        await node.System.WhenTerminated.WaitAsync(Journal.Timeout);
     }
 
-    /// <summary>
-    /// Waits until all know each other as members: a formation is founded before that, but nobody can leave what it has not
-    /// joined, nor can a Monitor move to where the membership has not come.
-    /// </summary>
-    public Task UntilAllAreMembers() => Until("all are members", () =>
+    /// <summary>Waits until the running nodes know the same state, in which all running data nodes are in sync.</summary>
+    public Task AwaitInSync() =>
+        _spec.AwaitAssertAsync(() =>
         {
-            var addresses = Running.Select(n => Cluster.Get(this[n].System).SelfAddress).ToArray();
-            // Looked up rather than heard: what happened before a node's witness listened, nobody tells again.
-            return Running.All(n =>
-                addresses.All(a =>
-                    Cluster.Get(this[n].System).State.Members.Any(m => m.Address == a && m.Status == MemberStatus.Up)
-                )
-            );
+            var (state, data) = (State, Running.Where(node => _nodes[node].HasData).Order().ToArray());
+            Assert.All(_probes.Values, probe => Assert.Equal(state.Version, probe.State?.Version));
+            Assert.All(state.Views.Values, view => Assert.Equal(data, view.InSync.Select(r => r.Node.Value).Order()));
         });
 
-    /// <summary>Waits until a Monitor runs that could move, and tells where.</summary>
-    public async Task<string> UntilMonitored()
+    /// <summary>
+    /// Waits until all running nodes see each other as members of the Akka.NET cluster. The bootstrap does not wait for that, but a
+    /// leave and a move of the Monitor need it.
+    /// </summary>
+    public Task AwaitMembers() =>
+        _spec.AwaitAssertAsync(() =>
+        {
+            var clusters = Running.Select(node => Cluster.Get(this[node].System)).ToArray();
+            foreach (var cluster in clusters)
+            {
+                var up = cluster.State.Members.Where(m => m.Status == MemberStatus.Up).Select(m => m.Address);
+                Assert.Empty(clusters.Select(each => each.SelfAddress).Except(up));
+            }
+        });
+
+    /// <summary>Waits until the Monitor singleton runs and could move.</summary>
+    /// <returns>Its node.</returns>
+    public async Task<string> AwaitMonitor()
     {
-        await UntilAllAreMembers().ConfigureAwait(false);
-        await Until("a Monitor runs", () => Monitor is not null).ConfigureAwait(false);
-        return Monitor!;
+        await AwaitMembers();
+        var monitor = "";
+        await _spec.AwaitAssertAsync(() =>
+            monitor = Assert.Single(Running, node => ProbeOf(node).Observed(node)?.Report is { Monitoring: true })
+        );
+        return monitor;
     }
 
     public Task<WriteDone> Put(string via, string key, string value, ClientStamp? session = null) =>
@@ -168,18 +201,23 @@ internal sealed class Formation : IAsyncDisposable
         this[via].Service.Operate(operation, RequestTimeout, CancellationToken.None);
 
     /// <summary>Waits until the map, as each of the replicas holds it, has exactly these entries.</summary>
-    public async Task UntilHeldBy(IEnumerable<KeyValuePair<string, string>> entries, params string[] replicas)
+    public async Task AwaitEntries(IEnumerable<KeyValuePair<string, string>> entries, params string[] replicas)
     {
         var expected = entries.ToImmutableSortedDictionary(StringComparer.Ordinal);
         foreach (var replica in replicas)
-            await Until($"{replica} holds {expected.Count} entries", async () =>
-                    (await Map(replica).ConfigureAwait(false)).SequenceEqual(expected)
-                )
-                .ConfigureAwait(false);
+            await _spec.AwaitConditionAsync($"{replica} holds {expected.Count} entries", async () =>
+                (await Map(replica)).SequenceEqual(expected)
+            );
     }
 
     public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 
-    private InvalidOperationException Refused(string what, RequestError? refusal) =>
-        new($"{what} was refused: {refusal}\n{Journal}");
+    private static InvalidOperationException Refused(string what, RequestError? refusal) =>
+        new($"{what} was refused: {refusal}");
+
+    private TestNode Detach(string node)
+    {
+        _probes.TryRemove(node, out _);
+        return _nodes[node];
+    }
 }

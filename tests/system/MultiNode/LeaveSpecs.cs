@@ -6,24 +6,24 @@ using Failover.Node.Hosting;
 namespace Failover.MultiNode;
 
 /// <summary>What becomes of a node that leaves the cluster, or is taken out of it.</summary>
-public sealed class LeaveSpecs
+public sealed class LeaveSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task A_primary_that_is_told_to_leave_hands_over_first_and_ends_and_can_come_back()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(20);
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(20);
         var leaving = formation[primary];
-        await formation.UntilAllAreMembers();
+        await formation.AwaitMembers();
 
         Cluster.Get(formation["monitor1"].System).Leave(Cluster.Get(leaving.System).SelfAddress);
-        await formation.UntilEnded(leaving);
+        await formation.ExpectExit(leaving);
 
         Assert.Equal(ExitReason.Left, leaving.Ending);
         await formation.Stop(primary);
-        await writer.Writes(20);
+        await writer.ExpectWrites(20);
         await writer.Stop();
         Assert.Equal((standby, new Epoch(2)), (formation.Primary, formation.View.Epoch));
         Assert.Equal(
@@ -32,45 +32,45 @@ public sealed class LeaveSpecs
         );
 
         await formation.Start(primary);
-        await formation.UntilAllInSync();
-        await formation.UntilHeldBy(writer.Acknowledged, "app1", "app2");
+        await formation.AwaitInSync();
+        await formation.AwaitEntries(writer.Acknowledged, "app1", "app2");
     }
 
     [Fact]
     public async Task A_primary_that_is_taken_out_though_it_lives_ends_and_nothing_is_lost()
     {
-        await using var formation = await Formation.Found();
-        await formation.UntilMonitored();
+        await using var formation = await StartFormation();
+        await formation.AwaitMonitor();
         var primary = formation.Primary;
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(20);
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(20);
         var removed = formation[primary];
-        await formation.UntilAllAreMembers();
+        await formation.AwaitMembers();
 
         Cluster.Get(formation["monitor1"].System).Down(Cluster.Get(removed.System).SelfAddress);
-        await formation.UntilEnded(removed);
+        await formation.ExpectExit(removed);
         // As the end of its process would: nobody listens at its ports any more.
         await formation.Kill(primary);
 
         Assert.Equal(ExitReason.Removed, removed.Ending);
-        await formation.UntilLedAfter(new Epoch(1));
-        await writer.Writes(20);
+        await formation.ExpectEpochAfter(new Epoch(1));
+        await writer.ExpectWrites(20);
         await writer.Stop();
         await formation.Start(primary);
-        await formation.UntilAllInSync();
-        await formation.UntilHeldBy(writer.Acknowledged, "app1", "app2");
+        await formation.AwaitInSync();
+        await formation.AwaitEntries(writer.Acknowledged, "app1", "app2");
     }
 
     [Fact]
     public async Task A_node_that_another_one_has_quarantined_ends_like_one_that_was_taken_out()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (quarantined, others) = (formation["app1"], Cluster.Get(formation["app2"].System).SelfAddress);
 
         quarantined.System.EventStream.Publish(
             new ThisActorSystemQuarantinedEvent(Cluster.Get(quarantined.System).SelfAddress, others)
         );
-        await formation.UntilEnded(quarantined);
+        await formation.ExpectExit(quarantined);
 
         Assert.Equal(ExitReason.Removed, quarantined.Ending);
     }
@@ -78,7 +78,7 @@ public sealed class LeaveSpecs
     [Fact]
     public async Task A_node_that_stops_says_so()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var stopped = formation["app1"];
 
         await formation.Stop("app1");

@@ -4,12 +4,12 @@ using Failover.Node.Api;
 namespace Failover.MultiNode;
 
 /// <summary>A formation that may have lost data waits for an operator, and says why.</summary>
-public sealed class LostDiskSpecs
+public sealed class LostDiskSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task An_empty_majority_bootstraps_only_on_command()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         await formation.Put("app1", "k", "1");
         await Task.WhenAll(formation.Names.Select(formation.Kill));
         string[] emptied = ["monitor1", "app1"];
@@ -18,10 +18,12 @@ public sealed class LostDiskSpecs
         await Task.WhenAll(emptied.Select(formation.Start));
 
         const string waiting = "and app2 is unreachable; start app2, or run `failover bootstrap`";
-        await formation.Until("app1 names the missing voter", () =>
-            formation["app1"].Service.Current.Problems.Any(p => p.Contains(waiting, StringComparison.Ordinal))
+        await AwaitAssertAsync(() =>
+            Assert.Contains(formation["app1"].Service.Current.Problems, p =>
+                p.Contains(waiting, StringComparison.Ordinal)
+            )
         );
-        await formation.Until("the command bootstraps", async () =>
+        await AwaitConditionAsync("the command bootstraps", async () =>
             (await formation.Operate("app1", new Operation.Bootstrap())).Refusal is null
         );
         Assert.Null(await formation.Get("app1", "k"));
@@ -34,7 +36,7 @@ public sealed class LostDiskSpecs
     [Fact]
     public async Task The_only_log_is_not_served_if_it_lost_its_end_after_a_graceful_stop()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
         await formation.Stop(standby);
         await formation.Put(primary, "kept", "1");
@@ -46,8 +48,11 @@ public sealed class LostDiskSpecs
 
         await formation.StartAll();
 
-        await formation.Until("the loss is reported", () =>
-            formation[primary].Service.Current.Outages is [{ Diagnosis.Cause: OutageCause.DataLost }]
+        await AwaitAssertAsync(() =>
+            Assert.Equal(
+                OutageCause.DataLost,
+                Assert.Single(formation[primary].Service.Current.Outages).Diagnosis.Cause
+            )
         );
         Assert.Null(
             (await formation.Operate(primary, new Operation.ForceFailover(null, AcceptDataLoss: true))).Refusal

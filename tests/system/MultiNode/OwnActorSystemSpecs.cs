@@ -12,12 +12,12 @@ using Microsoft.Extensions.Logging;
 namespace Failover.MultiNode;
 
 /// <summary>Applications that have an actor system of their own, or no web server.</summary>
-public sealed class OwnActorSystemSpecs
+public sealed class OwnActorSystemSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task The_applications_actors_get_replies_from_a_primary_actor_on_any_node()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan
             {
                 Configure = program => AddShop(program.AddPrimaryActor<Billing>("billing", BillingProps)),

@@ -2,7 +2,7 @@ using Failover.Node.Routing;
 
 namespace Failover.MultiNode;
 
-public sealed class PartitionCountSpecs
+public sealed class PartitionCountSpecs : MultiNodeSpec
 {
     private static readonly Dictionary<string, string> Keys = Enumerable
         .Range(0, 20)
@@ -12,7 +12,7 @@ public sealed class PartitionCountSpecs
     [Trait("Tier", "Slow")]
     public async Task A_node_with_another_count_adopts_the_formations_and_serves_every_key()
     {
-        await using var formation = await Formation.Found(With(3));
+        await using var formation = await StartFormation(With(3));
         foreach (var (key, value) in Keys)
             await formation.Put("app1", key, value);
 
@@ -33,15 +33,15 @@ public sealed class PartitionCountSpecs
             await formation.Start(node);
 
             Assert.Equal(Keys.Values, await Task.WhenAll(Keys.Keys.Select(key => formation.Get(node, key))));
-            await formation.UntilAllInSync();
-            await formation.UntilHeldBy(Keys, "app1", "app2");
+            await formation.AwaitInSync();
+            await formation.AwaitEntries(Keys, "app1", "app2");
         }
     }
 
     [Fact]
     public async Task Nodes_with_different_counts_bootstrap_and_hold_early_writes_until_they_agree()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         foreach (var node in formation.Names)
         {
             await formation.Kill(node);
@@ -57,7 +57,7 @@ public sealed class PartitionCountSpecs
         formation.Plan = With(4);
         await formation.Start("monitor1");
         await early;
-        await formation.UntilAllInSync();
+        await formation.AwaitInSync();
 
         Assert.Equal(RefusalReason.NoPrimary, unrouted.Refusal?.Reason);
         Assert.Equal(3, formation.State.Views.Count);

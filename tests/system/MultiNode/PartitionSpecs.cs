@@ -3,14 +3,14 @@ using Failover.Node.Routing;
 
 namespace Failover.MultiNode;
 
-public sealed class PartitionSpecs
+public sealed class PartitionSpecs : MultiNodeSpec
 {
     private const int Partitions = 4;
 
     [Fact]
     public async Task An_update_lies_in_one_partition_or_is_refused_whole_and_a_tag_keeps_keys_together()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan().With($"failover.partitions = {Partitions}")
         );
         string[] apart = ["a", "b"];

@@ -8,21 +8,19 @@ using Failover.Node.Redis;
 namespace Failover.MultiNode;
 
 /// <summary>The questions that nodes ask each other for their clients of Redis.</summary>
-public sealed class RedisSpecs : IDisposable
+public sealed class RedisSpecs : MultiNodeSpec
 {
-    private readonly string _data = Directory.CreateTempSubdirectory("failover-").FullName;
-
     [Fact]
     public async Task A_node_that_has_had_no_client_answers_that_nobody_listens()
     {
-        var timeout = TimeSpan.FromSeconds(20);
-        var node = await SingleNode.Start("app1", _data, _ => { }, $"failover.redis.port = {FreePort.Take()}");
+        using var data = new TemporaryDirectory();
+        var node = await SingleNode.Start("app1", data.Path, _ => { }, $"failover.redis.port = {FreePort.Take()}");
         await using var app = node.App;
+        var (peerMessages, probe) = (node.System.ActorSelection($"/user/{PeerMessages.Name}"), CreateTestProbe());
 
-        var news = await node.System.ActorSelection($"/user/{PeerMessages.Name}").ResolveOne(timeout);
-        var answer = await news.Ask<byte[]>("*1\r\n$8\r\nCHANNELS\r\n"u8.ToArray(), timeout);
+        peerMessages.Tell("*1\r\n$8\r\nCHANNELS\r\n"u8.ToArray(), probe);
 
-        Assert.Equal("*0\r\n", Encoding.ASCII.GetString(answer));
+        Assert.Equal("*0\r\n", Encoding.ASCII.GetString(await probe.ExpectMsgAsync<byte[]>()));
         await app.StopAsync();
     }
 
@@ -41,7 +39,7 @@ public sealed class RedisSpecs : IDisposable
         await worker
             .GetStream()
             .WriteAsync("BLMPOP 0 1 q LEFT COUNT 5000\r\nRPUSH q last\r\nBLPOP q 0.001\r\nQUIT\r\n"u8.ToArray());
-        await formation.WaitUntilAsync("the worker is blocked", IsBlocked);
+        await AwaitConditionAsync("the worker is blocked", IsBlocked);
 
         await producer
             .GetStream()
@@ -68,6 +66,7 @@ public sealed class RedisSpecs : IDisposable
     [InlineData("127.0.0.1")]
     public async Task With_TLS_a_Sentinel_names_the_primary_as_its_certificate_does(string certified)
     {
+        using var data = new TemporaryDirectory();
         using var certificates = new TestCertificates();
         var (redis, remoting) = (FreePort.Take(), FreePort.Take());
         await using var formation = await TestFormation.StartAsync(
@@ -76,7 +75,7 @@ public sealed class RedisSpecs : IDisposable
                 DataNodes = 1,
                 Settings =
                 [
-                    $"failover.http.certificate.path = \"{certificates.Pem(Path.Combine(_data, "node.pem"), certified)}\"",
+                    $"failover.http.certificate.path = \"{certificates.Pem(data["node.pem"], certified)}\"",
                     $"failover.redis.port = {redis}",
                     "failover.redis.tls = on",
                     "akka.remote.dot-netty.tcp.public-hostname = localhost",
@@ -103,6 +102,4 @@ public sealed class RedisSpecs : IDisposable
         using var replies = new StreamReader(tls);
         Assert.StartsWith($"*2\r\n$9\r\n{certified}\r\n", await replies.ReadToEndAsync(), StringComparison.Ordinal);
     }
-
-    public void Dispose() => Directory.Delete(_data, recursive: true);
 }

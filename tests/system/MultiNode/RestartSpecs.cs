@@ -1,18 +1,19 @@
 using System.Net.Http.Json;
+using Failover.Messages;
 using Failover.Node.Api;
 
 namespace Failover.MultiNode;
 
-public sealed class RestartSpecs
+public sealed class RestartSpecs : MultiNodeSpec
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_whole_formation_that_is_started_again_has_kept_everything(bool gracefully)
     {
-        await using var formation = await Formation.Found();
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(50);
+        await using var formation = await StartFormation();
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(50);
         var written = await writer.Stop();
         var (id, epoch) = (formation.State.Formation, formation.View.Epoch);
 
@@ -20,30 +21,29 @@ public sealed class RestartSpecs
         foreach (var node in formation.Running.ToArray())
         {
             await (gracefully ? formation.Stop(node) : formation.Kill(node));
-            await formation.Until($"the others know that {node} is gone", () =>
-                formation.Running.All(n => formation.Journal.Count($"{n}: heartbeat: {node} is gone") > 0)
-            );
+            foreach (var other in formation.Running)
+                await formation.ProbeOf(other).ExpectGone(node);
         }
 
         await formation.StartAll();
-        await formation.UntilLedAfter(epoch);
-        await formation.UntilAllInSync();
+        await formation.ExpectEpochAfter(epoch);
+        await formation.AwaitInSync();
 
         Assert.Equal(id, formation.State.Formation);
         await formation.Put("monitor1", "after", "1");
-        await formation.UntilHeldBy(written.Append(new("after", "1")), "app1", "app2");
+        await formation.AwaitEntries(written.Append(new("after", "1")), "app1", "app2");
     }
 
     [Fact]
     public async Task A_node_that_stops_gracefully_hands_over_first()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
-        var writer = Writer.Start(formation, "monitor1");
-        await writer.Writes(20);
+        var writer = formation.StartWriter("monitor1");
+        await writer.ExpectWrites(20);
 
         await formation.Stop(primary);
-        await writer.Writes(20);
+        await writer.ExpectWrites(20);
 
         await writer.Stop();
         Assert.Equal(standby, formation.Primary);
@@ -54,7 +54,7 @@ public sealed class RestartSpecs
     [Fact]
     public async Task A_node_that_keeps_its_data_in_memory_joins_anew_after_a_restart()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan().With("failover.replication.durability = memory")
         );
         var previous = formation.View.Primary;
@@ -63,22 +63,22 @@ public sealed class RestartSpecs
         await formation.Kill(previous.Node.Value);
         await formation.Put("monitor1", "meanwhile", "2");
         await formation.Start(previous.Node.Value);
-        await formation.UntilAllInSync();
+        await formation.AwaitInSync();
 
         Assert.DoesNotContain(previous, formation.View.InSync);
-        await formation.UntilHeldBy([new("before", "1"), new("meanwhile", "2")], "app1", "app2");
+        await formation.AwaitEntries([new("before", "1"), new("meanwhile", "2")], "app1", "app2");
     }
 
     [Fact]
     public async Task A_standby_that_missed_more_than_the_log_keeps_gets_a_snapshot()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan().With("failover.replication.snapshot-after = 64 KiB")
         );
         var standby = formation.Standby;
         await formation.Kill(standby);
-        var writer = Writer.Start(formation, formation.Primary);
-        await writer.Writes(200);
+        var writer = formation.StartWriter(formation.Primary);
+        await writer.ExpectWrites(200);
         var written = (await writer.Stop()).ToDictionary();
         foreach (var i in Enumerable.Range(0, 20))
             await formation.Put("monitor1", $"large-{i}", written[$"large-{i}"] = $"\"{new string('x', 8_000)}\"");
@@ -87,40 +87,42 @@ public sealed class RestartSpecs
         var primary = formation.Primary;
         await formation.Kill(primary);
         await formation.Start(primary);
-        await formation.UntilLedAfter(new Epoch(1));
+        await formation.ExpectEpochAfter(new Epoch(1));
         await formation.Start(standby);
-        await formation.UntilAllInSync();
+        await formation.AwaitInSync();
 
-        await formation.UntilHeldBy(written, "app1", "app2");
+        await formation.AwaitEntries(written, "app1", "app2");
     }
 
     [Fact]
     public async Task A_voter_whose_disk_was_lost_votes_again_once_the_others_have_told_it_what_it_forgot()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var (primary, standby) = (formation.Primary, formation.Standby);
         await formation.Put("monitor1", "before", "1");
         await formation.Kill(standby);
         formation.LoseDisk(standby);
         await formation.Start(standby);
-        await formation.UntilAllInSync();
-        await formation.Until("it votes again", () =>
-            formation.Journal.Count($"membership: {standby} is voting again") == 1
-        );
+        await formation.AwaitInSync();
+        await formation
+            .ProbeOf(standby)
+            .Events.FishForMessageAsync<OperatorEvent>(e =>
+                e.Kind == "membership" && e.Message.StartsWith($"{standby} is voting again", StringComparison.Ordinal)
+            );
 
         // Now every majority needs it.
         await formation.Kill("monitor1");
         await formation.Put(primary, "after", "2");
         await formation.Operate(primary, new Operation.SetPaused(true));
 
-        await formation.UntilHeldBy([new("before", "1"), new("after", "2")], "app1", "app2");
+        await formation.AwaitEntries([new("before", "1"), new("after", "2")], "app1", "app2");
         Assert.True(formation.State.Paused);
     }
 
     [Fact]
     public async Task A_request_over_http_waits_for_the_new_primary()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         using var http = new HttpClient { BaseAddress = formation["monitor1"].Url };
         using var before = await http.PutAsJsonAsync("kv-store/v1/kv/k", new { value = 1 });
         before.EnsureSuccessStatusCode();

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Failover.Node;
 using Failover.Node.Api;
 using Failover.Node.Routing;
@@ -6,63 +7,55 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.MultiNode;
 
-public sealed class ServiceSpecs
+public sealed class ServiceSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task A_service_moves_with_the_primary_ends_there_before_it_begins_here_and_can_no_longer_write()
     {
-        var diary = new ConcurrentQueue<string>();
+        var terms = CreateTestProbe();
         var lateWrites = new ConcurrentQueue<Task<long>>();
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan
             {
                 Settings = LongLease.Settings,
                 Configure = program =>
-                    program.AddPrimaryService<Worker>().Services.AddSingleton(diary).AddSingleton(lateWrites),
+                    program.AddPrimaryService<Worker>().Services.AddSingleton(terms.Ref).AddSingleton(lateWrites),
             }
         );
         var (first, second) = (formation.Primary, formation.Standby);
-        await formation.Until("it runs", () => diary.Contains($"{first} begins in 1"));
+        await terms.ExpectMsgAsync($"{first} begins in 1");
 
         var moved = await formation.Operate("monitor1", new Operation.Switchover(null, null));
         Assert.Null(moved.Refusal);
-        await formation.Until("it runs on the other node", () => diary.Contains($"{second} begins in 2"));
+        await terms.ExpectMsgAsync($"{first} ends in 1");
+        await terms.ExpectMsgAsync($"{second} begins in 2");
         Assert.Equal("conflict", (await Assert.ThrowsAsync<MapException>(() => lateWrites.First())).Reason);
         await formation.Stop(second);
-        await formation.Until("it is back", () => diary.Contains($"{first} begins in 3"));
-
-        Assert.Equal(
-            [
-                $"{first} begins in 1",
-                $"{first} ends in 1",
-                $"{second} begins in 2",
-                $"{second} ends in 2",
-                $"{first} begins in 3",
-            ],
-            diary
-        );
+        await terms.ExpectMsgAsync($"{second} ends in 2");
+        await terms.ExpectMsgAsync($"{first} begins in 3");
+        await terms.ExpectNoMsgAsync(TimeSpan.Zero);
     }
 
     [Fact]
     [Trait("Tier", "Slow")]
     public async Task Of_two_sites_the_active_one_runs_the_service_and_the_other_one_only_when_it_has_taken_over()
     {
-        var diary = new ConcurrentQueue<string>();
+        var terms = CreateTestProbe();
         var data = Directory.CreateTempSubdirectory("failover-");
         var ports = (A: FreePort.Take(), B: FreePort.Take());
         var (a, b) = (await Start("a", ports.A, ports.B), await Start("b", ports.B, ports.A));
         await using (a.App)
         await using (b.App)
         {
-            var journal = new Journal();
-            await journal.Until("it runs", () => Task.FromResult(diary.Contains("a begins in 1000001")));
-            await journal.Until("b follows", () => Task.FromResult(b.Service.Sites!.Describe().Lag == 0));
+            await terms.ExpectMsgAsync("a begins in 1000001");
+            await AwaitAssertAsync(() => Assert.Equal(0, b.Service.Sites!.Describe().Lag));
             Assert.False(b.Service.Current.Partitions.Single().Serving);
 
             Assert.Null((await a.Service.Sites!.HandOver("b", null, Journal.Timeout, CancellationToken.None)).Refusal);
-            await journal.Until("it runs there", () => Task.FromResult(diary.Contains("b begins in 2000001")));
 
-            Assert.Equal(["a begins in 1000001", "a ends in 1000001", "b begins in 2000001"], diary);
+            await terms.ExpectMsgAsync("a ends in 1000001");
+            await terms.ExpectMsgAsync("b begins in 2000001");
+            await terms.ExpectNoMsgAsync(TimeSpan.Zero);
             Assert.False(a.Service.Current.Partitions.Single().Serving);
         }
 
@@ -75,7 +68,7 @@ public sealed class ServiceSpecs
                 program =>
                     program
                         .AddPrimaryService<Worker>()
-                        .Services.AddSingleton(diary)
+                        .Services.AddSingleton(terms.Ref)
                         .AddSingleton(new ConcurrentQueue<Task<long>>()),
                 [
                     .. LongLease.Settings,
@@ -91,7 +84,7 @@ public sealed class ServiceSpecs
     [Fact]
     public async Task A_program_sees_in_its_own_copy_of_the_map_what_another_ones_has_written()
     {
-        await using var formation = await Formation.Found();
+        await using var formation = await StartFormation();
         var here = formation[formation.Standby].App.Services.GetRequiredService<IReplicatedMap>();
         var there = formation[formation.Primary].App.Services.GetRequiredService<IReplicatedMap>();
         using var timeout = new CancellationTokenSource(Journal.Timeout);
@@ -106,7 +99,7 @@ public sealed class ServiceSpecs
     }
 
     private sealed class Worker(
-        ConcurrentQueue<string> diary,
+        IActorRef terms,
         ConcurrentQueue<Task<long>> lateWrites,
         INodeService node,
         IReplicatedMap map
@@ -114,10 +107,10 @@ public sealed class ServiceSpecs
     {
         public async Task RunAsync(PrimaryTerm term)
         {
-            diary.Enqueue($"{node.Self} begins in {term.Epoch}");
+            terms.Tell($"{node.Self} begins in {term.Epoch}");
             await Task.Delay(Timeout.Infinite, term.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lateWrites.Enqueue(map.PutAsync("worker", node.Self.Value));
-            diary.Enqueue($"{node.Self} ends in {term.Epoch}");
+            terms.Tell($"{node.Self} ends in {term.Epoch}");
         }
     }
 }

@@ -5,7 +5,7 @@ using Failover.Node.Routing;
 namespace Failover.MultiNode;
 
 /// <summary>A retry is recognised, or refused; it is never carried out again, however many clients wrote in between.</summary>
-public sealed class SessionSpecs
+public sealed class SessionSpecs : MultiNodeSpec
 {
     private const int Remembered = 10_000;
     private const int AtOnce = 500;
@@ -13,7 +13,7 @@ public sealed class SessionSpecs
     [Fact]
     public async Task A_retry_after_ten_thousand_other_clients_is_refused_by_every_primary_and_new_clients_are_not()
     {
-        await using var formation = await Formation.Found(
+        await using var formation = await StartFormation(
             new FormationPlan().With("failover.replication.durability = memory")
         );
         var retried = new ClientStamp("x", 1, [Position.Zero]);
@@ -31,7 +31,7 @@ public sealed class SessionSpecs
         var again = await Put(formation, retried);
         var epoch = formation.View.Epoch;
         await formation.Operate("monitor1", new Operation.Switchover(null, null));
-        await formation.UntilLedAfter(epoch);
+        await formation.ExpectEpochAfter(epoch);
         var atTheNext = await Put(formation, retried);
         await formation.Put("monitor1", "new", "1", new ClientStamp("new", 17));
 

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.TestKit;
 
 namespace Failover.MultiNode;
 
@@ -8,18 +10,16 @@ internal sealed class Writer
     private readonly Formation _formation;
     private readonly string _via;
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
+    private readonly TestProbe _progress;
     private readonly Task _work;
-    private TaskCompletionSource _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _stopped;
 
-    private Writer(Formation formation, string via)
+    /// <param name="progress">Receives the number of acknowledged writes after each one, and the exception if one fails.</param>
+    public Writer(Formation formation, string via, TestProbe progress)
     {
-        _formation = formation;
-        _via = via;
+        (_formation, _via, _progress) = (formation, via, progress);
         _work = Task.Run(Work);
     }
-
-    public static Writer Start(Formation formation, string via) => new(formation, via);
 
     /// <summary>The node it is a client of.</summary>
     public string Via => _via;
@@ -27,16 +27,16 @@ internal sealed class Writer
     /// <summary>The writes that the formation promised to keep.</summary>
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
-    /// <summary>Waits until this many more writes were acknowledged than now.</summary>
-    public async Task Writes(int more)
+    /// <summary>Expects this many more acknowledged writes than now.</summary>
+    public async Task ExpectWrites(int more)
     {
         var goal = _acknowledged.Count + more;
-        while (_acknowledged.Count < goal)
-        {
-            var next = Volatile.Read(ref _more).Task;
-            if (_acknowledged.Count < goal)
-                await (await Task.WhenAny(next, _work).ConfigureAwait(false)).ConfigureAwait(false);
-        }
+        var last = await _progress.FishForMessageAsync(
+            message => message is not int count || count >= goal,
+            hint: $"{goal} writes through {_via}"
+        );
+        if (last is Exception)
+            await _work;
     }
 
     /// <exception cref="InvalidOperationException">A write failed.</exception>
@@ -49,14 +49,20 @@ internal sealed class Writer
 
     private async Task Work()
     {
-        for (var i = 0; !_stopped; i++)
+        try
         {
-            var (key, value) = ($"{_via}-{i}", $"{i}");
-            await _formation.Put(_via, key, value).ConfigureAwait(false);
-            _acknowledged[key] = value;
-            Interlocked
-                .Exchange(ref _more, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
-                .SetResult();
+            for (var i = 0; !_stopped; i++)
+            {
+                var (key, value) = ($"{_via}-{i}", $"{i}");
+                await _formation.Put(_via, key, value).ConfigureAwait(false);
+                _acknowledged[key] = value;
+                _progress.Ref.Tell(i + 1, ActorRefs.NoSender);
+            }
+        }
+        catch (Exception failed)
+        {
+            _progress.Ref.Tell(failed, ActorRefs.NoSender);
+            throw;
         }
     }
 }
