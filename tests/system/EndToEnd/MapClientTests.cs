@@ -316,7 +316,7 @@ public sealed class MapClientTests(StandardFormation standard)
         var (cache, lifetime) = (new MapCache(client), TimeSpan.FromSeconds(8));
         await cache.SetAsync(_key, [1], new() { AbsoluteExpirationRelativeToNow = lifetime });
         await cache.SetAsync($"{_key}/long", [2], new() { AbsoluteExpirationRelativeToNow = lifetime * 100 });
-        var deadline = Task.Delay(lifetime + TimeSpan.FromSeconds(0.5));
+        var age = Stopwatch.StartNew();
         using var redis = await Queues.Collections.Connect(formation, Entry);
         var expiresAt = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
         Assert.Equal("+OK", redis.Ask("SET", $"{_key}/token", "v", "PXAT", $"{expiresAt}"));
@@ -326,9 +326,17 @@ public sealed class MapClientTests(StandardFormation standard)
             await formation.StopNode(node);
             await standard.Whole();
         }
-        await deadline;
 
-        Assert.Null(await cache.GetAsync(_key));
+        await StandardFormation.Until(
+            async () =>
+            {
+                var isOverdue = age.Elapsed > lifetime + TimeSpan.FromSeconds(0.5);
+                var hasExpired = await cache.GetAsync(_key) is null;
+                Assert.True(hasExpired || !isOverdue, "the entry has outlived its lifetime");
+                return hasExpired;
+            },
+            "the entry expires"
+        );
         Assert.NotNull(await cache.GetAsync($"{_key}/long"));
         // A TTL that restarted would be late by the seconds that a restart takes.
         var expiry = long.Parse(
