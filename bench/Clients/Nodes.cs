@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-using System.Text.Json;
 using Failover.Formation;
 
 namespace Failover.Bench.Clients;
@@ -27,11 +25,10 @@ internal sealed class Nodes : IAsyncDisposable
     {
         _fault = fault;
         // Only links that pass through this process can be cut.
-        _network.Make(roundTrip: fault == Fault.Cut ? TimeSpan.Zero : null);
-        _nodes = new(_network.Address);
+        _nodes = new(_network, roundTrip: fault == Fault.Cut ? TimeSpan.Zero : null);
         foreach (var node in EmbeddedNodes.All)
             _nodes.Add(
-                [.. _network.On(node), .. NodeProcess.NodeProgram, "--config", "node.conf"],
+                [.. NodeProcess.NodeProgram, "--config", "node.conf"],
                 EmbeddedNodes.All,
                 $$"""failover.redis { host = "{{_nodes.Host(node)}}", port = {{RedisPort}}, cluster = {{(isCluster ? "on" : "off")}} }"""
             );
@@ -44,33 +41,10 @@ internal sealed class Nodes : IAsyncDisposable
     public string[] Http => [.. _order.Select(_nodes.Http)];
 
     /// <summary>Waits until every node reports all three as in sync.</summary>
-    public async Task Settled(CancellationToken stop)
+    public async Task Settled(TimeSpan timeout, CancellationToken stop)
     {
-        using var http = new HttpClient();
-        for (var node = 0; node < EmbeddedNodes.Count; )
-        {
-            if (await Cluster() is { } cluster && cluster.Serves() && cluster.InSync().Length == EmbeddedNodes.Count)
-            {
-                _order = [.. EmbeddedNodes.All.OrderBy(each => $"n{each}" != cluster.Primary())];
-                node++;
-            }
-            else
-            {
-                await Task.Delay(100, stop);
-            }
-
-            async Task<JsonElement?> Cluster()
-            {
-                try
-                {
-                    return await http.GetFromJsonAsync<JsonElement>($"{_nodes.Http(node)}/cluster", stop);
-                }
-                catch (HttpRequestException)
-                {
-                    return null; // It does not listen yet.
-                }
-            }
-        }
+        var primary = (await _nodes.UntilInSync(timeout).WaitAsync(stop)).Primary();
+        _order = [.. EmbeddedNodes.All.OrderBy(node => $"n{node}" != primary)];
     }
 
     public void FailPrimary()
@@ -83,9 +57,5 @@ internal sealed class Nodes : IAsyncDisposable
             _network.CutFromPeers(_order[0]);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _nodes.DisposeAsync();
-        _network.Remove();
-    }
+    public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 }

@@ -38,7 +38,7 @@ internal static class Trial
     {
         var successes = new Successes();
         await using var nodes = new Nodes(fault, isCluster);
-        await nodes.Settled(stop).WaitAsync(StartTimeout, stop);
+        await nodes.Settled(StartTimeout, stop);
 
         await using var others = programs.Start(nodes.Redis, isCluster, successes);
         await using var dotnet = new DotNetClients(successes);
@@ -47,7 +47,7 @@ internal static class Trial
             throw new TimeoutException($"before the fault, these did not work: {string.Join(", ", stalled)}");
 
         var primary = nodes.Redis[0];
-        await nodes.Settled(stop).WaitAsync(StartTimeout, stop);
+        await nodes.Settled(StartTimeout, stop);
         if (nodes.Redis[0] != primary)
             return null;
 

@@ -1,41 +1,52 @@
+using System.Text.Json;
 using Failover.Testing;
 
 namespace Failover.Formation;
 
-/// <summary>A program that embeds a node, as n0, n1 and n2. Each runs in a directory of its own, with its <c>node.conf</c>.</summary>
-/// <param name="hostOf">The address of a node; null for loopback.</param>
-public sealed class EmbeddedNodes(Func<int, string>? hostOf = null) : IAsyncDisposable
+/// <summary>The configuration of a program that embeds a node, as n0, n1 and n2. Each has a directory with its <c>node.conf</c>.</summary>
+public class EmbeddedNodes : IAsyncDisposable
 {
     public const int Count = 3;
 
-    private readonly TemporaryDirectory _directory = new();
     private readonly int[] _remoting = FreePort.Take(Count);
     private readonly int[] _http = FreePort.Take(Count);
-    private readonly List<NodeProcess> _processes = [];
+    private readonly NodeLauncher _launcher;
+    private readonly HostNetwork? _network;
+
+    /// <param name="network">Gives each node a host, from now until disposal. Null means loopback.</param>
+    /// <param name="roundTrip">See <see cref="HostNetwork.Make"/>.</param>
+    public EmbeddedNodes(HostNetwork? network = null, TimeSpan? roundTrip = null)
+    {
+        _network = network;
+        _network?.Make(roundTrip);
+        _launcher = new(name => Http(All.Single(node => $"n{node}" == name)));
+        // A node that is cut off never answers.
+        _launcher.Http.Timeout = TimeSpan.FromSeconds(2);
+    }
 
     public static IEnumerable<int> All => Enumerable.Range(0, Count);
 
-    public IReadOnlyList<NodeProcess> Processes => _processes;
+    public IReadOnlyList<NodeProcess> Processes => _launcher.Started;
 
-    public NodeProcess this[int node] => _processes[node];
+    public NodeProcess this[int node] => Processes[node];
 
-    public string Host(int node) => hostOf?.Invoke(node) ?? "127.0.0.1";
+    public string Host(int node) => _network?.Address(node) ?? "127.0.0.1";
 
     public string Http(int node) => $"http://{Host(node)}:{_http[node]}";
 
-    public int NodeOf(int pid) => _processes.FindIndex(process => process.Id == pid);
+    public int NodeOf(int pid) => Processes.Index().Single(node => node.Item.Id == pid).Index;
 
     /// <summary>A path in the parent of the nodes' directories, where they write their results.</summary>
-    public string FileOf(string name) => _directory[name];
+    public string FileOf(string name) => _launcher.Directory[name];
 
     /// <summary>Starts the next node.</summary>
     /// <param name="members">The nodes of its formation.</param>
     /// <param name="settings">Further HOCON.</param>
     public void Add(IEnumerable<string> command, IEnumerable<int> members, string settings = "")
     {
-        var node = _processes.Count;
+        var node = Processes.Count;
         var seeds = members.Select(member => $"\"akka.tcp://failover@{Host(member)}:{_remoting[member]}\"");
-        _directory.Write(
+        _launcher.Directory.Write(
             $"n{node}/node.conf",
             $$"""
             failover {
@@ -45,7 +56,7 @@ public sealed class EmbeddedNodes(Func<int, string>? hostOf = null) : IAsyncDisp
             )}}], data-dir = data
               http { host = "{{Host(node)}}", port = {{_http[node]}} }
               probe.host = "{{Host(node)}}"
-              {{(hostOf is null ? "" : "insecure = on")}}
+              {{(_network is null ? "" : "insecure = on")}}
             }
             akka {
               remote.dot-netty.tcp { hostname = "{{Host(node)}}", port = {{_remoting[node]}} }
@@ -54,13 +65,13 @@ public sealed class EmbeddedNodes(Func<int, string>? hostOf = null) : IAsyncDisp
             {{settings}}
             """
         );
-        _processes.Add(NodeProcess.Start(FileOf($"n{node}"), FileOf($"n{node}.log"), command, []));
+        _launcher.Start($"n{node}", $"n{node}", [.. _network?.On(node) ?? [], .. command], []);
     }
 
     /// <summary>Starts all three as one formation.</summary>
     public void AddAll(string[] command, string settings = "")
     {
-        while (_processes.Count < Count)
+        while (Processes.Count < Count)
             Add(command, All, settings);
     }
 
@@ -74,10 +85,27 @@ public sealed class EmbeddedNodes(Func<int, string>? hostOf = null) : IAsyncDisp
         return [.. reader.ReadToEnd().Split('\n')[..^1].Select(line => line.Split(' '))];
     }
 
+    /// <inheritdoc cref="NodeLauncher.ClusterFrom"/>
+    public Task<JsonElement?> ClusterFrom(int node) => _launcher.ClusterFrom($"n{node}");
+
+    /// <summary>Waits until every node reports a serving primary and three replicas in sync.</summary>
+    /// <returns>The last node's <c>/cluster</c> document.</returns>
+    public async Task<JsonElement> UntilInSync(TimeSpan timeout)
+    {
+        JsonElement cluster = default;
+        foreach (var node in All)
+            cluster = await _launcher.Until(
+                $"n{node}",
+                c => c.Serves() && c.InSync().Length == Count,
+                "all nodes are in sync",
+                timeout
+            );
+        return cluster;
+    }
+
     public async ValueTask DisposeAsync()
     {
-        foreach (var process in _processes)
-            await process.DisposeAsync();
-        _directory.Dispose();
+        await _launcher.DisposeAsync();
+        _network?.Remove();
     }
 }

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -17,23 +14,20 @@ public sealed record RunningNode(
     int RemotePort = 0
 );
 
-/// <summary>A formation of real processes in a directory of its own, started through the command line and gone when disposed.</summary>
+/// <summary>The nodes of <c>failover up</c>, under a <see cref="NodeLauncher"/>.</summary>
 public sealed class LocalFormation : IAsyncDisposable
 {
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(20);
+    private readonly NodeLauncher _launcher;
 
-    private readonly TemporaryDirectory _directory = new();
-    private readonly HashSet<int> _pids = [];
+    private LocalFormation() => _launcher = new(node => Node(node).Http);
 
-    private LocalFormation() { }
-
-    public string Directory => _directory.Path;
+    public string Directory => _launcher.Directory.Path;
 
     /// <summary>The <c>failover</c> command that starts and stops the nodes: each runs the release of the command that started it.</summary>
     public string Command { get; set; } = CommandLine.Assembly;
 
-    /// <summary>Patient enough for a failover.</summary>
-    public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(15) };
+    /// <inheritdoc cref="NodeLauncher.Http"/>
+    public HttpClient Http => _launcher.Http;
 
     /// <param name="options">Further options of <c>failover up</c>.</param>
     public static Task<LocalFormation> Start(params string[] options) => StartBy(CommandLine.Assembly, options);
@@ -59,7 +53,7 @@ public sealed class LocalFormation : IAsyncDisposable
     public async Task<CommandResult> Up(params string[] options)
     {
         var result = await Run(["up", "--detach", "--http-port", "0", .. options]);
-        RememberPids();
+        AdoptNodes();
         return result.Succeeded();
     }
 
@@ -83,7 +77,7 @@ public sealed class LocalFormation : IAsyncDisposable
 
     public RunningNode Node(string name) => Nodes.Single(n => n.Name == name);
 
-    public string LogFileOf(string node) => _directory[$"{node}.log"];
+    public string LogFileOf(string node) => _launcher.LogFileOf(node);
 
     public string LogOf(string node) => File.ReadAllText(LogFileOf(node));
 
@@ -112,23 +106,12 @@ public sealed class LocalFormation : IAsyncDisposable
     public async Task StartNodes(params IEnumerable<string> nodes)
     {
         var results = await Task.WhenAll(nodes.Select(node => Run("start", node)));
-        RememberPids();
+        AdoptNodes();
         Array.ForEach(results, result => result.Succeeded());
     }
 
-    /// <summary>The <c>/cluster</c> document as a node tells it; null while the node does not answer.</summary>
-    public async Task<JsonElement?> ClusterFrom(string node)
-    {
-        try
-        {
-            return await Http.GetFromJsonAsync<JsonElement>($"{Node(node).Http}/cluster");
-        }
-        catch (Exception silent)
-            when (silent is HttpRequestException or SocketException or TaskCanceledException or JsonException)
-        {
-            return null;
-        }
-    }
+    /// <inheritdoc cref="NodeLauncher.ClusterFrom"/>
+    public Task<JsonElement?> ClusterFrom(string node) => _launcher.ClusterFrom(node);
 
     /// <summary>The map as one replica holds it, as the text that node itself serves, once it has applied all that is in its log.</summary>
     /// <remarks>A standby has an acknowledged write on disk, and hears a moment later that it is committed.</remarks>
@@ -172,61 +155,22 @@ public sealed class LocalFormation : IAsyncDisposable
         );
     }
 
-    /// <summary>Asks a node until its picture of the formation satisfies the condition.</summary>
-    /// <exception cref="TimeoutException">It never did.</exception>
-    public async Task<JsonElement> Until(string node, Func<JsonElement, bool> condition, string what, TimeSpan timeout)
-    {
-        var start = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            var last = await ClusterFrom(node);
-            if (last is { } cluster && condition(cluster))
-                return cluster;
-            if (Stopwatch.GetElapsedTime(start) > timeout)
-                throw new TimeoutException(
-                    $"{what}: not so after {timeout.TotalSeconds:0} s. Last seen by {node}: {last}"
-                );
-            await Task.Delay(AskAgainAfter);
-        }
-    }
+    /// <inheritdoc cref="NodeLauncher.Until"/>
+    public Task<JsonElement> Until(string node, Func<JsonElement, bool> condition, string what, TimeSpan timeout) =>
+        _launcher.Until(node, condition, what, timeout);
 
-    /// <summary>Ends every process this formation ever started, by its pid, and removes the directory.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        RememberPids();
-        foreach (var process in Process.GetProcesses().Where(IsOurs))
-        {
-            process.Kill();
-            await ProcessExit.Wait(process.Id);
-        }
-
-        Http.Dispose();
-        await Task.Run(_directory.Dispose);
+        AdoptNodes();
+        return _launcher.DisposeAsync();
     }
 
     private string Description => Path.Combine(Directory, "formation.json");
 
-    private void RememberPids()
+    private void AdoptNodes()
     {
         if (File.Exists(Description))
-            _pids.UnionWith(Nodes.Select(node => node.Pid).OfType<int>());
-    }
-
-    /// <summary>During a long run, another process may get the pid of a node that has exited.</summary>
-    private bool IsOurs(Process process)
-    {
-        try
-        {
-            return _pids.Contains(process.Id)
-                && (
-                    !OperatingSystem.IsLinux()
-                    || File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(Directory, StringComparison.Ordinal)
-                );
-        }
-        catch (IOException)
-        {
-            return false; // It has just exited.
-        }
+            _launcher.Adopt(Nodes.Select(node => node.Pid).OfType<int>());
     }
 
     private sealed record FormationFile(IReadOnlyList<RunningNode> Nodes);

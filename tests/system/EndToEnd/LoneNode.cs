@@ -3,14 +3,16 @@ using Failover.Testing;
 
 namespace Failover.EndToEnd;
 
-/// <summary>A formation of one node, started by its own program instead of the <c>failover</c> command.</summary>
+/// <summary>The settings of a formation of one node, which is started by its own program instead of the <c>failover</c> command.</summary>
 internal sealed class LoneNode : IAsyncDisposable
 {
+    private readonly NodeLauncher _launcher;
     private readonly NodeProcess _process;
 
     /// <param name="shell">See <see cref="NodeProcess.Start"/>.</param>
     public LoneNode(string shell = "", params IEnumerable<string> settings)
     {
+        _launcher = new(Url);
         var remoting = FreePort.Take();
         _process = Start(
             shell,
@@ -28,9 +30,13 @@ internal sealed class LoneNode : IAsyncDisposable
         );
     }
 
-    private LoneNode(string[] settings) => _process = Start("", settings);
+    private LoneNode(string[] settings)
+    {
+        _launcher = new(Url);
+        _process = Start("", settings);
+    }
 
-    public TemporaryDirectory Directory { get; } = new();
+    public TemporaryDirectory Directory => _launcher.Directory;
 
     public string LogFile => _process.LogFile;
 
@@ -74,16 +80,14 @@ internal sealed class LoneNode : IAsyncDisposable
     /// <returns>The exit code.</returns>
     public Task<int> Exited() => _process.ExitCode();
 
-    public async ValueTask DisposeAsync()
-    {
-        await _process.DisposeAsync();
-        Directory.Dispose();
-    }
+    public ValueTask DisposeAsync() => _launcher.DisposeAsync();
+
+    private string Url(string node) => $"http://127.0.0.1:{Http}";
 
     private NodeProcess Start(string shell, string[] settings) =>
-        NodeProcess.Start(
-            Directory.Path,
-            Directory["log"],
+        _launcher.Start(
+            "n1",
+            workingDirectory: "",
             NodeProcess.NodeProgram,
             settings.SelectMany(setting => (string[])["--set", setting]),
             shell
