@@ -1,23 +1,39 @@
 #!/usr/bin/env bash
 # Installs the tool and the packages outside the checkout with the commands of the manual, and runs a failover with each.
 # Usage: tests/system/Install/run.sh [GIT_URL]. Without a URL it packs this checkout. Needs unshare, ip, curl and redis-cli.
+# It also runs in two halves, so that the first, which only compiles, can run beside other tests:
+#   run.sh --install FOLDER [GIT_URL], and then run.sh --check FOLDER.
 # With the ArtifactsPath that build/release was given, the pack commands reuse its build and compile nothing.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source=$here/../../..
-home=$(mktemp -d)
-trap 'rm -rf "$home"' EXIT
-if [ $# -gt 0 ]; then
-    source=$home/source
-    git clone --quiet "$1" "$source"
-fi
+case ${1:-} in
+--install | --check) ;;
+*)
+    home=$(mktemp -d)
+    trap 'rm -rf "$home"' EXIT
+    "$here/run.sh" --install "$home" "$@"
+    "$here/run.sh" --check "$home"
+    exit
+    ;;
+esac
+mkdir -p "$2"
+home=$(cd "$2" && pwd)
+[ $# -lt 3 ] || git clone --quiet "$3" "$home/source"
+[ ! -d "$home/source" ] || source=$home/source
 
 # A user who has installed nothing yet, but has the same feeds and package cache.
 # The path is spelled as NuGet spells its default, with the slash: any other spelling makes every project out of date.
 cache=${NUGET_PACKAGES:-$HOME/.nuget/packages/}
-mkdir "$home/.nuget"
-cp -r "$HOME/.nuget/NuGet" "$home/.nuget"
+settings=$HOME/.nuget/NuGet
 export HOME=$home DOTNET_CLI_HOME=$home DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 MSBUILDDISABLENODEREUSE=1
+
+if [ "$1" = --check ]; then
+    cd "$home"
+    NUGET_PACKAGES=$home/cache NUGET_FALLBACK_PACKAGES=$cache env -u ArtifactsPath --chdir worker-tests dotnet test --no-build
+    # The manual's ports are free in a network namespace.
+    exec unshare --map-root-user --net "$here/failovers.sh" "$source/README.md"
+fi
 
 # Runs the lines of a page that begin with the pattern $2.
 follow() {
@@ -26,6 +42,8 @@ follow() {
     bash -exc "$commands"
 }
 
+mkdir "$home/.nuget"
+cp -r "$settings" "$home/.nuget"
 cd "$source"
 export NUGET_PACKAGES=$cache
 follow README.md 'dotnet (pack|tool install)'
@@ -64,7 +82,7 @@ rm UnitTest1.cs
 follow docs/develop/testing.md 'dotnet add package'
 dotnet add reference ../worker
 cp "$source"/samples/worker-tests/*.cs .
-dotnet test
+dotnet build -v quiet
 
 dotnet new worker -o "$home/shop" --no-restore
 cd "$home/shop"
@@ -74,7 +92,3 @@ dotnet add package Akka.Cluster.Hosting --version "$(sed -n 's/.*<AkkaVersion>\(
 cp "$source"/samples/shop/{*.cs,node.conf} .
 dotnet publish -v quiet -o bin/app --use-current-runtime -p:PublishReadyToRun=true
 dotnet build-server shutdown
-
-# The manual's ports are free in a network namespace.
-cd "$home"
-unshare --map-root-user --net "$here/failovers.sh" "$source/README.md"
