@@ -1,9 +1,6 @@
 using System.Diagnostics;
 using System.IO.Pipes;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-
-[assembly: InternalsVisibleTo("failover")]
 
 namespace Failover.Node.Application;
 

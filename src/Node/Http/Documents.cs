@@ -3,9 +3,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-// The CLI reads these documents.
-[assembly: InternalsVisibleTo("Failover.Client.Tests")]
-
 namespace Failover.Node.Http;
 
 // The JSON documents of the interface, as clients know them: members may be added, never renamed. Several members share a line,

@@ -2,7 +2,7 @@ using Failover.Core.Memory;
 using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Storage;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

@@ -1,6 +1,6 @@
 using Failover.Core.Replication;
 using Failover.Core.Store;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

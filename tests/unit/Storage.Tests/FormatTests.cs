@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Time.Testing;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

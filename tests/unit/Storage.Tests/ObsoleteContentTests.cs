@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Failover.Core.Memory;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

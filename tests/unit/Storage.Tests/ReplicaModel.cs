@@ -1,4 +1,4 @@
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Storage.Tests;
 

@@ -6,7 +6,6 @@ using Failover.Node.Configuration;
 using Failover.Node.Gateway;
 using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
-using Failover.Node.Tests.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Desk;

@@ -4,7 +4,6 @@ using DnsClient;
 using DnsClient.Protocol;
 using Failover.Node.Dns;
 using Failover.Node.Tests.Configuration;
-using Failover.Node.Tests.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Failover.Node.Tests.Dns;

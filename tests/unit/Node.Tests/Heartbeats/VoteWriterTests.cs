@@ -1,7 +1,6 @@
 using Failover.Core.Consensus;
 using Failover.Core.Membership;
 using Failover.Node.Heartbeats;
-using Failover.Node.Tests.Storage;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Node.Tests.Heartbeats;

@@ -2,8 +2,7 @@ using Akka.Actor;
 using Failover.Core.Store;
 using Failover.Node.Configuration;
 using Failover.Node.Replication;
-using Failover.Node.Tests.Storage;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Node.Tests.Replication;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Failover.Node.Http;
 using Failover.Node.Routing;
 using Failover.Node.Tests.Configuration;
-using Failover.Node.Tests.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.Node.Tests.Routing;

@@ -2,8 +2,7 @@ using Failover.Core.Replication;
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
 using Failover.Node.Replication;
-using Failover.Node.Tests.Storage;
-using static Failover.Node.Tests.Storage.StorageSamples;
+using static Failover.Fixtures.StorageSamples;
 
 namespace Failover.Node.Tests.Sites;
 

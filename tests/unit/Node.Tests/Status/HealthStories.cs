@@ -23,7 +23,7 @@ public abstract class HealthStories
     {
         var view = new View(new(3), Replica("a"), [Replica("a"), Replica("b")]);
         var views = Enumerable.Range(0, partitions).ToImmutableSortedDictionary(i => new PartitionId(i), _ => view);
-        State = new(Http.Formations.Id, 7, [new("m"), new("a"), new("b")], views, false, [], []);
+        State = new(Formations.Id, 7, [new("m"), new("a"), new("b")], views, false, [], []);
         foreach (var node in State.Voters)
         {
             var role = node == view.Primary.Node ? ReplicaRole.Primary : ReplicaRole.Standby;

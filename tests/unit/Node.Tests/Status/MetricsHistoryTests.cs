@@ -1,5 +1,4 @@
 using Failover.Core.Voting;
-using Failover.Node.Tests.Http;
 
 namespace Failover.Node.Tests.Status;
 

@@ -1,4 +1,4 @@
-namespace Failover.Node.Tests.Http;
+namespace Failover.Fixtures;
 
 /// <summary>Snapshots of a formation with one monitor and two data nodes, as app1 sees them.</summary>
 internal static class Formations

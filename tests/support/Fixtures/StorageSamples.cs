@@ -1,7 +1,7 @@
 using Failover.Core.Store;
 using Failover.Core.Store.Hashes;
 
-namespace Failover.Node.Tests.Storage;
+namespace Failover.Fixtures;
 
 /// <summary>Entries and snapshots that tell from their content which position they belong to.</summary>
 internal static class StorageSamples

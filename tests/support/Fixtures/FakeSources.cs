@@ -1,7 +1,7 @@
 using Failover.Core.Store;
 using Failover.Node.Feed;
 
-namespace Failover.Node.Tests.Feed;
+namespace Failover.Fixtures;
 
 /// <summary>Nodes that serve the partitions attached to their feeds. The first is the watcher's own.</summary>
 internal sealed class FakeSources(params ChangeFeed[] feeds) : IWatchSources

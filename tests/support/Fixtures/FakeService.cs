@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using Failover.Core.Store;
 using Failover.Node.Feed;
-using Failover.Node.Tests.Feed;
 
-namespace Failover.Node.Tests.Http;
+namespace Failover.Fixtures;
 
 /// <summary>A node without actors: one map in memory, answers and snapshots as the test sets them.</summary>
 internal sealed class FakeService : INodeService, IAdminService

@@ -6,7 +6,7 @@ using Failover.Redis.Commands;
 using Failover.Redis.Execution;
 using Failover.Redis.Server;
 
-namespace Failover.Node.Tests.Redis;
+namespace Failover.Fixtures;
 
 /// <summary>Partitions that execute like primaries and commit at once. Their clock stands still.</summary>
 internal sealed class FakePrimaries(int count, RedisLimits limits, PubSub pubSub)

@@ -1,7 +1,7 @@
 using Failover.Core.Store;
 using Failover.Node.Feed;
 
-namespace Failover.Node.Tests.Feed;
+namespace Failover.Fixtures;
 
 /// <summary>A partition's map that reports to a feed as a replica does. Locking the feed stands in for the event loop.</summary>
 internal sealed class FedMap
