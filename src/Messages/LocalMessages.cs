@@ -50,10 +50,8 @@ internal sealed record ForceFailover(PartitionId Partition, bool AcceptDataLoss)
 internal sealed record ForceBootstrap(string? By);
 
 /// <summary>The outcome of a forced failover or bootstrap.</summary>
-internal abstract record FailoverForced
+internal closed record FailoverForced
 {
-    private FailoverForced() { }
-
     public sealed record Done(FormationState? State) : FailoverForced;
 
     public sealed record Refused(string Reason) : FailoverForced;

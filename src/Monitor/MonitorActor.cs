@@ -81,7 +81,6 @@ internal sealed class MonitorActor : ReceiveActor, IPolicyHost
                     ProposalOutcome.Done done => new FailoverForced.Done(done.State),
                     ProposalOutcome.Refused refused => new FailoverForced.Refused(refused.Reason),
                     ProposalOutcome.Unknown unknown => new FailoverForced.Refused(unknown.Reason),
-                    _ => throw new System.Diagnostics.UnreachableException($"Unhandled outcome: {ended.Outcome}"),
                 }
             );
         }

@@ -22,10 +22,8 @@ internal sealed record DesiredRole(ApplicationRole Role, Epoch Epoch, NodeId? Pr
 /// <param name="Repeat">The delay before the handler runs again for the same role, even after a failure.</param>
 internal sealed record RoleReconcilerOptions(TimeSpan Timeout, TimeSpan Settle, TimeSpan Repeat);
 
-internal abstract record RoleReconcilerInput
+internal closed record RoleReconcilerInput
 {
-    private RoleReconcilerInput() { }
-
     /// <summary>The current state. Sent on every change, and also periodically to drive the timers.</summary>
     /// <param name="Others">The other data nodes.</param>
     /// <param name="Gone">The other data nodes that appear dead.</param>
@@ -50,10 +48,8 @@ internal abstract record RoleReconcilerInput
     public sealed record RunEnded(string? Failure) : RoleReconcilerInput;
 }
 
-internal abstract record RoleReconcilerEffect
+internal closed record RoleReconcilerEffect
 {
-    private RoleReconcilerEffect() { }
-
     /// <summary>Run the handler for this role. <see cref="RoleReconcilerInput.RunEnded"/> must follow.</summary>
     public sealed record Run(DesiredRole Desired) : RoleReconcilerEffect;
 

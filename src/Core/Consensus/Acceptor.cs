@@ -15,10 +15,8 @@ internal sealed record AcceptorState(Ballot Promised, Ballot AcceptedAt, Formati
     public bool Forgetful { get; init; }
 }
 
-internal abstract record AcceptorInput
+internal closed record AcceptorInput
 {
-    private AcceptorInput() { }
-
     /// <summary>A request from a proposer.</summary>
     public sealed record Asked(NodeId From, RegisterMessage Message) : AcceptorInput;
 
@@ -72,10 +70,8 @@ internal readonly record struct LeaseAnswer(PartitionId Partition, Epoch Epoch, 
     internal TimeSpan? PredecessorEndsIn { get; init; }
 }
 
-internal abstract record AcceptorEffect
+internal closed record AcceptorEffect
 {
-    private AcceptorEffect() { }
-
     /// <summary>
     /// Must be durable before any later effect except <see cref="AnswerClaims"/> is executed. If the write fails, the acceptor must stop
     /// responding.

@@ -3,10 +3,8 @@ namespace Failover.Core.Consensus;
 /// <summary>Unique within one proposer.</summary>
 internal readonly record struct ProposalId(long Value);
 
-internal abstract record ProposerInput
+internal closed record ProposerInput
 {
-    private ProposerInput() { }
-
     /// <summary>A local request to change or read the formation state.</summary>
     /// <param name="Author">The deciding node and the time.</param>
     /// <param name="Timeout">How long to wait for a majority.</param>
@@ -23,10 +21,8 @@ internal abstract record ProposerInput
     public sealed record DeadlineReached : ProposerInput;
 }
 
-internal abstract record ProposerEffect
+internal closed record ProposerEffect
 {
-    private ProposerEffect() { }
-
     public sealed record Ask(NodeId Voter, RegisterMessage Message) : ProposerEffect;
 
     /// <summary>The state is committed and may be published. Null: a majority confirmed that no formation exists.</summary>
@@ -35,10 +31,8 @@ internal abstract record ProposerEffect
     public sealed record Finished(ProposalId Id, ProposalOutcome Outcome) : ProposerEffect;
 }
 
-internal abstract record ProposalOutcome
+internal closed record ProposalOutcome
 {
-    private ProposalOutcome() { }
-
     /// <summary>The change is committed in this state.</summary>
     public sealed record Done(FormationState? State) : ProposalOutcome;
 

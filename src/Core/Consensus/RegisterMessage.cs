@@ -1,10 +1,8 @@
 namespace Failover.Core.Consensus;
 
 /// <summary>Messages between proposers and acceptors (CASPaxos, Rystsov 2018, §2.2), and commit notifications.</summary>
-internal abstract record RegisterMessage
+internal closed record RegisterMessage
 {
-    private RegisterMessage() { }
-
     /// <summary>Asks for a promise to accept nothing older than <paramref name="Ballot"/>.</summary>
     public sealed record Prepare(Ballot Ballot) : RegisterMessage;
 

@@ -5,10 +5,8 @@ using Failover.Core.Voting;
 
 namespace Failover.Core.Drivers;
 
-internal abstract record PolicyInput
+internal closed record PolicyInput
 {
-    private PolicyInput() { }
-
     /// <summary>The node learned of a committed state. Null: a majority confirmed that no formation exists.</summary>
     /// <param name="WallNow">Lets a newly started policy estimate the age of history entries; null if unknown.</param>
     public sealed record StateLearned(FormationState? State, WallTime? WallNow = null) : PolicyInput;
@@ -62,10 +60,8 @@ internal abstract record PolicyInput
 internal readonly record struct OperatorToken(object ReplyTo);
 
 /// <summary>An action that a policy's host must execute, in order.</summary>
-internal abstract record PolicyEffect
+internal closed record PolicyEffect
 {
-    private PolicyEffect() { }
-
     /// <summary>Propose the change; answer with <see cref="PolicyInput.ProposalEnded"/>.</summary>
     public sealed record Propose(Change Change) : PolicyEffect;
 

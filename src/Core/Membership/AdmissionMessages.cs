@@ -2,10 +2,8 @@ using Failover.Core.Consensus;
 
 namespace Failover.Core.Membership;
 
-internal abstract record AdmissionInput
+internal closed record AdmissionInput
 {
-    private AdmissionInput() { }
-
     /// <summary>Another process identifies itself, or rejects this one.</summary>
     public sealed record HandshakeReceived(Handshake Handshake) : AdmissionInput;
 
@@ -22,10 +20,8 @@ internal abstract record AdmissionInput
 }
 
 /// <summary>An action that the host must execute, in order.</summary>
-internal abstract record AdmissionEffect
+internal closed record AdmissionEffect
 {
-    private AdmissionEffect() { }
-
     /// <summary>Send it to whichever process listens at the address.</summary>
     public sealed record SendHandshake(string Address, Handshake Handshake) : AdmissionEffect;
 

@@ -4,10 +4,8 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>An action that a replica requires of its host. The host executes effects in order.</summary>
-internal abstract record ReplicaEffect
+internal closed record ReplicaEffect
 {
-    private ReplicaEffect() { }
-
     /// <summary>Append the entries to the stored log, then reply with <see cref="ReplicaInput.Persisted"/>.</summary>
     public sealed record Append(ImmutableArray<LogEntry> Entries) : ReplicaEffect
     {
@@ -74,10 +72,8 @@ internal abstract record ReplicaEffect
 }
 
 /// <summary>The outcome of a request at a replica.</summary>
-internal abstract record RequestOutcome
+internal closed record RequestOutcome
 {
-    private RequestOutcome() { }
-
     public sealed record Written(CommandResult Result, Epoch Epoch) : RequestOutcome;
 
     public sealed record ReadOne(StoredValue? Value) : RequestOutcome;

@@ -8,10 +8,8 @@ namespace Failover.Core.Replication;
 internal readonly record struct RequestToken(long Value);
 
 /// <summary>An event that a replica handles.</summary>
-internal abstract record ReplicaInput
+internal closed record ReplicaInput
 {
-    private ReplicaInput() { }
-
     /// <summary>The formation's state was read from a majority of the voters for the first time since this process started.</summary>
     /// <param name="View">This partition's view; null when no formation exists yet.</param>
     public sealed record FormationRead(View? View, long Version, SiteState? Site = null) : ReplicaInput;
@@ -112,7 +110,7 @@ internal abstract record ReplicaInput
     }
 
     /// <summary>A request that replicates the log between sites.</summary>
-    public abstract record SiteRequest(RequestToken Token) : ReplicaInput;
+    public closed record SiteRequest(RequestToken Token) : ReplicaInput;
 
     /// <summary>The other site requests the committed entries after this position.</summary>
     public sealed record ReadLog(RequestToken Token, Position After) : SiteRequest(Token);

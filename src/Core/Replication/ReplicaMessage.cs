@@ -3,7 +3,7 @@ using Failover.Core.Store;
 namespace Failover.Core.Replication;
 
 /// <summary>A message between replicas of one partition. It carries the sender's epoch.</summary>
-internal abstract record ReplicaMessage(Epoch Epoch)
+internal closed record ReplicaMessage(Epoch Epoch)
 {
     /// <summary>The primary's entries after <paramref name="Previous"/>. Without entries, it only announces the commit position.</summary>
     /// <param name="Previous">The position before the first entry. The receiver's log must contain it.</param>

@@ -88,10 +88,8 @@ internal abstract class PendingRequest(RequestKind kind, PartitionId partition, 
         && view.Primary.Node != asked.Node;
 }
 
-internal abstract record RoutingResult
+internal closed record RoutingResult
 {
-    private RoutingResult() { }
-
     public sealed record Outcome(RequestOutcome Value) : RoutingResult;
 
     /// <summary>A map's parts as received. The caller joins them, because that takes time proportional to the size.</summary>

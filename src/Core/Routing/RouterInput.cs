@@ -4,10 +4,8 @@ using Failover.Core.Store;
 
 namespace Failover.Core.Routing;
 
-internal abstract record RouterInput
+internal closed record RouterInput
 {
-    private RouterInput() { }
-
     public sealed record Submitted(PendingRequest Request) : RouterInput;
 
     public sealed record Answered(long Id, RequestOutcome Outcome) : RouterInput;
@@ -31,10 +29,8 @@ internal abstract record RouterInput
 }
 
 /// <summary>An action that the router's host must execute, in order.</summary>
-internal abstract record RouterEffect
+internal closed record RouterEffect
 {
-    private RouterEffect() { }
-
     /// <summary>Send the request to its partition's replica on that node; reply with <see cref="RouterInput.Answered"/>.</summary>
     public sealed record Ask(NodeId Node, PendingRequest Request) : RouterEffect;
 

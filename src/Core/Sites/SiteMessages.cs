@@ -19,10 +19,8 @@ internal sealed record WitnessRecord(long Number, long Term, string Holder)
     public override int GetHashCode() => HashCode.Combine(Number, Term, Holder);
 }
 
-internal abstract record SiteInput
+internal closed record SiteInput
 {
-    private SiteInput() { }
-
     public sealed record DeadlineReached : SiteInput
     {
         public static readonly DeadlineReached Instance = new();
@@ -53,10 +51,8 @@ internal abstract record SiteInput
 }
 
 /// <summary>An action for the host of a <see cref="SiteCoordinator"/>. A failed request gets no reply.</summary>
-internal abstract record SiteEffect
+internal closed record SiteEffect
 {
-    private SiteEffect() { }
-
     /// <summary>Request the other site's status.</summary>
     /// <param name="Term">The term to request a lease for; null to request none.</param>
     public sealed record AskOther(Instant AskedAt, long? Term) : SiteEffect;

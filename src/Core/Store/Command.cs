@@ -7,10 +7,8 @@ using System.Text.Unicode;
 namespace Failover.Core.Store;
 
 /// <summary>A request to a partition's primary, or the content of a log entry.</summary>
-internal abstract record Command
+internal closed record Command
 {
-    private Command() { }
-
     /// <summary>An upper bound on its encoded size, excluding the position and session.</summary>
     public abstract int Size { get; }
 
@@ -159,10 +157,8 @@ internal abstract record Command
 internal readonly record struct KeyChange(Bytes Key, Bytes? Value, TimeSpan Ttl = default);
 
 /// <summary>The result of a command. It is kept in the client's session, so that a retry gets the original result.</summary>
-internal abstract record CommandResult
+internal closed record CommandResult
 {
-    private CommandResult() { }
-
     /// <summary>A barrier was applied.</summary>
     public sealed record None : CommandResult
     {

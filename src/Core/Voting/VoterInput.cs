@@ -33,10 +33,8 @@ internal sealed record LeaseResponses(NodeId Voter, Instant SentAt, IReadOnlyLis
     internal Incarnation Run { get; init; }
 }
 
-internal abstract record VoterInput
+internal closed record VoterInput
 {
-    private VoterInput() { }
-
     public sealed record DeadlineReached : VoterInput
     {
         public static readonly DeadlineReached Instance = new();
@@ -103,10 +101,8 @@ internal abstract record VoterInput
 }
 
 /// <summary>An action that the voter's host must execute, in order.</summary>
-internal abstract record VoterEffect
+internal closed record VoterEffect
 {
-    private VoterEffect() { }
-
     /// <summary>Persist this node's formation ID, before any later effect other than a heartbeat or its reply.</summary>
     public sealed record SaveFormation(FormationId Formation) : VoterEffect;
 

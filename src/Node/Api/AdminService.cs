@@ -51,7 +51,6 @@ internal sealed class AdminService(NodeContext context, RouterClient router, boo
                 m.Paused ? "automatic failover is paused" : "automatic failover is resumed",
                 timeout
             ),
-            _ => throw new System.Diagnostics.UnreachableException($"Unhandled operation: {operation}"),
         };
 
     /// <inheritdoc cref="PrimaryOperations.SwitchOverAll"/>

@@ -1,10 +1,8 @@
 namespace Failover.Node.Api;
 
 /// <summary>The operations that an operator may ask for.</summary>
-internal abstract record Operation
+internal closed record Operation
 {
-    private Operation() { }
-
     /// <summary>The operator's name and address, for the history.</summary>
     public string? By { get; init; }
 

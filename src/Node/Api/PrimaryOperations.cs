@@ -173,7 +173,6 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
                     cancellation
                 )
                 .ConfigureAwait(false),
-            _ => throw new System.Diagnostics.UnreachableException($"Unhandled end: {ended}"),
         };
     }
 

@@ -37,7 +37,6 @@ internal sealed class RegisterClient(NodeContext context)
             ProposalOutcome.Done done => Done(done.State, message: message),
             ProposalOutcome.Refused refused => new RequestError(RefusalReason.Conflict, refused.Reason),
             ProposalOutcome.Unknown unknown => new RequestError(RefusalReason.NoPrimary, unknown.Reason),
-            var other => throw new System.Diagnostics.UnreachableException($"Unhandled outcome: {other}"),
         };
 
     /// <param name="message">Null names the partition's primary.</param>

@@ -85,7 +85,6 @@ internal sealed class RouterClient(NodeContext context)
                 RefusalReason.NoPrimary,
                 LostData.Of(context, partition) ?? late.Why
             ),
-            _ => throw new System.Diagnostics.UnreachableException($"Unhandled result: {result}"),
         };
     }
 

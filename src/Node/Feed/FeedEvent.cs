@@ -1,9 +1,7 @@
 namespace Failover.Node.Feed;
 
-internal abstract record FeedEvent
+internal closed record FeedEvent
 {
-    private FeedEvent() { }
-
     /// <summary>Resumes the watch after this event. Null for notices and inside the listing of a prefix.</summary>
     public string? Id { get; init; }
 
