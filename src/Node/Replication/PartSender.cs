@@ -1,22 +1,24 @@
 using Akka.Actor;
+using Failover.Core.Store;
 
 namespace Failover.Node.Replication;
 
 /// <summary>
-/// Sends a large request or reply in parts, each when the receiver asks for it. Small messages on the same connection can be sent between
-/// the parts.
+/// Sends a large request, reply or map in parts, each when the receiver asks for it. Small messages on the same connection can be sent
+/// between the parts.
 /// </summary>
 internal sealed class PartSender : ReceiveActor
 {
     /// <summary>10 ms at 100 Mbit/s.</summary>
     private const int RequestPartBytes = 128 * 1024;
     private const int ReplyPartBytes = 2 << 20;
+    private const int MapPartBytes = 1 << 20;
 
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    public PartSender(IActorRef receiver, long id, ReadOnlyMemory<byte> whole, int partBytes)
+    public PartSender(IActorRef receiver, IEnumerable<IWireMessage> parts)
     {
-        var rest = whole;
+        var rest = parts.GetEnumerator();
         SetReceiveTimeout(Timeout);
         Receive<NextPart>(_ => SendPart(Sender));
         Receive<ReceiveTimeout>(_ => Context.Stop(Self));
@@ -29,29 +31,45 @@ internal sealed class PartSender : ReceiveActor
 
         void SendPart(IActorRef to)
         {
-            var part = rest[..Math.Min(partBytes, rest.Length)];
-            rest = rest[part.Length..];
-            if (part.IsEmpty)
+            var part = rest.MoveNext() ? rest.Current : null;
+            if (part is not null)
+                to.Tell(part);
+            // The receiver does not confirm the end of a map.
+            if (part is null or MapPart { Final: true })
                 Context.Stop(Self);
-            else
-                to.Tell(new RequestPart(id, whole.Length, part));
         }
     }
 
     /// <summary>Its parent receives the reply.</summary>
     public static Props ForRequest(IActorRef receiver, Request request) =>
-        Create(receiver, request.Id, RequestPart.Whole(request), RequestPartBytes);
+        Create(receiver, Split(request.Id, RequestPart.Whole(request), RequestPartBytes));
 
     /// <summary>It stops when the receiver has confirmed the last part.</summary>
     public static Props ForReply(IActorRef receiver, long id, Bytes reply) =>
-        Create(receiver, id, reply.Memory, ReplyPartBytes);
+        Create(receiver, Split(id, reply.Memory, ReplyPartBytes));
+
+    /// <summary>Each part is encoded when it is needed, so that neither side holds the map twice.</summary>
+    public static Props ForMap(IActorRef receiver, long id, StoredMap map) =>
+        Create(
+            receiver,
+            MapCodec
+                .Encode(map, MapPartBytes)
+                .Select(chunk => new MapPart(id, [], Final: false) { Chunk = new Bytes(chunk.ToArray()) })
+                .Append(new MapPart(id, [], Final: true))
+        );
 
     public static bool IsLargeRequest(int size) => size > 2 * RequestPartBytes;
 
     public static bool IsLargeReply(int size) => size > 96 * 1024;
 
-    private static Props Create(IActorRef receiver, long id, ReadOnlyMemory<byte> whole, int partBytes) =>
-        Props.Create<PartSender>(receiver, id, whole, partBytes);
+    private static Props Create(IActorRef receiver, IEnumerable<IWireMessage> parts) =>
+        Props.Create<PartSender>(receiver, parts);
+
+    private static IEnumerable<RequestPart> Split(long id, ReadOnlyMemory<byte> whole, int partBytes)
+    {
+        for (var at = 0; at < whole.Length; at += partBytes)
+            yield return new RequestPart(id, whole.Length, whole.Slice(at, Math.Min(partBytes, whole.Length - at)));
+    }
 }
 
 /// <summary>Joins the parts, and passes the message to its parent as if it had arrived in one piece.</summary>

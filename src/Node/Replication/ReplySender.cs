@@ -98,7 +98,7 @@ internal sealed class ReplySender(DataSetup setup, ReplyFlowControl flowControl,
         if (receiver.Path.Address.HasLocalScope)
             receiver.Tell(new Response(id, new RequestOutcome.ReadMany(map)));
         else
-            owner.ActorOf(MapSender.Props(receiver, id, map)).Tell(new NextPart(id));
+            owner.ActorOf(PartSender.ForMap(receiver, id, map));
     }
 
     /// <param name="Actor">Null for this node's router.</param>

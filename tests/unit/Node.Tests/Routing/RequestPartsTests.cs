@@ -42,6 +42,17 @@ public sealed class RequestPartsTests : TestKit
         ExpectMsg<RequestPart>();
     }
 
+    [Fact]
+    public void The_sender_of_a_map_stops_after_the_final_part()
+    {
+        var sender = Watch(Sys.ActorOf(PartSender.ForMap(TestActor, 7, StoredMap.Empty)));
+
+        while (!ExpectMsg<MapPart>().Final)
+            sender.Tell(new NextPart(7), TestActor);
+
+        ExpectTerminated(sender);
+    }
+
     /// <summary>As the replica's host: the first part goes to a collector, which asks for the others itself.</summary>
     private sealed class Takes : ReceiveActor
     {
