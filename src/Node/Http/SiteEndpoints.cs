@@ -172,17 +172,16 @@ internal static class SiteEndpoints
     }
 
     /// <summary>An address may have been reassigned, and one pair of sites must not copy another pair's log.</summary>
-    /// <param name="pair">Null if the request does not name its pair.</param>
     private static void RefuseForeignNode(SiteService sites, Guid? pair, int? partitions, int? level)
     {
         if (sites.WhyNotCopy(partitions, level) is { } reason)
             throw new ProblemException(new Problem(409, "conflict", reason));
-        if (pair is { } theirs && sites.Describe().Pair is { } ours && theirs != ours)
+        if (sites.Describe().Pair is { } ours && pair != ours)
             throw new ProblemException(
                 new Problem(
                     409,
                     "other-pair",
-                    $"this site belongs to the pair {ours}, but the requesting site belongs to {theirs}"
+                    $"this site belongs to the pair {ours}, but the requesting site belongs to {pair ?? Guid.Empty}"
                 )
             );
     }
