@@ -35,9 +35,11 @@ internal static class HeartbeatCodec
         var wire = new HeartbeatPb
         {
             SentAtTicks = heartbeat.SentAt.SinceStart.Ticks,
-            Terms = heartbeat.Terms is { } terms
-                ? new() { ValidForTicks = terms.ValidFor.Ticks, DurationTicks = terms.Duration.Ticks }
-                : null,
+            Terms = new()
+            {
+                ValidForTicks = heartbeat.Terms.ValidFor.Ticks,
+                DurationTicks = heartbeat.Terms.Duration.Ticks,
+            },
             Latency = heartbeat.Latency is { } latency ? ToWire(latency) : null,
         };
         if (heartbeat.Report == known?.Report)
@@ -59,8 +61,8 @@ internal static class HeartbeatCodec
             Run = responses.Run.Value,
             SentAtTicks = responses.SentAt.SinceStart.Ticks,
         };
-        if (responses.ValidFor is { } validFor)
-            wire.ValidForTicks = validFor.Ticks;
+        if (responses.ValidFor != TimeSpan.Zero)
+            wire.ValidForTicks = responses.ValidFor.Ticks;
         if (responses.Wall is { } wall)
             wire.WallMilliseconds = wall.UnixMilliseconds;
         if (responses.AnsweredAt is { } answeredAt)
@@ -114,7 +116,7 @@ internal static class HeartbeatCodec
                 {
                     Terms = wire.Heartbeat.Terms is { } terms
                         ? new LeaseTerms(new(terms.ValidForTicks), new(terms.DurationTicks))
-                        : null,
+                        : throw new InvalidDataException("the heartbeat has no lease terms"),
                     Latency = wire.Heartbeat.Latency is { } latency ? FromWire(latency) : null,
                 },
                 HeartbeatFramePb.FrameOneofCase.Responses => new LeaseResponses(
@@ -130,7 +132,7 @@ internal static class HeartbeatCodec
                 {
                     Run = new(wire.Responses.Run),
                     Wall = wire.Responses.HasWallMilliseconds ? new WallTime(wire.Responses.WallMilliseconds) : null,
-                    ValidFor = wire.Responses.HasValidForTicks ? new TimeSpan(wire.Responses.ValidForTicks) : null,
+                    ValidFor = new TimeSpan(wire.Responses.ValidForTicks),
                     AnsweredAt = wire.Responses.HasAnsweredAtTicks ? At(wire.Responses.AnsweredAtTicks) : null,
                 },
                 HeartbeatFramePb.FrameOneofCase.Register => RegisterCodec.FromWire(wire.Register),

@@ -30,7 +30,7 @@ internal closed record AcceptorInput
         IReadOnlyList<LeaseClaim> Claims
     ) : AcceptorInput
     {
-        internal LeaseTerms? Terms { get; init; }
+        internal LeaseTerms Terms { get; init; }
 
         /// <summary>The acceptor's state on disk while a newer one is being written; otherwise null.</summary>
         internal AcceptorState? Durable { get; init; }
@@ -92,7 +92,7 @@ internal closed record AcceptorEffect
         IReadOnlyList<LeaseAnswer> Answers
     ) : AcceptorEffect
     {
-        internal TimeSpan? ValidFor { get; init; }
+        internal TimeSpan ValidFor { get; init; }
     }
 }
 
@@ -299,7 +299,7 @@ internal sealed class Acceptor(
         effects.Add(
             new AcceptorEffect.AnswerClaims(claimed.From, claimed.Incarnation, claimed.SentAt, answers)
             {
-                ValidFor = claimed.Terms?.ValidFor,
+                ValidFor = claimed.Terms.ValidFor,
             }
         );
         return freed;

@@ -52,18 +52,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
         Epoch epoch,
         long known,
         Instant sentAt,
-        FormationState? state,
-        Instant now
-    ) => Renew(partition, holder, incarnation, epoch, known, sentAt, terms: null, state, now);
-
-    internal bool Renew(
-        PartitionId partition,
-        NodeId holder,
-        Incarnation incarnation,
-        Epoch epoch,
-        long known,
-        Instant sentAt,
-        LeaseTerms? terms,
+        LeaseTerms terms,
         FormationState? state,
         Instant now
     )
@@ -83,10 +72,8 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
             isRenewal && (grant.Holder, grant.Incarnation) == (holder, incarnation) && grant.SentAt > sentAt
                 ? grant.SentAt
                 : sentAt;
-        var (binds, ends) =
-            terms is { } stated && !Mutant.OwnLeaseTerms
-                ? (now + (stated.ValidFor * LeaseOptions.Margin), now + (stated.Duration * LeaseOptions.Margin))
-                : (now + options.GraceAfterDeath.AtMost(options.GrantDuration), now + options.GrantDuration);
+        var (validFor, duration) = Mutant.OwnLeaseTerms ? options.TermsAt(TimeSpan.Zero) : terms;
+        var (binds, ends) = (now + (validFor * LeaseOptions.Margin), now + (duration * LeaseOptions.Margin));
 
         // Shorter terms do not cancel an earlier grant: the holder may never receive this reply.
         if (isRenewal && grant.Epoch == epoch && grant.Binds > binds)

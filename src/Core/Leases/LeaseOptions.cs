@@ -26,9 +26,6 @@ internal sealed record LeaseOptions
     /// <summary>A node that waits out a duration on another node's clock multiplies it by this.</summary>
     internal const double Margin = 1 + (2 * ClockRateTolerance);
 
-    /// <summary>How long a voter enforces a grant: <see cref="Duration"/> plus the margin for clock drift.</summary>
-    public TimeSpan GrantDuration => Duration * Margin;
-
     /// <summary>How often a primary's node sends heartbeats, which carry its lease claims.</summary>
     /// <remarks>More frequent claims allow shorter grants, and so a faster failover after a crash.</remarks>
     public TimeSpan ClaimEvery => Interval / 2;

@@ -4,7 +4,7 @@ namespace Failover.Core.Leases;
 
 /// <summary>The primary's side of a lease: tracks the voters' grants, and until when a majority of them is valid.</summary>
 /// <remarks>Not thread-safe. All instants are on the holder's clock; a grant counts from when its heartbeat was sent.</remarks>
-internal sealed class PrimaryLease(LeaseOptions options)
+internal sealed class PrimaryLease
 {
     /// <summary>A list, because searching a few voters is cheaper than hashing a name.</summary>
     private readonly List<(NodeId Voter, Instant Until)> _grants = [];
@@ -39,9 +39,7 @@ internal sealed class PrimaryLease(LeaseOptions options)
     /// single grant that it keeps renewing can block a successor forever: (1) one voter has accepted the successor's view and refuses
     /// further grants, (2) another voter is down, (3) the old primary renews at the third, so no majority may accept.
     /// </summary>
-    public bool Rests(VoterConfiguration voters, Instant now) => Rests(voters, options.Duration, now);
-
-    internal bool Rests(VoterConfiguration voters, TimeSpan duration, Instant now)
+    public bool Rests(VoterConfiguration voters, TimeSpan duration, Instant now)
     {
         if (_restsUntil is { } until && now < until)
             return true;
@@ -71,15 +69,13 @@ internal sealed class PrimaryLease(LeaseOptions options)
     }
 
     /// <summary>A voter granted the lease in answer to the heartbeat sent at <paramref name="sentAt"/>.</summary>
-    public void Granted(NodeId voter, Epoch epoch, Instant sentAt) => Granted(voter, epoch, sentAt, validFor: null);
-
-    /// <param name="validFor">As echoed by the voter; null to use this node's settings.</param>
-    internal void Granted(NodeId voter, Epoch epoch, Instant sentAt, TimeSpan? validFor)
+    /// <param name="validFor">As echoed by the voter.</param>
+    public void Granted(NodeId voter, Epoch epoch, Instant sentAt, TimeSpan validFor)
     {
         if (epoch != _epoch || sentAt <= _releasedAt)
             return;
         // Replies may be reordered, and terms may shrink.
-        var until = sentAt + (validFor ?? options.ValidFor);
+        var until = sentAt + validFor;
         var index = IndexOf(voter);
         if (index < 0)
             _grants.Add((voter, until));

@@ -32,9 +32,7 @@ internal sealed class LocalLeases(VoterContext context, LocalReplicas replicas)
     }
 
     private PrimaryLease LeaseOf(PartitionId partition) =>
-        _leases.TryGetValue(partition, out var lease)
-            ? lease
-            : _leases[partition] = new PrimaryLease(context.Options.Lease);
+        _leases.TryGetValue(partition, out var lease) ? lease : _leases[partition] = new PrimaryLease();
 
     /// <summary>
     /// Releases a lease for a while if its claims keep failing to reach a majority. The end of a lease is published locally before any

@@ -123,7 +123,7 @@ internal sealed partial class Voter
         return peer.Claims.All;
     }
 
-    private void ShowToAcceptor(Peer peer, NodeReport report, LeaseTerms? terms, Instant sentAt)
+    private void ShowToAcceptor(Peer peer, NodeReport report, LeaseTerms terms, Instant sentAt)
     {
         var claims = MayVote ? ClaimsOf(peer, report) : [];
         StepAcceptor(
@@ -184,7 +184,7 @@ internal sealed partial class Voter
     private void Echo(Peer peer, Heartbeat heartbeat, object link)
     {
         var every = _schedule.EchoEvery(peer.HeartbeatGap, heartbeat.Report.Timing?.Interval, _context.Now);
-        if (heartbeat.Terms is null || _context.Now - peer.AnsweredAt < every)
+        if (_context.Now - peer.AnsweredAt < every)
             return;
         peer.AnsweredAt = _context.Now;
         var sender = ProcessId.Of(heartbeat.Report.Node, heartbeat.Report.Incarnation);

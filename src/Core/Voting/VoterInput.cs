@@ -10,7 +10,7 @@ namespace Failover.Core.Voting;
 /// <param name="SentAt">On the sender's clock; the reply echoes it.</param>
 internal sealed record Heartbeat(NodeReport Report, Instant SentAt)
 {
-    internal LeaseTerms? Terms { get; init; }
+    internal LeaseTerms Terms { get; init; }
 
     /// <summary>Null in most heartbeats.</summary>
     internal LatencyReport? Latency { get; init; }
@@ -20,8 +20,8 @@ internal sealed record Heartbeat(NodeReport Report, Instant SentAt)
 /// <param name="SentAt">The heartbeat's send time.</param>
 internal sealed record LeaseResponses(NodeId Voter, Instant SentAt, IReadOnlyList<LeaseAnswer> Answers)
 {
-    /// <summary>The claim's <see cref="LeaseTerms.ValidFor"/>, which the voter will honour; null in a plain echo.</summary>
-    internal TimeSpan? ValidFor { get; init; }
+    /// <summary>The claim's <see cref="LeaseTerms.ValidFor"/>, which the voter will honour; zero in a plain echo.</summary>
+    internal TimeSpan ValidFor { get; init; }
 
     /// <summary>On the voter's clock, to compare clock rates.</summary>
     internal Instant? AnsweredAt { get; init; }

@@ -228,7 +228,7 @@ internal static class Arbitrary
     public static readonly Gen<Heartbeat> Heartbeat =
         from report in OfNode
         from sent in Duration
-        from terms in Maybe(Duration.Select(d => new Core.Leases.LeaseTerms(d / 2, d)))
+        from terms in Duration.Select(d => new Core.Leases.LeaseTerms(d / 2, d))
         from latency in MaybeNull(
             from sync in Maybe(Duration)
             from paused in Duration
@@ -251,7 +251,7 @@ internal static class Arbitrary
         from answered in Maybe(Duration.Select(d => new Instant(d)))
         select new LeaseResponses(voter, new Instant(sent), answers)
         {
-            ValidFor = validFor,
+            ValidFor = validFor ?? TimeSpan.Zero,
             AnsweredAt = answered,
             Wall = validFor is null ? null : new WallTime(sent.Ticks / 3),
             Run = new(sent.Ticks / 2),

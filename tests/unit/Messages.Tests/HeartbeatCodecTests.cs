@@ -3,6 +3,7 @@ using Failover.Core;
 using Failover.Core.Voting;
 using FsCheck;
 using FsCheck.Fluent;
+using Google.Protobuf;
 
 namespace Failover.Messages.Tests;
 
@@ -19,6 +20,16 @@ public sealed class HeartbeatCodecTests
         var frame = HeartbeatCodec.Encode(new LeaseResponses(new NodeId("a"), Instant.Zero, []));
 
         Assert.Equal(frame.Length - HeartbeatCodec.HeaderBytes, BinaryPrimitives.ReadInt32BigEndian(frame));
+    }
+
+    [Fact]
+    public void A_heartbeat_without_lease_terms_is_refused()
+    {
+        var report = new NodeReport(new("a"), new(1), null, 0, false, []);
+        var frame = Wire.HeartbeatFramePb.Parser.ParseFrom(Body(new Heartbeat(report, Instant.Zero)));
+        frame.Heartbeat.Terms = null;
+
+        Assert.Throws<InvalidDataException>(() => HeartbeatCodec.Decode(frame.ToByteArray()));
     }
 
     [Fact]

@@ -59,6 +59,9 @@ public abstract class AcceptorStories
         var sent = sentAt is { } at ? At(at) : Now;
         var effects = Step(
             new AcceptorInput.Claimed(from, run, 0, sent, [new LeaseClaim(P0, new Epoch(epoch), released)])
+            {
+                Terms = Lease.TermsAt(TimeSpan.Zero),
+            }
         );
         return Assert.IsType<AcceptorEffect.AnswerClaims>(Assert.Single(effects)).Answers[0].Granted;
     }

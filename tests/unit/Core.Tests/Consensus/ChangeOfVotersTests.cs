@@ -100,15 +100,15 @@ public sealed class ChangeOfVotersTests : AcceptorStories
     [Fact]
     public void A_lease_needs_majorities_of_both_lists()
     {
-        var hold = new PrimaryLease(new LeaseOptions { Interval = Ms(220), Duration = Ms(300) });
+        var hold = new PrimaryLease();
         hold.Begin(new Epoch(1));
-        hold.Granted(A, new Epoch(1), At(1_000));
-        hold.Granted(M, new Epoch(1), At(1_100));
+        hold.Granted(A, new Epoch(1), At(1_000), Ms(300));
+        hold.Granted(M, new Epoch(1), At(1_100), Ms(300));
         var voterConfiguration = new VoterConfiguration([A, M], [A, B, C]);
 
         Assert.Null(hold.HeldUntil(voterConfiguration));
 
-        hold.Granted(B, new Epoch(1), At(1_050));
+        hold.Granted(B, new Epoch(1), At(1_050), Ms(300));
 
         Assert.Equal(At(1_300), hold.HeldUntil(voterConfiguration));
     }
@@ -117,6 +117,9 @@ public sealed class ChangeOfVotersTests : AcceptorStories
     {
         var effects = Step(
             new AcceptorInput.Claimed(A, new Incarnation(1), known, Now, [new LeaseClaim(P0, new Epoch(1), false)])
+            {
+                Terms = Lease.TermsAt(TimeSpan.Zero),
+            }
         );
         return Assert.IsType<AcceptorEffect.AnswerClaims>(Assert.Single(effects)).Answers[0].Granted;
     }

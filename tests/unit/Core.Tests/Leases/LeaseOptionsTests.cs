@@ -9,7 +9,7 @@ public sealed class LeaseOptionsTests
     {
         var options = new LeaseOptions { Duration = Ms(300) };
 
-        var onTheHoldersClock = options.GrantDuration / (1 + LeaseOptions.ClockRateTolerance);
+        var onTheHoldersClock = options.Duration * LeaseOptions.Margin / (1 + LeaseOptions.ClockRateTolerance);
 
         Assert.True(onTheHoldersClock > options.Duration);
     }
@@ -28,7 +28,7 @@ public sealed class LeaseOptionsTests
         var max = options.ValidFor * (1 + LeaseOptions.ClockRateTolerance);
 
         Assert.True(max < options.GraceAfterDeath);
-        Assert.True(max < options.GrantDuration);
+        Assert.True(max < options.Duration * LeaseOptions.Margin);
         Assert.True(options.ValidFor > options.ClaimEvery * 2, "one claim may be lost on its way");
     }
 

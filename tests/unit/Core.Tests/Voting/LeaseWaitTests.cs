@@ -53,6 +53,9 @@ public sealed class LeaseWaitTests : VoterStories
                     Now,
                     [new LeaseAnswer(P0, new(epoch), true) { PredecessorEndsIn = Ms(remaining) }]
                 )
+                {
+                    ValidFor = Terms.ValidFor,
+                }
             )
         );
 }

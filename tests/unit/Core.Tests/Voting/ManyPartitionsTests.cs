@@ -114,7 +114,8 @@ public sealed class ManyPartitionsTests : VoterStories
         GivenStarted(new AcceptorState(new Ballot(1, B, new(1)), new Ballot(1, B, new(1)), without), Formation);
         Commits(without);
 
-        Assert.Empty(Hears(Of(B, version: 2, replicas: claim), LinkB).OfType<VoterEffect.Vote>());
+        var replies = Hears(Of(B, version: 2, replicas: claim), LinkB).OfType<VoterEffect.Vote>();
+        Assert.Empty(replies.SelectMany(vote => vote.Votes.Answers));
     }
 
     [Fact]

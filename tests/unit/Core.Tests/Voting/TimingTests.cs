@@ -17,7 +17,7 @@ public sealed class TimingTests : VoterStories
             RepliesAfter(roundTrip);
 
         Assert.Equal(Ms(roundTrip), Voter.StatusOf(B, Now)?.RoundTrip);
-        Assert.Equal(validFor, (int?)NextBeat().Terms?.ValidFor.TotalMilliseconds);
+        Assert.Equal(validFor, (int)NextBeat().Terms.ValidFor.TotalMilliseconds);
     }
 
     [Fact]

@@ -10,6 +10,8 @@ public abstract class VoterStories
     private protected static readonly object LinkB = "the connection from b";
     private protected static readonly object LinkC = "the connection from c";
 
+    private protected static readonly LeaseTerms Terms = new LeaseOptions().TermsAt(TimeSpan.Zero);
+
     private protected Instant Now = At(10_000);
 
     private double _sent;
@@ -61,7 +63,7 @@ public abstract class VoterStories
 
     /// <param name="sentAt">On the sender's clock; by default later than all before.</param>
     private protected ImmutableArray<VoterEffect> Hears(NodeReport report, object link, double? sentAt = null) =>
-        Step(new VoterInput.HeartbeatReceived(new Heartbeat(report, At(sentAt ?? ++_sent)), link));
+        Step(new VoterInput.HeartbeatReceived(new Heartbeat(report, At(sentAt ?? ++_sent)) { Terms = Terms }, link));
 
     private protected static NodeReport Of(
         NodeId node,
@@ -73,7 +75,7 @@ public abstract class VoterStories
     private protected ImmutableArray<VoterEffect> Grants(NodeId voter, Instant sentAt, long epoch = 1) =>
         Step(
             new VoterInput.LeaseResponsesReceived(
-                new LeaseResponses(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)])
+                new LeaseResponses(voter, sentAt, [new LeaseAnswer(P0, new(epoch), true)]) { ValidFor = Terms.ValidFor }
             )
         );
 
