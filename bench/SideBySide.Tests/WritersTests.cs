@@ -6,18 +6,18 @@ namespace Failover.SideBySide.Tests;
 
 public sealed class WritersTests
 {
-    private static readonly CancellationToken Timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30)).Token;
+    private static readonly CancellationToken Deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30)).Token;
 
     [Fact]
     public async Task Finds_the_first_write_under_a_new_rule_and_what_was_acknowledged_at_all()
     {
         await using var contestant = new Fake();
         await using var writers = new Writers(contestant);
-        Assert.Equal((0, 1), Of(await writers.FirstBut(new HashSet<long>(), Timeout)));
+        Assert.Equal((0, 1), Of(await writers.FirstBut(new HashSet<long>(), Deadline)));
 
         contestant.Leader = 2;
 
-        Assert.Equal((2, 3), Of(await writers.FirstBut(new HashSet<long> { 1 }, Timeout)));
+        Assert.Equal((2, 3), Of(await writers.FirstBut(new HashSet<long> { 1 }, Deadline)));
         await writers.Stop();
         Assert.Equal(contestant.Written.Order(), writers.All.Select(w => w.Key).Order());
     }

@@ -42,7 +42,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
     private long _failedAt;
     private DateTimeOffset _since;
     private string _words = "";
-    private string? _told;
+    private string? _logged;
 
     /// <summary><c>closed</c> (healthy), <c>open</c> (failing fast) or <c>half-open</c> (the next call is attempted).</summary>
     public string State
@@ -99,7 +99,7 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
         {
             // The consumer is moving to another node, which reports any further failures.
             lock (_gate)
-                (_failures, _told) = (0, null);
+                (_failures, _logged) = (0, null);
             throw;
         }
     }
@@ -109,9 +109,9 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
     {
         lock (_gate)
         {
-            if (_told is not null)
+            if (_logged is not null)
                 LogWorks(broken);
-            (_failures, _told) = (0, null);
+            (_failures, _logged) = (0, null);
         }
     }
 
@@ -123,9 +123,9 @@ internal sealed partial class CircuitBreaker(string broken, TimeProvider time, I
                 _since = time.GetUtcNow();
             (_failedAt, _words) = (time.GetTimestamp(), WordsOf(failure));
             // The call is retried every second, so log only a persistent error, and only when it changes.
-            if (!Lasts || _told == _words)
+            if (!Lasts || _logged == _words)
                 return;
-            _told = _words;
+            _logged = _words;
             LogFails(broken, PersistentError.Time(_since), _words);
         }
     }

@@ -8,7 +8,7 @@ namespace Failover.Logs;
 internal sealed partial class Consumer(
     ISource source,
     Store store,
-    DeadLetterFile aside,
+    DeadLetterFile deadLetters,
     LossFile losses,
     CircuitBreakers circuits,
     LogMetrics metrics,
@@ -174,18 +174,18 @@ internal sealed partial class Consumer(
     {
         if (refused.Count == 0)
             return;
-        var isFirst = aside.Count == 0;
+        var isFirst = deadLetters.Count == 0;
         await circuits.Store.Insist(
             _ =>
             {
-                aside.Add(refused);
+                deadLetters.Add(refused);
                 return Task.FromResult(refused.Count);
             },
             cancellation
         );
         metrics.SetAside(refused.Count);
         if (isFirst)
-            LogSetAside(aside.Path, refused[0].Reason);
+            LogSetAside(deadLetters.Path, refused[0].Reason);
     }
 
     /// <summary>How long events waited with nothing stored: since the last transaction, or since the first event after it.</summary>

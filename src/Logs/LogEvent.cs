@@ -9,7 +9,7 @@ namespace Failover.Logs;
 internal sealed record LogEvent
 {
     /// <summary>Longer values would not fit into a PostgreSQL index.</summary>
-    private const int MaxName = 200;
+    private const int MaxNameLength = 200;
 
     public required string Level { get; init; }
 
@@ -32,8 +32,10 @@ internal sealed record LogEvent
     /// <remarks>A property would swallow a sender's field of the same name, even if it were ignored.</remarks>
     public string? Problem() =>
         Level is null || Source is null || Message is null ? "level, source and message must be text, not null"
-        : Level.Length is 0 or > MaxName || Source.Length is 0 or > MaxName || Id?.Length is 0 or > MaxName
-            ? $"level, source and id must have 1 to {MaxName} characters"
+        : Level.Length is 0 or > MaxNameLength
+        || Source.Length is 0 or > MaxNameLength
+        || Id?.Length is 0 or > MaxNameLength
+            ? $"level, source and id must have 1 to {MaxNameLength} characters"
         : Level.Contains('\0') || Source.Contains('\0') || Message.Contains('\0') || Id?.Contains('\0') == true
             ? "the event contains a NUL character (U+0000), which PostgreSQL cannot store"
         : null;

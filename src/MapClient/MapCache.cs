@@ -19,9 +19,9 @@ public sealed class MapCache(IReplicatedMap map, string prefix = "cache:", TimeP
     private const char Reserved = '\u001e';
 
     /// <summary>A key cannot be kept for much longer, except for ever.</summary>
-    private static readonly TimeSpan Max = TimeSpan.FromDays(365 * 90);
+    private static readonly TimeSpan MaxTtl = TimeSpan.FromDays(365 * 90);
 
-    private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(1);
 
     private readonly CacheParts _parts = new(map, $"{prefix}{Reserved}part:");
 
@@ -191,8 +191,8 @@ public sealed class MapCache(IReplicatedMap map, string prefix = "cache:", TimeP
         var left = cached.End - Now ?? TimeSpan.MaxValue;
         if (cached.Sliding < left)
             left = cached.Sliding.Value;
-        return left > Max ? TimeSpan.Zero
-            : left < Min ? Min
+        return left > MaxTtl ? TimeSpan.Zero
+            : left < MinTtl ? MinTtl
             : left;
     }
 

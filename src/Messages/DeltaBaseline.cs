@@ -13,7 +13,7 @@ internal sealed class DeltaBaseline
 {
     public Heartbeat? Heartbeat { get; private set; }
 
-    public LeaseResponses? Votes { get; private set; }
+    public LeaseResponses? Responses { get; private set; }
 
     /// <summary>Call it for each frame that was sent or received.</summary>
     public void Advance(object frame)
@@ -21,7 +21,7 @@ internal sealed class DeltaBaseline
         if (frame is Heartbeat heartbeat)
             Heartbeat = heartbeat;
         else if (frame is LeaseResponses { Answers.Count: > 0 } responses)
-            Votes = responses;
+            Responses = responses;
     }
 
     /// <returns>Null if the two lists cover different partitions.</returns>
@@ -89,7 +89,7 @@ internal sealed class DeltaBaseline
 
     /// <exception cref="InvalidDataException">The baseline is not the last lease responses.</exception>
     public IReadOnlyList<LeaseAnswer> AnswersOf(ProcessId voter, Instant baseSentAt) =>
-        Votes is { } known && ProcessId.Of(known.Voter, known.Run) == voter && known.SentAt == baseSentAt
+        Responses is { } known && ProcessId.Of(known.Voter, known.Run) == voter && known.SentAt == baseSentAt
             ? known.Answers
             : throw new InvalidDataException("the votes refer to earlier ones that were not received");
 }

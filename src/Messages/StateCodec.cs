@@ -118,7 +118,7 @@ internal static class StateCodec
             Pair = CommandCodec.ToWire(site.Pair.Value),
             Grants = site.Grants,
             Ceded = site.IsCeded,
-            Holds = { site.Holds.All.Select(h => new SiteLeasePb { Number = h.Number, Ticks = h.Duration.Ticks }) },
+            Leases = { site.Leases.All.Select(h => new SiteLeasePb { Number = h.Number, Ticks = h.Duration.Ticks }) },
             OtherStopsTicks = site.OtherStopsWithin.Ticks,
         };
         if (site.Witness is { } witness)
@@ -137,7 +137,7 @@ internal static class StateCodec
         new(site.Name, site.Term, site.Active, new(CommandCodec.FromWire(site.Pair)), site.Grants)
         {
             IsCeded = site.Ceded,
-            Holds = new([.. site.Holds.Select(h => new SiteLease(h.Number, new(h.Ticks)))]),
+            Leases = new([.. site.Leases.Select(h => new SiteLease(h.Number, new(h.Ticks)))]),
             OtherStopsWithin = new(site.OtherStopsTicks),
             Witness = site.Witness is { } witness
                 ? new(CommandCodec.FromWire(witness.Id), witness.Generation, witness.Pending)

@@ -17,7 +17,7 @@ internal static class Actors
     {
         var ours = await Run(ActorNode.Ours, order.Rounds);
         var quick = await Run(ActorNode.QuickSingleton, order.Rounds);
-        var standard = await Run(ActorNode.Singleton, Math.Min(order.Rounds, FewRounds));
+        var singleton = await Run(ActorNode.Singleton, Math.Min(order.Rounds, FewRounds));
         return new Row(
             "actors",
             [
@@ -26,9 +26,9 @@ internal static class Actors
                 ("max", Row.Ms(ours, 1)),
                 ("quick ClusterSingleton p50", Row.Ms(quick, 0.5)),
                 ("max", Row.Ms(quick, 1)),
-                ("kills", Row.Number(standard.Count)),
-                ("usual ClusterSingleton p50", Row.Ms(standard, 0.5)),
-                ("max", Row.Ms(standard, 1)),
+                ("kills", Row.Number(singleton.Count)),
+                ("usual ClusterSingleton p50", Row.Ms(singleton, 0.5)),
+                ("max", Row.Ms(singleton, 1)),
             ],
             []
         );

@@ -6,7 +6,7 @@ namespace Failover.Bench.Failover.Scenarios;
 /// <summary>Adds to a row how long writes pause beside some bulk work.</summary>
 internal sealed class WritePauses(WriterCrowd crowd, List<(string Name, string Value)> columns, List<string> broken)
 {
-    private static readonly TimeSpan Max = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(20);
 
     public async Task Beside(string what, Func<Task> work)
     {
@@ -17,7 +17,7 @@ internal sealed class WritePauses(WriterCrowd crowd, List<(string Name, string V
         await crowd.More(10, Stage.Timeout);
         var pause = crowd.MaxPause(start, end);
         columns.Add(($"beside {what}", $"{Row.Ms(pause)} of {Row.Ms(Stopwatch.GetElapsedTime(start, end))}"));
-        if (pause > Max)
+        if (pause > MaxPause)
             broken.Add($"beside {what} no write was acknowledged for {Row.Ms(pause)}");
     }
 }

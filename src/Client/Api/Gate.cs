@@ -17,7 +17,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
     private static readonly TimeSpan ClocksDiffer = TimeSpan.FromMinutes(1);
 
     /// <summary>The first response may be late because this program is still being JIT-compiled.</summary>
-    private const int SilencesTold = 3;
+    private const int ReportedSilences = 3;
 
     private readonly HashSet<string> _reported = [];
     private int _silences;
@@ -84,7 +84,7 @@ internal sealed class Gate(FormationClient client, Uri node, string check, TextW
             _silences = 0;
             _reported.Clear();
         }
-        else if (++_silences >= SilencesTold)
+        else if (++_silences >= ReportedSilences)
         {
             var reason = answer is null
                 ? $"is not responding: {failure}"

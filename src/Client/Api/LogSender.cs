@@ -52,7 +52,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
 
     private async Task<ApiResponse> AskAsync(ApiRequest request, CancellationToken cancel)
     {
-        for (var isTold = false; ; isTold = true)
+        for (var isReported = false; ; isReported = true)
         {
             string reason;
             try
@@ -67,7 +67,7 @@ internal sealed class LogSender(FormationClient client, TextWriter error, bool k
                 reason = nobody.Message;
             }
 
-            if (!isTold)
+            if (!isReported)
                 await error.WriteLineAsync(
                     $"failover: {reason}; retrying until the events are accepted",
                     CancellationToken.None

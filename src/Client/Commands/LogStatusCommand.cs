@@ -84,12 +84,12 @@ internal static class LogStatusCommand
 /// <summary>The node-specific fields of the status response.</summary>
 internal sealed record LogNodeDocument(
     string Node,
-    IReadOnlyList<LogTroubleDocument>? Troubles,
+    IReadOnlyList<LogErrorDocument>? Troubles,
     int SetAside,
     string? SetAsideFile
 );
 
-internal sealed record LogTroubleDocument(string What, DateTimeOffset Since, string Reason);
+internal sealed record LogErrorDocument(string What, DateTimeOffset Since, string Reason);
 
 [JsonSourceGenerationOptions(System.Text.Json.JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(LogNodeDocument))]

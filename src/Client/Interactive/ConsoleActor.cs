@@ -51,7 +51,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private RegisterEnvelope StateWanted =>
+    private RegisterEnvelope StateRequest =>
         new(new("console"), RegisterMessage.StateRequest.Instance) { Token = _token };
 
     protected override void PreStart() =>
@@ -63,7 +63,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
         _map = StoredMap.Empty;
         // A switchover is never retried, so it must not be dropped while the client looks for another node.
         _awaitsConnection = request is Request.Switchover;
-        Send(_awaitsConnection ? StateWanted : _request);
+        Send(_awaitsConnection ? StateRequest : _request);
     }
 
     private void OnConnected()
@@ -75,7 +75,7 @@ internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 
     private void OnAgain()
     {
-        Send(StateWanted);
+        Send(StateRequest);
         // A second switchover would switch back. A retried write is marked as being of unknown age.
         if (_request is Request.Write { Session: { } session } write)
             _request = write with { Session = session with { Since = Position.Zero } };

@@ -95,13 +95,14 @@ internal static class FormationPlan
             );
 
             // Clients know this address. If another formation has taken the port meanwhile, they would write to that one.
-            string AddressFor(string what, string? known, int standard)
+            string AddressFor(string what, string? known, int defaultPort)
             {
                 var before = known is null ? (int?)null : PortOf(known);
                 if (http.Length > 0 && before is { } lost && !ports.TryReserve(lost))
                     throw InUse(lost, what);
-                var isDefault = before is null && http.Length > 0 && ports.TryReserve(standard) && taken.Add(standard);
-                return $"127.0.0.1:{(isDefault ? standard : Keep(before) ?? FreePort(taken, ports))}";
+                var isDefault =
+                    before is null && http.Length > 0 && ports.TryReserve(defaultPort) && taken.Add(defaultPort);
+                return $"127.0.0.1:{(isDefault ? defaultPort : Keep(before) ?? FreePort(taken, ports))}";
             }
 
             CommandException InUse(int port, string what) =>

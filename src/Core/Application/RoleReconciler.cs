@@ -72,7 +72,7 @@ internal closed record RoleReconcilerEffect
 internal sealed class RoleReconciler(RoleReconcilerOptions options)
 {
     private readonly Dictionary<NodeId, Epoch> _replyTargets = [];
-    private readonly HashSet<NodeId> _aside = [];
+    private readonly HashSet<NodeId> _demoted = [];
 
     /// <summary>The latest time at which each node may have been primary, as far as this process knows.</summary>
     private readonly Dictionary<NodeId, Instant> _ledAt = [];
@@ -100,15 +100,15 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
     {
         switch (input)
         {
-            case RoleReconcilerInput.Observed looked:
-                (_desired, _others, _gone) = (looked.Desired, looked.Others, looked.Gone);
-                AddUnmet(looked, now);
+            case RoleReconcilerInput.Observed observed:
+                (_desired, _others, _gone) = (observed.Desired, observed.Others, observed.Gone);
+                AddUnmet(observed, now);
                 break;
             case RoleReconcilerInput.Asked asked:
                 _replyTargets[asked.By] = asked.Epoch;
                 break;
-            case RoleReconcilerInput.Demoted aside when aside.Epoch == _asking:
-                _aside.Add(aside.Node);
+            case RoleReconcilerInput.Demoted demoted when demoted.Epoch == _asking:
+                _demoted.Add(demoted.Node);
                 break;
             case RoleReconcilerInput.Demoted:
                 break;
@@ -124,18 +124,18 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
     }
 
     /// <summary>A former primary may still run its application even if this process has never connected to it.</summary>
-    private void AddUnmet(RoleReconcilerInput.Observed looked, Instant now)
+    private void AddUnmet(RoleReconcilerInput.Observed observed, Instant now)
     {
-        if (looked.State is not { } state)
+        if (observed.State is not { } state)
             return;
-        var primary = (_state ?? state).ViewOf(looked.Partition)?.Primary.Node;
+        var primary = (_state ?? state).ViewOf(observed.Partition)?.Primary.Node;
         foreach (var (node, limits) in state.Limits)
         {
             // A process that has just started does not know who led before the current primary.
             if (node == primary || _state is null)
                 _ledAt[node] = now;
             if (
-                node != looked.Self
+                node != observed.Self
                 && !_others.Contains(node)
                 && _ledAt.TryGetValue(node, out var at)
                 && limits.StopsWithin > TimeSpan.Zero
@@ -165,7 +165,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
         if (desired.Role != ApplicationRole.Primary)
             _asking = null;
         if (Is is { Role: ApplicationRole.Standby } && desired.Role == ApplicationRole.Standby)
-            AnswerAskers(effects);
+            ReplyToRequests(effects);
         if (_running is { } running)
         {
             if (running.Role == ApplicationRole.Primary && desired.Role != ApplicationRole.Primary && !_aborted)
@@ -191,7 +191,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
         effects.Add(new RoleReconcilerEffect.Run(desired));
     }
 
-    private void AnswerAskers(List<RoleReconcilerEffect> effects)
+    private void ReplyToRequests(List<RoleReconcilerEffect> effects)
     {
         foreach (var (replyTo, epoch) in _replyTargets)
         {
@@ -210,13 +210,13 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
         if (_asking != desired.Epoch)
         {
             (_asking, _askedSince, _isClear) = (desired.Epoch, now, false);
-            _aside.Clear();
+            _demoted.Clear();
         }
 
         if (_isClear)
             return true;
         var asked = now - _askedSince;
-        var awaited = _others.RemoveAll(n => _aside.Contains(n) || (asked >= SettleOf(n) && _gone.Contains(n)));
+        var awaited = _others.RemoveAll(n => _demoted.Contains(n) || (asked >= SettleOf(n) && _gone.Contains(n)));
         if (awaited.Any(node => asked < options.Timeout.AtLeast(LimitsOf(node).StopsWithin)))
         {
             if (mayAsk)

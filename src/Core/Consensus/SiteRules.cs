@@ -32,7 +32,7 @@ internal static class SiteRules
             AgreeOnWitness(var term, var from, var to) => site.Term == term && site.Witness == from
                 ? With(state, site with { Witness = to, Grants = site.Grants + 1 })
                 : new Refused("the term or the witness changed concurrently"),
-            ReleaseLease(var lease) => With(state, site with { Holds = new(site.Holds.All.Remove(lease)) }),
+            ReleaseLease(var lease) => With(state, site with { Leases = new(site.Leases.All.Remove(lease)) }),
         };
     }
 
@@ -54,9 +54,9 @@ internal static class SiteRules
             Grants = site.Grants + 1,
             IsCeded = false,
             Witness = term == site.Term ? site.Witness : change.Witness,
-            Holds = change.Duration is { } duration
-                ? site.Holds.With(new SiteLease(site.Grants + 1, duration))
-                : site.Holds,
+            Leases = change.Duration is { } duration
+                ? site.Leases.With(new SiteLease(site.Grants + 1, duration))
+                : site.Leases,
             OtherStopsWithin = change.StopsWithin ?? site.OtherStopsWithin,
         };
         return site.Active == to

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Failover.Core.Detection;
 
 /// <summary>The state of the connection to a peer's probe port.</summary>
-internal enum ProbeState
+internal enum HeartbeatLinkState
 {
     /// <summary>Never connected yet.</summary>
     Unknown,
@@ -53,7 +53,7 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
 
     public Incarnation? Incarnation { get; private set; }
 
-    public ProbeState Probe { get; private set; }
+    public HeartbeatLinkState Probe { get; private set; }
 
     public Instant? LastHeartbeat => _phi.LastHeartbeat;
 
@@ -83,12 +83,12 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
         }
 
         _phi.Heartbeat(now);
-        if (Probe == ProbeState.Refused)
-            Probe = ProbeState.Lost;
+        if (Probe == HeartbeatLinkState.Refused)
+            Probe = HeartbeatLinkState.Lost;
         return true;
     }
 
-    public void ProbeChanged(ProbeState state, Instant now)
+    public void ProbeChanged(HeartbeatLinkState state, Instant now)
     {
         if (Probe != state)
             _probeChangedAt = now;
@@ -111,7 +111,7 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
 
     public Verdict VerdictAt(Instant now)
     {
-        if (Probe == ProbeState.Refused)
+        if (Probe == HeartbeatLinkState.Refused)
             return Verdict.Dead;
         if (LastHeartbeat is not { } last)
             return Verdict.Unknown;
@@ -134,9 +134,10 @@ internal sealed class PeerHealth(NodeId node, DetectionOptions options)
             );
         }
 
-        if (Probe is ProbeState.Refused or ProbeState.Lost && _probeChangedAt is { } at)
+        if (Probe is HeartbeatLinkState.Refused or HeartbeatLinkState.Lost && _probeChangedAt is { } at)
         {
-            var what = Probe == ProbeState.Refused ? "closed, and a new one is refused: its process is gone" : "lost";
+            var what =
+                Probe == HeartbeatLinkState.Refused ? "closed, and a new one is refused: its process is gone" : "lost";
             evidence.Add(Text($"connection to {node}'s probe port {what} ({(now - at).TotalMilliseconds:0} ms ago)"));
         }
 

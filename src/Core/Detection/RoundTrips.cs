@@ -13,7 +13,7 @@ internal sealed class RoundTrips
     private static readonly TimeSpan Lan = TimeSpan.FromMilliseconds(5);
 
     /// <summary>A longer round trip is an outage, and must not postpone its own detection.</summary>
-    private static readonly TimeSpan Max = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan[] _samples = new TimeSpan[Window];
     private long _count;
@@ -30,7 +30,7 @@ internal sealed class RoundTrips
     public TimeSpan? Added => Median - Lowest;
 
     /// <summary>The time that a timeout adds for each round trip to this peer.</summary>
-    public TimeSpan LatencyMargin => Median > Lan ? Median.Value.AtMost(Max) - Lan : TimeSpan.Zero;
+    public TimeSpan LatencyMargin => Median > Lan ? Median.Value.AtMost(MaxRoundTrip) - Lan : TimeSpan.Zero;
 
     /// <summary>A restarted peer may run on another host, so the baseline ignores medians that include older samples.</summary>
     public void ResetLowest() => (Lowest, _lowestFrom) = (null, _count == 0 ? 0 : _count + Window);

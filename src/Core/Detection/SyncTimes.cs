@@ -15,7 +15,7 @@ internal static class SyncTimes
     private static readonly TimeSpan Fast = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Keeps a hung disk from extending timeouts indefinitely.</summary>
-    private static readonly TimeSpan Max = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxMargin = TimeSpan.FromSeconds(1);
 
     private static readonly int[] StepsInMilliseconds = [2_000, 1_000, 500, 200, 100];
 
@@ -23,7 +23,7 @@ internal static class SyncTimes
     public static TimeSpan Significant(TimeSpan sync) => sync < Fast ? TimeSpan.Zero : sync;
 
     /// <summary>The time that a timeout adds for each sync that it waits for.</summary>
-    public static TimeSpan LatencyMargin(TimeSpan sync) => Significant(sync).AtMost(Max);
+    public static TimeSpan LatencyMargin(TimeSpan sync) => Significant(sync).AtMost(MaxMargin);
 
     /// <summary>The sync time of the slowest voter in the fastest majority; zero if there is no majority.</summary>
     /// <param name="syncTimeOf">Null for a voter that is down or cannot vote.</param>

@@ -9,7 +9,7 @@ namespace Failover.Core.Drivers;
 internal sealed class ReplicaDriver(
     Replica replica,
     PartitionId partition,
-    SharedNodeStatus board,
+    SharedNodeStatus nodeStatus,
     TimeSpan signOfLifeEvery,
     IReplicaHost host
 ) : Driver<ReplicaInput, ReplicaEffect>
@@ -28,7 +28,7 @@ internal sealed class ReplicaDriver(
     /// <summary>Publishes the initial status and starts the timer.</summary>
     public void Begin()
     {
-        replica.Latencies = board.Latencies;
+        replica.Latencies = nodeStatus.Latencies;
         _isNew = true;
         Post();
         Rest();
@@ -40,7 +40,7 @@ internal sealed class ReplicaDriver(
         if (_isDeleted)
             return;
         var fault = replica.Fault ?? "it has stopped";
-        board.Post(Status() with { Role = ReplicaRole.Failed, Released = true, Fault = fault });
+        nodeStatus.Post(Status() with { Role = ReplicaRole.Failed, Released = true, Fault = fault });
         host.Tell(VoterInput.ReplicaChanged.Instance);
     }
 
@@ -48,9 +48,9 @@ internal sealed class ReplicaDriver(
     {
         if (_isDeleted && input is ReplicaInput.Retire)
             return;
-        replica.Timeouts.NetworkMargin = board.LatencyMargin;
-        replica.Wall = board.Wall;
-        replica.SlowNodes = board.SlowNodes;
+        replica.Timeouts.NetworkMargin = nodeStatus.LatencyMargin;
+        replica.Wall = nodeStatus.Wall;
+        replica.SlowNodes = nodeStatus.SlowNodes;
         // A write is only queued here, and reading the disk's clock for each one would be wasted.
         if (input is not ReplicaInput.Write)
             MeasureDisk(hasSynced: input is ReplicaInput.Persisted);
@@ -58,8 +58,8 @@ internal sealed class ReplicaDriver(
         if (input is ReplicaInput.Retire)
         {
             _isDeleted = true;
-            board.Remove(partition);
-            board.LogSyncTime = TimeSpan.Zero;
+            nodeStatus.Remove(partition);
+            nodeStatus.LogSyncTime = TimeSpan.Zero;
         }
 
         // A write that was only added to a batch is published when the batch is flushed.
@@ -90,18 +90,18 @@ internal sealed class ReplicaDriver(
     {
         var last = host.LastSyncTime;
         if (hasSynced)
-            board.Latencies.Syncs.Add(last);
+            nodeStatus.Latencies.Syncs.Add(last);
         var current = last.AtLeast(host.DiskSilentFor);
         replica.Timeouts.LastSyncMargin = SyncTimes.LatencyMargin(last);
         replica.Timeouts.SyncMargin = SyncTimes.LatencyMargin(current);
         if (!_isDeleted)
-            board.LogSyncTime = current;
+            nodeStatus.LogSyncTime = current;
     }
 
     private void Post()
     {
         if (!_isDeleted)
-            board.Post(Status());
+            nodeStatus.Post(Status());
     }
 
     /// <summary>A replica whose disk hangs is reported as idle, even if it still processes inputs.</summary>

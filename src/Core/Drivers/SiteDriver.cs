@@ -4,19 +4,19 @@ using Failover.Core.Voting;
 namespace Failover.Core.Drivers;
 
 /// <summary>Runs the site coordinator. Publishes the expiry of the site's lease before any effect is executed.</summary>
-internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus board, ISiteHost host)
+internal sealed class SiteDriver(SiteCoordinator coordinator, SharedNodeStatus nodeStatus, ISiteHost host)
     : Driver<SiteInput, SiteEffect>
 {
     public SiteCoordinator Coordinator => coordinator;
 
     protected override void Step(SiteInput input, List<SiteEffect> effects)
     {
-        coordinator.Wall = board.Wall?.EarliestAt(host.Now) ?? host.WallNow;
+        coordinator.Wall = nodeStatus.Wall?.EarliestAt(host.Now) ?? host.WallNow;
         // Refresh the site's status first, so that the deadline is not handled with stale data.
         if (input is SiteInput.DeadlineReached && host.Report() is { } own)
             coordinator.Step(new SiteInput.Observed(own), host.Now, effects);
         coordinator.Step(input, host.Now, effects);
-        board.SiteHeldUntil = coordinator.HeldUntil(host.Now);
+        nodeStatus.SiteHeldUntil = coordinator.HeldUntil(host.Now);
         host.Stepped(coordinator);
     }
 

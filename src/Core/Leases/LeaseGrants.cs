@@ -156,14 +156,14 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
     /// <returns>Null if no lease blocks it.</returns>
     public HeldLease? Blocks(FormationState next, FormationState? accepted, Instant now)
     {
-        HeldLease? max = null;
+        HeldLease? longest = null;
         foreach (var lease in Held(accepted, next, now))
         {
-            if (lease.Forbids(next) && !(max?.Remaining >= lease.Remaining))
-                max = lease;
+            if (lease.Forbids(next) && !(longest?.Remaining >= lease.Remaining))
+                longest = lease;
         }
 
-        return max
+        return longest
             ?? BlockedOutdated(next, accepted, now)
             ?? BlockedUnseen(next, accepted, now)
             ?? _outstandingGrants.BlocksRollback(next, accepted, now);
@@ -240,7 +240,7 @@ internal sealed class LeaseGrants(LeaseOptions options, Instant? unknownSince)
                     new HeldLease(partition, grant.Epoch, grant.Holder, grant.Ends - now)
                     {
                         Known = grant.Known < accepted?.VotersSince ? grant.Known : null,
-                        MayOverlap = grant.HasExited && grant.Ends - now <= LeaseOverlap.Max,
+                        MayOverlap = grant.HasExited && grant.Ends - now <= LeaseOverlap.MaxDuration,
                     }
                 );
         }

@@ -9,10 +9,10 @@ namespace Failover.Core.Leases;
 internal static class LeaseOverlap
 {
     /// <summary>The longest remaining time of such a grant. It is part of the protocol, so it cannot be a setting.</summary>
-    public static readonly TimeSpan Max = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromMilliseconds(100);
 
     /// <summary>After this time on any node's clock, the former primary has stopped serving.</summary>
-    public static readonly TimeSpan EndsWithin = Max * LeaseOptions.Margin;
+    public static readonly TimeSpan EndsWithin = MaxDuration * LeaseOptions.Margin;
 
     /// <summary>Whether the view may be accepted early. An unclean primary could lack what its predecessor acknowledges meanwhile.</summary>
     public static bool Applies(View view) =>

@@ -10,7 +10,7 @@ internal sealed partial class SiteCoordinator
 
     /// <summary>How long the active site must be silent before a takeover.</summary>
     internal TimeSpan Silence =>
-        options.TakeoverAfter.AtLeast(_registerLeases.Holds.MaxDuration).AtLeast(_witnessLeases.Holds.MaxDuration);
+        options.TakeoverAfter.AtLeast(_registerLeases.Leases.MaxDuration).AtLeast(_witnessLeases.Leases.MaxDuration);
 
     /// <summary>Why neither site can follow the other; null if they are compatible.</summary>
     internal string? Mismatch =>

@@ -145,8 +145,8 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         // The operator's order was based on the previous witness.
         if (before?.Witness is not null && state.Witness != before.Witness)
             _orderedUntil = null;
-        _registerLeases.Observe(state.Holds, _now);
-        var granted = state with { Holds = SiteLeases.None };
+        _registerLeases.Observe(state.Leases, _now);
+        var granted = state with { Leases = SiteLeases.None };
         if (_granted?.State != granted)
             _granted = (granted, _now);
     }
@@ -167,7 +167,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         if (_witness is not { } seen || newest.Number > seen.Record.Number)
         {
             _witness = (newest, _now);
-            _witnessLeases.Observe(newest.Holds, _now);
+            _witnessLeases.Observe(newest.Leases, _now);
             if (newest.Holder != Name)
                 _otherRenewedAt = _now;
         }
@@ -176,7 +176,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         {
             _proposeAgainAt = null;
             // A node that raced for the same number may have stored its own leases first.
-            var stated = newest.Holds.All is [.., var lease] ? lease.Duration : options.TakeoverAfter;
+            var stated = newest.Leases.All is [.., var lease] ? lease.Duration : options.TakeoverAfter;
             var until = answered.AskedAt + options.ValidFor.AtMost(stated / LeaseOptions.Margin);
             if (_byWitness?.Term != newest.Term || _byWitness?.Until < until)
                 _byWitness = (newest.Term, until);
@@ -211,7 +211,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
         var record = new WitnessRecord(number, term, Name)
         {
             Witness = OwnWitness,
-            Holds = _witnessLeases.Unexpired(_now).With(new SiteLease(number, options.TakeoverAfter)),
+            Leases = _witnessLeases.Unexpired(_now).With(new SiteLease(number, options.TakeoverAfter)),
         };
         _effects.Add(new SiteEffect.WriteWitness(_now, record));
     }
@@ -234,7 +234,7 @@ internal sealed partial class SiteCoordinator(SiteOptions options, Instant start
             Propose(new Change.GrantSite(_other.Name, theirs.Term, state.Pair) { Witness = theirs.Witness });
         else if (NextWitness(state) is { } next)
             Propose(new Change.AgreeOnWitness(state.Term, state.Witness, next));
-        else if (state.Holds.All is [var oldest, _, ..] && _registerLeases.HasExpired(oldest, _now))
+        else if (state.Leases.All is [var oldest, _, ..] && _registerLeases.HasExpired(oldest, _now))
             Propose(new Change.ReleaseLease(oldest));
         else if (state.IsActive || Mismatch is null)
             TryBeginTerm(state);

@@ -28,19 +28,19 @@ internal sealed class SiteLeaseTimer
 {
     private Dictionary<SiteLease, Instant> _ends = [];
 
-    public SiteLeases Holds { get; private set; } = SiteLeases.None;
+    public SiteLeases Leases { get; private set; } = SiteLeases.None;
 
     public void Observe(SiteLeases leases, Instant now)
     {
         _ends = leases
             .All.Distinct()
             .ToDictionary(lease => lease, lease => _ends.GetValueOrDefault(lease, now + lease.Duration));
-        Holds = leases;
+        Leases = leases;
     }
 
     public bool HasExpired(SiteLease lease, Instant now) => _ends[lease] <= now;
 
-    public bool AllExpired(Instant now) => Holds.All.All(lease => HasExpired(lease, now));
+    public bool AllExpired(Instant now) => Leases.All.All(lease => HasExpired(lease, now));
 
-    public SiteLeases Unexpired(Instant now) => new(Holds.All.RemoveAll(lease => HasExpired(lease, now)));
+    public SiteLeases Unexpired(Instant now) => new(Leases.All.RemoveAll(lease => HasExpired(lease, now)));
 }

@@ -12,7 +12,7 @@ internal sealed record WitnessRecord(long Number, long Term, string Holder)
     internal Guid? Witness { get; init; }
 
     /// <summary>Empty in a record that an older release stored.</summary>
-    internal SiteLeases Holds { get; init; } = SiteLeases.None;
+    internal SiteLeases Leases { get; init; } = SiteLeases.None;
 
     public bool Equals(WitnessRecord? other) => (Number, Term, Holder) == (other?.Number, other?.Term, other?.Holder);
 

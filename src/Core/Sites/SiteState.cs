@@ -14,7 +14,7 @@ internal sealed record SiteState(string Name, long Term, string Active, Formatio
     public bool IsCeded { get; init; }
 
     /// <summary>The leases that this formation has granted the other site.</summary>
-    internal SiteLeases Holds { get; init; } = SiteLeases.None;
+    internal SiteLeases Leases { get; init; } = SiteLeases.None;
 
     /// <summary>How long the other site's services may run after it has stopped acknowledging.</summary>
     internal TimeSpan OtherStopsWithin { get; init; }

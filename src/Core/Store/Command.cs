@@ -35,15 +35,15 @@ internal closed record Command
     /// <summary>Hashes the text as UTF-16, so that fingerprints stored by the first release still match.</summary>
     private static uint Mark(uint mark, Bytes text)
     {
-        var available = ArrayPool<char>.Shared.Rent(text.Length);
-        var characters = available.AsSpan(0, Encoding.UTF8.GetChars(text.Span, available));
+        var buffer = ArrayPool<char>.Shared.Rent(text.Length);
+        var characters = buffer.AsSpan(0, Encoding.UTF8.GetChars(text.Span, buffer));
         var bytes = MemoryMarshal.AsBytes(characters);
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);
         foreach (var word in words)
             mark = BitOperations.Crc32C(mark, word);
         foreach (var rest in bytes[(words.Length * sizeof(ulong))..])
             mark = BitOperations.Crc32C(mark, rest);
-        ArrayPool<char>.Shared.Return(available);
+        ArrayPool<char>.Shared.Return(buffer);
         return BitOperations.Crc32C(mark, (uint)characters.Length);
     }
 

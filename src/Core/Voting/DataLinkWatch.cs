@@ -9,7 +9,7 @@ namespace Failover.Core.Voting;
 /// </summary>
 /// <remarks>Nothing is sent while no check is requested. Safety never depends on the result.</remarks>
 /// <param name="livePeers">The reports of the other nodes that are alive.</param>
-internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<NodeReport[]> livePeers)
+internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus nodeStatus, Func<NodeReport[]> livePeers)
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LanTimeout = TimeSpan.FromMilliseconds(500);
@@ -32,7 +32,7 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
     /// <inheritdoc cref="NodeReport.WorkingLinks"/>
     public ImmutableArray<NodeId> Working { get; private set; } = [];
 
-    private TimeSpan Timeout => LanTimeout + (board.LatencyMargin * 2);
+    private TimeSpan Timeout => LanTimeout + (nodeStatus.LatencyMargin * 2);
 
     public void OnHeartbeat(NodeReport report, Instant now)
     {
@@ -53,9 +53,9 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
             UpdateWorking(now);
         RequestsCheck = false;
         NodeReport[]? peers = null;
-        for (var i = 0; i < board.Count; i++)
+        for (var i = 0; i < nodeStatus.Count; i++)
         {
-            if (state is not null && board.Of(new PartitionId(i)) is { LinkCheck: not LinkCheck.None } status)
+            if (state is not null && nodeStatus.Of(new PartitionId(i)) is { LinkCheck: not LinkCheck.None } status)
                 Check(status, state, peers ??= livePeers(), now, effects);
         }
 
@@ -154,14 +154,14 @@ internal sealed class DataLinkWatch(NodeId self, SharedNodeStatus board, Func<No
             status is not { Role: ReplicaRole.Primary, LinkCheck: LinkCheck.Repeated }
             || state.Paused
             || state.Maintenance.Contains(self)
-            || board.Fault is not null
+            || nodeStatus.Fault is not null
             || Array.Find(peers, peer => peer.Monitoring) is not { } monitor
         )
             return null;
 
         RequestsCheck = true;
         var repliedAt = _replies.Count > 0 ? _replies.Values.Max() : _startedAt ?? now;
-        if (now - repliedAt < RestartTimeout + (board.LatencyMargin * 2))
+        if (now - repliedAt < RestartTimeout + (nodeStatus.LatencyMargin * 2))
             return null;
         foreach (var node in monitor.WorkingLinks.Except(state.Maintenance))
         {

@@ -3,7 +3,7 @@ using Failover.Core.Detection;
 namespace Failover.Core.Voting;
 
 /// <summary>The voter's share of slow-node detection: reports this node's latencies, and evaluates all nodes' reports.</summary>
-internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board, Instant start)
+internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus nodeStatus, Instant start)
 {
     private readonly PauseMeter _pauses = new(start);
     private Instant _reportAt = start + SlowNodeDetector.ReportEvery;
@@ -33,18 +33,21 @@ internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board,
     {
         _reportAt = now + SlowNodeDetector.ReportEvery;
         var paused = _pauses.Take(now);
-        if (!board.Partitions.Any())
+        if (!nodeStatus.Partitions.Any())
             return null;
 
         // A replica that was placed far away on purpose is not slow.
         List<AckDelay> acks = [];
         foreach (var (node, roundTrip) in peers)
         {
-            if (board.Latencies.AcksOf(node).TakeMean() - roundTrip is { } delay)
+            if (nodeStatus.Latencies.AcksOf(node).TakeMean() - roundTrip is { } delay)
                 acks.Add(new(node, delay.AtLeast(TimeSpan.Zero)));
         }
 
-        var report = new LatencyReport(board.Latencies.Syncs.TakeMean(), paused, [.. acks]) { AddedDelay = addedDelay };
+        var report = new LatencyReport(nodeStatus.Latencies.Syncs.TakeMean(), paused, [.. acks])
+        {
+            AddedDelay = addedDelay,
+        };
         Observe(options.Self, report, now);
         return report;
     }
@@ -54,10 +57,10 @@ internal sealed class LatencyWatch(VoterOptions options, SharedNodeStatus board,
     public NodeId[] Publish(Instant now)
     {
         Detector.Review(now);
-        var (before, after) = (board.SlowNodes, Detector.SlowNodes);
+        var (before, after) = (nodeStatus.SlowNodes, Detector.SlowNodes);
         if (ReferenceEquals(before, after))
             return [];
-        board.SlowNodes = after;
+        nodeStatus.SlowNodes = after;
         return
         [
             .. before

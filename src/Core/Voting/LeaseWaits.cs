@@ -4,7 +4,7 @@ using Failover.Core.Leases;
 namespace Failover.Core.Voting;
 
 /// <summary>Holds back this node's new primaries until their <see cref="LeaseWait"/> has ended.</summary>
-internal sealed class LeaseWaits(NodeId self, SharedNodeStatus board)
+internal sealed class LeaseWaits(NodeId self, SharedNodeStatus nodeStatus)
 {
     private readonly Dictionary<PartitionId, LeaseWait> _waiting = [];
 
@@ -23,7 +23,7 @@ internal sealed class LeaseWaits(NodeId self, SharedNodeStatus board)
             )
                 continue;
             var leaseWait = _waiting[partition] = new LeaseWait(view.Epoch, now);
-            board.LeaseOf(partition).AwaitsPredecessor = true;
+            nodeStatus.LeaseOf(partition).AwaitsPredecessor = true;
             NextDeadline = Instant.Earliest(NextDeadline, leaseWait.EndsAt);
         }
     }
@@ -54,7 +54,7 @@ internal sealed class LeaseWaits(NodeId self, SharedNodeStatus board)
             }
 
             _waiting.Remove(partition);
-            board.LeaseOf(partition).AwaitsPredecessor = false;
+            nodeStatus.LeaseOf(partition).AwaitsPredecessor = false;
             ended.Add(partition);
         }
 

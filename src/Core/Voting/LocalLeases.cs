@@ -12,7 +12,7 @@ internal sealed class LocalLeases(VoterContext context, LocalReplicas replicas)
 
     private readonly Dictionary<PartitionId, PrimaryLease> _leases = [];
 
-    private readonly LeaseWaits _leaseWaits = new(context.Options.Self, context.Board);
+    private readonly LeaseWaits _leaseWaits = new(context.Options.Self, context.NodeStatus);
 
     /// <summary>Since when each primary on this node has had no lease.</summary>
     private readonly Dictionary<PartitionId, Instant> _lapses = [];
@@ -65,23 +65,23 @@ internal sealed class LocalLeases(VoterContext context, LocalReplicas replicas)
         }
 
         _lapses.TryAdd(replica.Partition, context.Now);
-        return context.Now - _lapses[replica.Partition] >= ReportLapseAfter + context.Board.LatencyMargin;
+        return context.Now - _lapses[replica.Partition] >= ReportLapseAfter + context.NodeStatus.LatencyMargin;
     }
 
     private void Publish(PartitionId partition, PrimaryLease lease)
     {
         var until = lease.HeldUntil(context.Voters);
-        var bySite = context.Board.SiteHeldUntil;
+        var bySite = context.NodeStatus.SiteHeldUntil;
         if (bySite is null || bySite < until)
             until = bySite;
         // An epoch from an earlier term must not serve.
         if (context.State?.Site is { } site && lease.Epoch < site.FirstEpoch)
             until = null;
-        if (context.Board.LeaseOf(partition).AwaitsPredecessor)
+        if (context.NodeStatus.LeaseOf(partition).AwaitsPredecessor)
             until = null;
         if (_published.Epoch != lease.Epoch || _published.HeldUntil != until)
             _published = new Lease(lease.Epoch, until);
-        if (context.Board.LeaseOf(partition).Publish(_published))
+        if (context.NodeStatus.LeaseOf(partition).Publish(_published))
             replicas.Tell(partition, ReplicaInput.LeaseRenewed.Instance);
     }
 

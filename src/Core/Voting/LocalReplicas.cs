@@ -16,7 +16,7 @@ internal sealed class LocalReplicas(VoterContext context, PeerTable peers)
     /// <param name="update">The input for a partition's replica; null for none.</param>
     public void TellAll(Func<PartitionId, ReplicaInput?> update)
     {
-        foreach (var partition in context.Board.Partitions)
+        foreach (var partition in context.NodeStatus.Partitions)
         {
             if (update(partition) is { } input)
                 Tell(partition, input);
@@ -36,7 +36,7 @@ internal sealed class LocalReplicas(VoterContext context, PeerTable peers)
     public void TellOfViews(FormationState? before, FormationState state)
     {
         var concernsAll = before is null || ReplicaInput.ViewCommitted.ConcernsAll(before, state);
-        foreach (var partition in context.Board.Partitions)
+        foreach (var partition in context.NodeStatus.Partitions)
         {
             if (concernsAll || before!.ViewOf(partition) != state.ViewOf(partition))
                 TellOfView(partition, state);
@@ -76,7 +76,7 @@ internal sealed class LocalReplicas(VoterContext context, PeerTable peers)
     {
         foreach (var (node, peer) in peers.ByNode)
         {
-            if (peer.Health.Probe != ProbeState.Refused)
+            if (peer.Health.Probe != HeartbeatLinkState.Refused)
                 continue;
             foreach (var replica in report.Replicas)
             {
@@ -115,7 +115,7 @@ internal sealed class LocalReplicas(VoterContext context, PeerTable peers)
         var isWanted =
             view.On(context.Options.Self) is not null
             || (isAdmitted && context.State.Places(context.Options.Self, view));
-        if (isWanted == context.Board.Of(partition) is not null || !_changing.Add(partition))
+        if (isWanted == context.NodeStatus.Of(partition) is not null || !_changing.Add(partition))
             return;
 
         if (isWanted)

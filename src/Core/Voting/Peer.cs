@@ -31,7 +31,7 @@ internal sealed class Peer(NodeId node, DetectionOptions options)
     public ClockCheck Clock { get; set; } = new();
 
     /// <summary>The last observation sent to observers.</summary>
-    public VoterEffect.Observed? Told { get; set; }
+    public VoterEffect.Observed? Published { get; set; }
 
-    public Verdict ToldVerdict => Told?.Assessment.Verdict ?? Verdict.Unknown;
+    public Verdict PublishedVerdict => Published?.Assessment.Verdict ?? Verdict.Unknown;
 }

@@ -8,7 +8,7 @@ internal sealed record PeerStatus(
     NodeReport? Report,
     Instant? LastHeartbeat,
     double Phi,
-    ProbeState Probe,
+    HeartbeatLinkState Probe,
     Verdict Verdict
 )
 {

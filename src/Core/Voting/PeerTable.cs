@@ -28,7 +28,13 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         var peerStatuses = new Dictionary<NodeId, PeerStatus>(ByNode.Count + 1);
         foreach (var node in ByNode.Keys)
             peerStatuses[node] = StatusOf(node, now)!;
-        peerStatuses[context.Options.Self] = new PeerStatus(Self.Report, now, 0, ProbeState.Connected, Verdict.Alive)
+        peerStatuses[context.Options.Self] = new PeerStatus(
+            Self.Report,
+            now,
+            0,
+            HeartbeatLinkState.Connected,
+            Verdict.Alive
+        )
         {
             Slowness = SlownessOf(context.Options.Self),
         };
@@ -60,12 +66,12 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
     private VoterEffect.Observed Observation(Peer peer, Assessment assessment) =>
         new(peer.Health.Node, peer.Report, assessment) { Slowness = SlownessOf(peer.Health.Node) };
 
-    public Slowness? SlownessOf(NodeId node) => context.Board.SlowNodes.GetValueOrDefault(node);
+    public Slowness? SlownessOf(NodeId node) => context.NodeStatus.SlowNodes.GetValueOrDefault(node);
 
     public NodeReport[] LivePeerReports() =>
         [
             .. ByNode
-                .Values.Where(peer => peer.ToldVerdict == Verdict.Alive)
+                .Values.Where(peer => peer.PublishedVerdict == Verdict.Alive)
                 .Select(peer => peer.Report)
                 .OfType<NodeReport>(),
         ];
@@ -73,7 +79,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
     /// <inheritdoc cref="LatencyReport.AddedDelay"/>
     public TimeSpan? AddedDelay(StallMeter stalls) =>
         ByNode
-            .Values.Where(peer => peer.ToldVerdict == Verdict.Alive)
+            .Values.Where(peer => peer.PublishedVerdict == Verdict.Alive)
             .Min(peer => peer.Health.RoundTrips.Added + stalls.AddedDelay(peer.Health.Node));
 
     public Peer PeerOf(NodeId node) =>
@@ -110,7 +116,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         var latest = context.Now + schedule.MaxGap;
         foreach (var peer in ByNode.Values)
         {
-            if (peer.Health.VerdictAt(latest) != peer.ToldVerdict)
+            if (peer.Health.VerdictAt(latest) != peer.PublishedVerdict)
                 return true;
         }
 
@@ -121,7 +127,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
     {
         foreach (var peer in ByNode.Values)
         {
-            if (peer.ToldVerdict != Verdict.Alive || peer.Report?.Replicas != peer.Told?.Report?.Replicas)
+            if (peer.PublishedVerdict != Verdict.Alive || peer.Report?.Replicas != peer.Published?.Report?.Replicas)
                 return false;
         }
 
@@ -136,7 +142,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         foreach (var peer in ByNode.Values)
         {
             Judge(peer);
-            if (tellsAll && peer.Told is not null)
+            if (tellsAll && peer.Published is not null)
                 Tell(peer, peer.Health.Assess(context.Now));
         }
 
@@ -156,7 +162,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
     public void Judge(Peer peer, bool always = false)
     {
         var verdict = peer.Health.VerdictAt(context.Now);
-        if (verdict == peer.ToldVerdict)
+        if (verdict == peer.PublishedVerdict)
         {
             if (always)
                 Tell(peer, peer.Health.Assess(context.Now));
@@ -168,9 +174,9 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         var assessment = peer.Health.Assess(context.Now);
         // Do not announce a dead peer again just because its new process has sent no heartbeat yet.
         var isNew =
-            peer.ToldVerdict == Verdict.Unknown
+            peer.PublishedVerdict == Verdict.Unknown
                 ? assessment.IsDown
-                : !(peer.ToldVerdict == Verdict.Dead && assessment.IsDown);
+                : !(peer.PublishedVerdict == Verdict.Dead && assessment.IsDown);
         if (assessment.IsDown)
             TellOfTheOthers(peer);
         Tell(peer, assessment);
@@ -186,7 +192,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
         _tellsPositionsUntil = context.Now + TellEvery;
         foreach (var peer in ByNode.Values)
         {
-            if (peer != dead && peer.ToldVerdict == Verdict.Alive)
+            if (peer != dead && peer.PublishedVerdict == Verdict.Alive)
                 Tell(peer, peer.Health.Assess(context.Now));
         }
     }
@@ -198,7 +204,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
     public void TellOfItself()
     {
         var alive = new Assessment(Verdict.Alive, [], context.Now);
-        if (context.Now < _tellsPositionsUntil && Self.Report?.Replicas != Self.Told?.Report?.Replicas)
+        if (context.Now < _tellsPositionsUntil && Self.Report?.Replicas != Self.Published?.Report?.Replicas)
             Tell(Self, alive);
         else
             NotifyIfChanged(Self, alive);
@@ -206,14 +212,14 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
 
     private void NotifyIfChanged(Peer peer, Assessment assessment)
     {
-        if (peer.Report is { } report && (peer.Told?.Report is not { } told || report.DiffersFrom(told)))
+        if (peer.Report is { } report && (peer.Published?.Report is not { } told || report.DiffersFrom(told)))
             Tell(peer, assessment);
     }
 
     public void Tell(Peer peer, Assessment assessment)
     {
-        peer.Told = Observation(peer, assessment);
-        context.Effects.Add(peer.Told);
+        peer.Published = Observation(peer, assessment);
+        context.Effects.Add(peer.Published);
     }
 
     private void Announce(Peer peer, Assessment assessment)

@@ -5,7 +5,11 @@ namespace Failover.Core.Voting;
 /// list, so that later stages skip idle partitions by comparing references.
 /// </summary>
 /// <param name="amend">Applied to each report of each heartbeat.</param>
-internal sealed class ReportCache(SharedNodeStatus board, TimeSpan hungAfter, Func<ReplicaReport, ReplicaReport> amend)
+internal sealed class ReportCache(
+    SharedNodeStatus nodeStatus,
+    TimeSpan hungAfter,
+    Func<ReplicaReport, ReplicaReport> amend
+)
 {
     private readonly List<ReplicaReport> _next = [];
     private (ReplicaStatus Status, ReplicaReport Report)[] _built = [];
@@ -14,7 +18,7 @@ internal sealed class ReportCache(SharedNodeStatus board, TimeSpan hungAfter, Fu
 
     public ImmutableArray<ReplicaReport> At(Instant now)
     {
-        var (count, fault) = (board.Count, board.Fault);
+        var (count, fault) = (nodeStatus.Count, nodeStatus.Fault);
         if (_built.Length != count || _fault != fault)
             (_built, _fault) = (new (ReplicaStatus, ReplicaReport)[count], fault);
 
@@ -22,7 +26,7 @@ internal sealed class ReportCache(SharedNodeStatus board, TimeSpan hungAfter, Fu
         var isSame = true;
         for (var i = 0; i < count; i++)
         {
-            if (board.Of(new PartitionId(i)) is not { } status)
+            if (nodeStatus.Of(new PartitionId(i)) is not { } status)
                 continue;
             var report = amend(Build(status, now, ref _built[i]));
             if (_next.Count < _last.Length && _last[_next.Count] == report)

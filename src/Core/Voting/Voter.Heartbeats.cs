@@ -31,11 +31,14 @@ internal sealed partial class Voter
 
     /// <inheritdoc cref="NodeReport.SyncTime"/>
     private TimeSpan SyncTime =>
-        SyncTimes.Significant((MeasuredSyncTime ?? _writes.SyncTime(_context.Now)).AtLeast(_context.Board.LogSyncTime));
+        SyncTimes.Significant(
+            (MeasuredSyncTime ?? _writes.SyncTime(_context.Now)).AtLeast(_context.NodeStatus.LogSyncTime)
+        );
 
     private TimeSpan? SyncTimeOf(NodeId voter) =>
         voter == _context.Options.Self ? (_votesLost ? null : SyncTime)
-        : _peers.ByNode.GetValueOrDefault(voter) is { ToldVerdict: Verdict.Alive, Report: { } report } ? report.SyncTime
+        : _peers.ByNode.GetValueOrDefault(voter) is { PublishedVerdict: Verdict.Alive, Report: { } report }
+            ? report.SyncTime
         : null;
 
     private void OnHeartbeat(Heartbeat heartbeat, object link)
@@ -61,9 +64,9 @@ internal sealed partial class Voter
         var peer = _peers.PeerOf(changed.Node);
         var isNew = peer.Health.Probe != changed.State;
         peer.Health.ProbeChanged(changed.State, _context.Now);
-        if (changed.State != ProbeState.Connected)
+        if (changed.State != HeartbeatLinkState.Connected)
             _leases.ForgetGrants(changed.Node);
-        if (changed.State == ProbeState.Refused && isNew)
+        if (changed.State == HeartbeatLinkState.Refused && isNew)
         {
             StepAcceptor(new AcceptorInput.ProcessGone(changed.Node, changed.Incarnation));
             _replicas.TellThatGone(changed.Node);
@@ -74,7 +77,7 @@ internal sealed partial class Voter
 
     private void ReportSlowNodes()
     {
-        var before = _context.Board.SlowNodes;
+        var before = _context.NodeStatus.SlowNodes;
         if (_latency.Publish(_context.Now) is not [_, ..] changed)
             return;
         _replicas.TellAll(_ => Replication.ReplicaInput.Flush.Instance);
@@ -91,7 +94,7 @@ internal sealed partial class Voter
 
             if (node == _context.Options.Self)
                 _peers.Tell(_peers.Self, new Assessment(Verdict.Alive, [], _context.Now));
-            else if (_peers.ByNode.GetValueOrDefault(node) is { Told: not null } peer)
+            else if (_peers.ByNode.GetValueOrDefault(node) is { Published: not null } peer)
                 _peers.Judge(peer, always: true);
         }
     }
@@ -225,12 +228,12 @@ internal sealed partial class Voter
             return;
 
         _wallClocks.Sample(_context.Options.Self, wall, notBefore, _context.Now);
-        var wasUnknown = _context.Board.Wall is null;
-        _context.Board.Wall = _wallClocks.Agree(
+        var wasUnknown = _context.NodeStatus.Wall is null;
+        _context.NodeStatus.Wall = _wallClocks.Agree(
             _context.Voters.Voters is [var only] && only == _context.Options.Self,
             _context.Now
         );
-        if (wasUnknown && _context.Board.Wall is not null)
+        if (wasUnknown && _context.NodeStatus.Wall is not null)
             _replicas.TellAll(_ => ReplicaInput.Flush.Instance);
     }
 
@@ -241,7 +244,7 @@ internal sealed partial class Voter
             toVoters = default;
         foreach (var (node, peer) in _peers.ByNode)
         {
-            if (peer.ToldVerdict != Verdict.Alive)
+            if (peer.PublishedVerdict != Verdict.Alive)
                 continue;
             var latencyMargin = peer.Health.RoundTrips.LatencyMargin;
             toAll = toAll.AtLeast(latencyMargin);
@@ -249,7 +252,7 @@ internal sealed partial class Voter
                 toVoters = toVoters.AtLeast(latencyMargin);
         }
 
-        _context.Board.LatencyMargin = _proposer.LatencyMargin = toAll;
+        _context.NodeStatus.LatencyMargin = _proposer.LatencyMargin = toAll;
         var terms = _context.Options.Lease.TermsAt(Mutant.FixedLease ? TimeSpan.Zero : toVoters);
         RecordLimits(terms.ValidFor);
         var permitted = (_limits?.Usable.ValidFor ?? TimeSpan.Zero).AtLeast(LeaseTerms.UnrecordedValidity);
@@ -263,13 +266,13 @@ internal sealed partial class Voter
             return;
 
         var current = _context.State.Limits.GetValueOrDefault(_context.Options.Self);
-        var isLong = validFor > LeaseTerms.UnrecordedValidity && _context.Board.Partitions.Any();
+        var isLong = validFor > LeaseTerms.UnrecordedValidity && _context.NodeStatus.Partitions.Any();
         var needed = _context.Options.Application with { ValidFor = isLong ? validFor : TimeSpan.Zero };
         if (_context.State.StageOf(_context.Options.Self) == MemberStage.Removed && !Mutant.KeepDeletedLimits)
             needed = default;
         _limits ??= new LimitRecorder(current, _context.Now);
         if (_limits.Review(needed, current, _context.Now) is { } limits)
             Propose(Recording, new Change.RecordLimits(_context.Options.Self, limits), default, ReadTimeout);
-        _context.Board.LimitsArePending = !_limits.Usable.Covers(_context.Options.Application);
+        _context.NodeStatus.LimitsArePending = !_limits.Usable.Covers(_context.Options.Application);
     }
 }

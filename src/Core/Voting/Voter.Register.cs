@@ -49,7 +49,8 @@ internal sealed partial class Voter
     /// <summary>A peer that was removed from the formation is forgotten soon after it exits.</summary>
     private bool HasFailed(NodeId proposer) =>
         _peers.ByNode.TryGetValue(proposer, out var peer)
-            ? peer.Told is { Assessment.IsDown: true } && !(_context.Now - peer.Health.LastHeartbeat < ReadTimeout / 2)
+            ? peer.Published is { Assessment.IsDown: true }
+                && !(_context.Now - peer.Health.LastHeartbeat < ReadTimeout / 2)
             : proposer != _context.Options.Self;
 
     private void Send(NodeId to, RegisterMessage message)
@@ -63,7 +64,7 @@ internal sealed partial class Voter
     /// <summary>Rate-limited: each reply is a whole state, and would put a busy node further behind.</summary>
     private void AskForState(NodeId peer)
     {
-        if (_context.Now - _askedForStateAt < AskAgainAfter + (_context.Board.LatencyMargin * 2))
+        if (_context.Now - _askedForStateAt < AskAgainAfter + (_context.NodeStatus.LatencyMargin * 2))
             return;
         _askedForStateAt = _context.Now;
         Send(peer, RegisterMessage.StateRequest.Instance);
@@ -198,7 +199,7 @@ internal sealed partial class Voter
                 change,
                 new ChangeAuthor(at, _context.Options.Self)
                 {
-                    Earliest = _context.Board.Wall?.EarliestAt(_context.Now),
+                    Earliest = _context.NodeStatus.Wall?.EarliestAt(_context.Now),
                 },
                 timeout
             )
@@ -303,7 +304,7 @@ internal sealed partial class Voter
         _askedForStateAt = null;
         _context.Voters = state.VoterConfiguration;
         if (_limits is null)
-            _context.Board.LimitsArePending = _context.Options.Application != default;
+            _context.NodeStatus.LimitsArePending = _context.Options.Application != default;
         _leases.OnLearned(before, state);
         StepProposer(new ProposerInput.Learned(state));
         StepAcceptor(new AcceptorInput.Learned(state));

@@ -58,12 +58,12 @@ internal sealed partial class Voter
     private readonly HeartbeatSchedule _schedule;
     private bool _monitors;
 
-    /// <param name="board">Where this node's replicas publish their status and read their leases.</param>
+    /// <param name="nodeStatus">Where this node's replicas publish their status and read their leases.</param>
     /// <param name="recovered">This node's earlier promises and its accepted state, from its disk.</param>
     /// <param name="formation">This node's formation; null if it knows none yet.</param>
     public Voter(
         VoterOptions options,
-        SharedNodeStatus board,
+        SharedNodeStatus nodeStatus,
         AcceptorState recovered,
         FormationId? formation,
         Instant now
@@ -71,15 +71,15 @@ internal sealed partial class Voter
     {
         // The configured list only bootstraps a formation. The voters may have changed since.
         var voters = recovered.State?.VoterConfiguration ?? options.Voters;
-        _context = new VoterContext(options, board) { Formation = formation, Voters = voters };
+        _context = new VoterContext(options, nodeStatus) { Formation = formation, Voters = voters };
         _schedule = new HeartbeatSchedule(options, now);
         _peers = new PeerTable(_context, _schedule);
         _replicas = new LocalReplicas(_context, _peers);
         _leases = new LocalLeases(_context, _replicas);
         _assumptions = new AssumptionChecks(_context);
-        _reports = new ReportCache(board, options.Detection.HungAfter, _leases.Review);
-        _latency = new LatencyWatch(options, board, now);
-        _dataLinks = new DataLinkWatch(options.Self, board, _peers.LivePeerReports);
+        _reports = new ReportCache(nodeStatus, options.Detection.HungAfter, _leases.Review);
+        _latency = new LatencyWatch(options, nodeStatus, now);
+        _dataLinks = new DataLinkWatch(options.Self, nodeStatus, _peers.LivePeerReports);
         _wallClocks = new WallClockAgreement(options.Self, options.Lease.Interval + TimeSpan.FromSeconds(2));
         // Even an empty voter may have lost its disk just after granting a lease.
         _grants = new LeaseGrants(options.Lease, now);
@@ -137,8 +137,8 @@ internal sealed partial class Voter
                 OnHeartbeat(received.Heartbeat, received.Link);
                 break;
             case VoterInput.LeaseResponsesReceived received:
-                Measure(received.Votes);
-                _leases.OnResponses(received.Votes);
+                Measure(received.Responses);
+                _leases.OnResponses(received.Responses);
                 break;
             case VoterInput.Received received:
                 OnReceived(received.From, received.Message);
@@ -262,11 +262,11 @@ internal sealed partial class Voter
         )
         {
             SupportedLevels = _context.Options.SupportedLevels,
-            Signs = _context.Board.Signs,
-            IsStopping = _context.Board.IsStopping,
-            WasStopped = _context.Board.WasStopped,
-            Counters = _context.Board.Counters,
-            DataLimit = _context.Board.DataLimit,
+            Signs = _context.NodeStatus.Signs,
+            IsStopping = _context.NodeStatus.IsStopping,
+            WasStopped = _context.NodeStatus.WasStopped,
+            Counters = _context.NodeStatus.Counters,
+            DataLimit = _context.NodeStatus.DataLimit,
             Timing = new NodeTiming(
                 _context.Options.Lease.Interval,
                 _context.Options.Detection.Misses,
@@ -276,10 +276,10 @@ internal sealed partial class Voter
             SyncTime = SyncTime,
             Settings = _context.Options.Settings,
             Profile = _context.Options.Profile,
-            HasCluster = _context.Board.HasCluster,
+            HasCluster = _context.NodeStatus.HasCluster,
             RequestsLinkCheck = _dataLinks.RequestsCheck,
             WorkingLinks = _dataLinks.Working,
-            Alarms = _context.Board.Alarms,
+            Alarms = _context.NodeStatus.Alarms,
             Warnings = _assumptions.Warnings,
         };
 }

@@ -4,11 +4,11 @@ using Failover.Core.Leases;
 namespace Failover.Core.Voting;
 
 /// <summary>The state shared by the parts of a <see cref="Voter"/>: its view of the formation, and the time and effects of the current step.</summary>
-internal sealed class VoterContext(VoterOptions options, SharedNodeStatus board)
+internal sealed class VoterContext(VoterOptions options, SharedNodeStatus nodeStatus)
 {
     public VoterOptions Options => options;
 
-    public SharedNodeStatus Board => board;
+    public SharedNodeStatus NodeStatus => nodeStatus;
 
     /// <summary>Null until this node knows its formation.</summary>
     public FormationId? Formation { get; set; }

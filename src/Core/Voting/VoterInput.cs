@@ -46,11 +46,11 @@ internal closed record VoterInput
     /// <param name="Link">The connection that it arrived on, which the reply uses.</param>
     public sealed record HeartbeatReceived(Heartbeat Heartbeat, object Link) : VoterInput;
 
-    public sealed record LeaseResponsesReceived(LeaseResponses Votes) : VoterInput;
+    public sealed record LeaseResponsesReceived(LeaseResponses Responses) : VoterInput;
 
     /// <summary>The connection to another node's heartbeat port changed.</summary>
     /// <param name="Incarnation">The process at the other end.</param>
-    public sealed record LinkChanged(NodeId Node, Incarnation Incarnation, ProbeState State) : VoterInput;
+    public sealed record LinkChanged(NodeId Node, Incarnation Incarnation, HeartbeatLinkState State) : VoterInput;
 
     /// <summary>The reply to <see cref="VoterEffect.ProbeDataLink"/>.</summary>
     internal sealed record DataLinkReplied(NodeId Node, Instant SentAt) : VoterInput;
@@ -116,7 +116,7 @@ internal closed record VoterEffect
 
     /// <summary>Reply to a heartbeat on the connection that it arrived on.</summary>
     /// <param name="To">The process that sent the heartbeat.</param>
-    public sealed record Vote(object Link, ProcessId To, LeaseResponses Votes) : VoterEffect;
+    public sealed record Vote(object Link, ProcessId To, LeaseResponses Responses) : VoterEffect;
 
     /// <summary>Send a ping on the data connection; report its reply with <see cref="VoterInput.DataLinkReplied"/>.</summary>
     internal sealed record ProbeDataLink(NodeId To, Instant SentAt) : VoterEffect;

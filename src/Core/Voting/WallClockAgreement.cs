@@ -61,6 +61,6 @@ internal sealed class WallClockAgreement(NodeId self, TimeSpan maxAge)
         );
     }
 
-    private static long Steady(long? previous, long least, long max) =>
-        previous >= least && previous <= max ? previous.Value : least + ((max - least) / 2);
+    private static long Steady(long? previous, long min, long max) =>
+        previous >= min && previous <= max ? previous.Value : min + ((max - min) / 2);
 }

@@ -7,7 +7,7 @@ namespace Failover.Logs.Gateway;
 internal sealed class StatusReport(
     ISource source,
     Store store,
-    DeadLetterFile aside,
+    DeadLetterFile deadLetters,
     LossFile losses,
     CircuitBreakers circuits,
     LogSettings settings,
@@ -37,8 +37,8 @@ internal sealed class StatusReport(
             partitions ?? [],
             problem,
             [.. circuits.Faults.Append(shared?.Fault).Append(losses.Fault).OfType<PersistentError>()],
-            aside.Count,
-            aside.Path
+            deadLetters.Count,
+            deadLetters.Path
         )
         {
             IsMeasured = _last is not null && partitions is not null,

@@ -7,7 +7,7 @@ namespace Failover.Logs.Sources;
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class KafkaReader
 {
-    private const int MaxBatch = 5000;
+    private const int MaxBatchSize = 5000;
 
     private readonly IConsumer<Ignore, byte[]> _consumer;
     private readonly Dictionary<TopicPartition, long?> _positions;
@@ -33,7 +33,7 @@ internal sealed class KafkaReader
         for (var next = _consumer.Consume(cancellation); next is not null; next = _consumer.Consume(TimeSpan.Zero))
         {
             results.Add(next);
-            if (results.Count == MaxBatch)
+            if (results.Count == MaxBatchSize)
                 break;
         }
 

@@ -14,13 +14,13 @@ internal sealed class KafkaSource : ISource, IDisposable
     private static readonly TimeSpan DescribeEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>librdkafka's default limit.</summary>
-    private const int MaxMessage = 1_000_000;
+    private const int DefaultMaxMessageBytes = 1_000_000;
 
     /// <summary>The bytes that librdkafka adds to key and value before it compares a message with its limit.</summary>
     private const int Framing = 36;
 
     private readonly string _topic;
-    private readonly int _max;
+    private readonly int _maxBytes;
     private readonly ConsumerConfig _reading;
     private readonly ProducerConfig _writing;
     private readonly Lock _gate = new();
@@ -37,7 +37,9 @@ internal sealed class KafkaSource : ISource, IDisposable
         client.TryAdd("reconnect.backoff.max.ms", "1000");
         // A broker whose machine fails does not close its connections, and the default timeout is a minute.
         client.TryAdd("socket.timeout.ms", "5000");
-        _max = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max) ? max : MaxMessage;
+        _maxBytes = int.TryParse(client.GetValueOrDefault("message.max.bytes"), out var max)
+            ? max
+            : DefaultMaxMessageBytes;
         _reading = new ConsumerConfig(new ClientConfig(new Dictionary<string, string>(client)))
         {
             GroupId = "failover-logs",
@@ -83,7 +85,7 @@ internal sealed class KafkaSource : ISource, IDisposable
             if (report.Error.Code == ErrorCode.MsgSizeTooLarge)
                 written.TrySetException(
                     new EventTooLargeException(
-                        $"the brokers' message size limit is below {_max} bytes: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
+                        $"the brokers' message size limit is below {_maxBytes} bytes: set message.max.bytes in failover.logs.kafka.client to what the topic allows"
                     )
                 );
             else if (report.Error.IsError)
@@ -166,10 +168,10 @@ internal sealed class KafkaSource : ISource, IDisposable
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(one, LogDocuments.Relaxed.LogEvent);
         var size = Framing + json.Length + Encoding.UTF8.GetByteCount(one.Source);
-        return size <= _max
+        return size <= _maxBytes
             ? new() { Key = one.Source, Value = json }
             : throw new EventTooLargeException(
-                $"event {index + 1} is {size} bytes, but the limit is {_max} (message.max.bytes in failover.logs.kafka.client); no events were accepted"
+                $"event {index + 1} is {size} bytes, but the limit is {_maxBytes} (message.max.bytes in failover.logs.kafka.client); no events were accepted"
             );
     }
 

@@ -14,7 +14,7 @@ internal sealed class Routes(HttpTransport transport, Func<Uri[]> endpoints, Tim
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RefreshAtMostEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly bool _requiresTls = endpoints().Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps);
@@ -69,7 +69,7 @@ internal sealed class Routes(HttpTransport transport, Func<Uri[]> endpoints, Tim
     }
 
     private static TimeSpan Doubled(TimeSpan pause) =>
-        TimeSpan.FromTicks(Math.Clamp(pause.Ticks * 2, FirstRetry.Ticks, MaxRetry.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(pause.Ticks * 2, FirstRetry.Ticks, MaxRetryDelay.Ticks));
 
     private Route? PrimaryOf(int slot) =>
         _primaries.Length == 0 ? null : _primaries[SlotHash.PartitionOf(slot, _primaries.Length)];

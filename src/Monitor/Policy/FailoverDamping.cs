@@ -10,7 +10,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     private static readonly TimeSpan MeasuredAfter = TimeSpan.FromSeconds(1.5);
 
     private readonly PolicyOptions _options = context.Options;
-    private readonly Dictionary<PartitionId, Trails> _trails = [];
+    private readonly Dictionary<PartitionId, History> _histories = [];
 
     /// <summary>Since when the primary of this epoch has been down without interruption.</summary>
     private readonly Dictionary<PartitionId, (Epoch Epoch, Instant At)> _downSince = [];
@@ -22,7 +22,7 @@ internal sealed class FailoverDamping(PolicyContext context)
     private readonly HashSet<PartitionId> _flapping = [];
 
     /// <summary>The same failovers, tracked with two back-offs: one for failed primaries and one for unhealthy ones.</summary>
-    private sealed record Trails(RecentFailovers Failovers, RecentFailovers Moves);
+    private sealed record History(RecentFailovers Failovers, RecentFailovers Moves);
 
     /// <param name="before">Null if this is the first state, whose failovers happened before this instance started.</param>
     public void OnState(FormationState? before, FormationState state, WallTime? wallNow, Instant now)
@@ -69,7 +69,7 @@ internal sealed class FailoverDamping(PolicyContext context)
 
     /// <summary>Until when an unhealthy primary keeps the role that a failover gave it; null if no failover did.</summary>
     public Instant? StaysUntil(PartitionId partition, View view) =>
-        TrailsOf(partition).Moves is { At: { } at } trail && trail.Newest == view.Epoch ? at + trail.BackOff : null;
+        HistoryOf(partition).Moves is { At: { } at } recent && recent.Newest == view.Epoch ? at + recent.BackOff : null;
 
     /// <summary>Until when a slow verdict on the primary may describe the time before its promotion.</summary>
     public Instant? UnmeasuredUntil(PartitionId partition) =>
@@ -80,7 +80,7 @@ internal sealed class FailoverDamping(PolicyContext context)
         DelayedUntil(partition, view) is not null
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{view.Primary.Node} failed within {_options.BackOffMin.TotalSeconds:0.###} s of its promotion: this failover was delayed until {TrailsOf(partition).Failovers.BackOff.TotalSeconds:0.###} s after the previous one"
+                $"{view.Primary.Node} failed within {_options.BackOffMin.TotalSeconds:0.###} s of its promotion: this failover was delayed until {HistoryOf(partition).Failovers.BackOff.TotalSeconds:0.###} s after the previous one"
             )
             : null;
 
@@ -90,9 +90,9 @@ internal sealed class FailoverDamping(PolicyContext context)
         if (_options.PolicyRole != PolicyRole.Monitor)
             return;
         List<(PartitionId, int)> raised = [];
-        foreach (var (partition, trails) in _trails)
+        foreach (var (partition, histories) in _histories)
         {
-            var count = trails.Failovers.CountAt(now);
+            var count = histories.Failovers.CountAt(now);
             if (count <= FailoverAlarms.Tolerated)
                 _flapping.Remove(partition);
             else if (_flapping.Add(partition))
@@ -135,7 +135,7 @@ internal sealed class FailoverDamping(PolicyContext context)
 
     private void Add(PartitionId partition, Epoch epoch, Instant? at)
     {
-        var (failovers, moves) = TrailsOf(partition);
+        var (failovers, moves) = HistoryOf(partition);
         if (epoch <= failovers.Newest)
             return;
         failovers.Add(epoch, at, FailedAtOnce(partition, failovers));
@@ -143,26 +143,26 @@ internal sealed class FailoverDamping(PolicyContext context)
     }
 
     /// <summary>Whether the primary that the last failover promoted failed at once; null if this instance did not observe it.</summary>
-    private bool? FailedAtOnce(PartitionId partition, RecentFailovers trail) =>
-        trail.At is { } promoted && _downSince.TryGetValue(partition, out var down) && down.Epoch == trail.Newest
+    private bool? FailedAtOnce(PartitionId partition, RecentFailovers recent) =>
+        recent.At is { } promoted && _downSince.TryGetValue(partition, out var down) && down.Epoch == recent.Newest
             ? down.At - promoted < _options.BackOffMin
             : null;
 
     /// <returns>Null unless a failover promoted the primary, and it failed at once.</returns>
     private Instant? DelayedUntil(PartitionId partition, View view) =>
-        TrailsOf(partition).Failovers is var trail
-        && trail.Newest == view.Epoch
-        && FailedAtOnce(partition, trail) == true
-            ? trail.At + trail.BackOff
+        HistoryOf(partition).Failovers is var recent
+        && recent.Newest == view.Epoch
+        && FailedAtOnce(partition, recent) == true
+            ? recent.At + recent.BackOff
             : null;
 
-    private Trails TrailsOf(PartitionId partition)
+    private History HistoryOf(PartitionId partition)
     {
-        if (!_trails.TryGetValue(partition, out var trails))
-            _trails[partition] = trails = new Trails(
+        if (!_histories.TryGetValue(partition, out var histories))
+            _histories[partition] = histories = new History(
                 new RecentFailovers(_options.BackOffMin, _options.BackOffMax),
                 new RecentFailovers(_options.HealthBackOff, _options.BackOffMax)
             );
-        return trails;
+        return histories;
     }
 }

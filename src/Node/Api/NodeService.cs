@@ -26,11 +26,11 @@ internal sealed class NodeService(NodeContext context, RouterClient router, Node
 
     public NodeSnapshot Current => NodeSnapshotBuilder.Of(context);
 
-    public string Reached => context.Positions.Mark(context.Board.Count);
+    public string Reached => context.Positions.Mark(context.NodeStatus.Count);
 
     public string? ReachedIn(PartitionId partition) =>
-        context.Board.Count > LogPositions.MaxInOneMark && HasJoined
-            ? context.Positions.Mark(partition, context.Board.Count)
+        context.NodeStatus.Count > LogPositions.MaxInOneMark && HasJoined
+            ? context.Positions.Mark(partition, context.NodeStatus.Count)
             : null;
 
     public Topology? Topology => _topology.Current;
@@ -49,7 +49,7 @@ internal sealed class NodeService(NodeContext context, RouterClient router, Node
 
     public IReadOnlyList<SnapshotGroup> SnapshotGroups => MemoryWatch.SnapshotGroups(context);
 
-    public void PublishCounters(Core.Voting.NodeCounters counters) => context.Board.Counters = counters;
+    public void PublishCounters(Core.Voting.NodeCounters counters) => context.NodeStatus.Counters = counters;
 
     public IDisposable Observe(Action<NodeEvent> subscriber) => observer.Subscribe(subscriber);
 

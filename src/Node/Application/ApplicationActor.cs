@@ -77,7 +77,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         if (IsOperators)
-            _setup.Board.Application = "changing";
+            _setup.NodeStatus.Application = "changing";
         Context.System.EventStream.Subscribe(Self, typeof(StateLearned));
         Context.System.EventStream.Subscribe(Self, typeof(OperatorEvent));
         Timers.StartPeriodicTimer(nameof(Look), Look.Instance, TimeSpan.Zero, PollInterval);
@@ -134,7 +134,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
             return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, null);
         }
 
-        if (_stopsFor is null && _setup.Board.Of(_setup.Partition) is { } line && Leads(line))
+        if (_stopsFor is null && _setup.NodeStatus.Of(_setup.Partition) is { } line && Leads(line))
             return new DesiredRole(ApplicationRole.Primary, line.Epoch, _setup.Self);
         // This node is being promoted. Running the standby handler again would only delay that.
         if (view?.Primary.Node == _setup.Self && _stopsFor is null && _desired is { Role: ApplicationRole.Standby })
@@ -150,10 +150,10 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         if (
             line is not { Role: ReplicaRole.Primary or ReplicaRole.Draining, Released: false }
             || _setup.Clock.Now < _otherSiteHasEnded
-            || (_setup.Board.LimitsArePending && _held.In != line.Epoch)
+            || (_setup.NodeStatus.LimitsArePending && _held.In != line.Epoch)
         )
             return false;
-        var lease = _setup.Board.LeaseOf(_setup.Partition).Current;
+        var lease = _setup.NodeStatus.LeaseOf(_setup.Partition).Current;
         if (lease.Epoch == line.Epoch && lease.HeldUntil is { } until)
             _held = (lease.Epoch, until);
         return _held.In == line.Epoch && _setup.Clock.Now < _held.Until + _setup.Lease;
@@ -169,7 +169,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         _reconciler.Step(input, _setup.Clock.Now, _effects);
         // Before the handler runs: it may ask this node for its role.
         if (IsOperators)
-            _setup.Board.Application = _reconciler.Is is { } role ? Name(role.Role) : "changing";
+            _setup.NodeStatus.Application = _reconciler.Is is { } role ? Name(role.Role) : "changing";
         foreach (var effect in _effects)
             Perform(effect);
         _effects.Clear();
@@ -188,8 +188,8 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
             case RoleReconcilerEffect.RequestDemotion ask:
                 Peer(ask.Node)?.Tell(new Demote(_setup.Self, ask.Epoch));
                 break;
-            case RoleReconcilerEffect.Demote aside:
-                Peer(aside.For)?.Tell(new Demoted(_setup.Self, aside.Epoch));
+            case RoleReconcilerEffect.Demote demote:
+                Peer(demote.For)?.Tell(new Demoted(_setup.Self, demote.Epoch));
                 break;
             case RoleReconcilerEffect.DemotionTimedOut waits:
                 Say(
@@ -227,7 +227,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
             _setup.Metrics.ApplicationRole(_reconciler.Is?.Role);
             // A standby site passes no primary to its handlers.
             if (desired.Primary is not null || _setup.StateCache.State?.Site is { IsActive: false })
-                _setup.Board.ApplicationHasStarted = true;
+                _setup.NodeStatus.ApplicationHasStarted = true;
         }
 
         if (desired.Role == ApplicationRole.Standby)
@@ -240,9 +240,9 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
             Say($"failed to switch the application to {Describe(desired)}: {failure}", LogLevel.WarningLevel);
         else if (before != desired)
             Say($"the application is {Describe(desired)}, after {took.TotalMilliseconds:0} ms");
-        if (!IsOperators || _health.Fault == _setup.Board.HandlerFault)
+        if (!IsOperators || _health.Fault == _setup.NodeStatus.HandlerFault)
             return;
-        _setup.Board.HandlerFault = _health.Fault;
+        _setup.NodeStatus.HandlerFault = _health.Fault;
         // Notify the peers now instead of with the next heartbeat.
         _setup.Voter.Tell(VoterInput.ReplicaChanged.Instance);
     }
@@ -273,7 +273,7 @@ internal sealed record ApplicationSetup(
     TimeSpan Lease,
     Func<DesiredRole, CancellationToken, Task<string?>> Run,
     MonotonicClock Clock,
-    SharedNodeStatus Board,
+    SharedNodeStatus NodeStatus,
     FormationStateCache StateCache,
     PeerStatusTable PeerStatuses,
     PeerDirectory Directory,

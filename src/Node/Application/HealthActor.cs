@@ -12,7 +12,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 {
     private readonly HealthSettings _settings;
     private readonly Func<Task<string?>> _check;
-    private readonly SharedNodeStatus _board;
+    private readonly SharedNodeStatus _nodeStatus;
     private readonly IActorRef _voter;
     private readonly FailoverMetrics _metrics;
     private readonly ApplicationHealth _health;
@@ -24,21 +24,21 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         HealthSettings settings,
         Func<Task<string?>> check,
         bool hasHandler,
-        SharedNodeStatus board,
+        SharedNodeStatus nodeStatus,
         IActorRef voter,
         FailoverMetrics metrics
     )
     {
         _settings = settings;
         _check = check;
-        _board = board;
+        _nodeStatus = nodeStatus;
         _voter = voter;
         _metrics = metrics;
         _health = new ApplicationHealth(settings.Failures, settings.Recoveries);
 
         Receive<Due>(_ =>
         {
-            var counts = !hasHandler || _board.ApplicationHasStarted;
+            var counts = !hasHandler || _nodeStatus.ApplicationHasStarted;
             _check().PipeTo(Self, success: f => new Checked(f, counts), failure: e => new Checked(e.Message, counts));
         });
         Receive<Checked>(OnChecked);
@@ -74,7 +74,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private void Tell(string? fault)
     {
-        _board.HealthFault = fault;
+        _nodeStatus.HealthFault = fault;
         _metrics.Application(fault is null);
         // Notify the peers now instead of with the next heartbeat.
         _voter.Tell(VoterInput.ReplicaChanged.Instance);

@@ -5,7 +5,7 @@ internal static class TokenFile
 {
     public const string Setting = "failover.http.token-file";
 
-    private const int MinToken = 16;
+    private const int MinTokenLength = 16;
 
     /// <exception cref="SettingsException">A line is malformed. The message quotes nothing, because any word may be a token.</exception>
     public static List<TokenLine> Parse(string text)
@@ -33,8 +33,8 @@ internal static class TokenFile
         : !name.All(c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.' or '@')
             ? "a name may contain only letters, digits and - _ . @"
         : RoleOf(role) == AccessRole.None ? "the role must be read, write or admin"
-        : token.Length < MinToken || token.AsSpan().ContainsAnyExceptInRange('!', '~')
-            ? $"a token must consist of at least {MinToken} printable ASCII characters"
+        : token.Length < MinTokenLength || token.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? $"a token must consist of at least {MinTokenLength} printable ASCII characters"
         : token[0] is '"' or '\'' ? "write the token without quotes"
         : earlier.Exists(other => other.Token == token) ? "an earlier line has the same token"
         : null;

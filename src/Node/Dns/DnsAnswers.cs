@@ -141,7 +141,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
     {
         // The flag bits of a response, an opcode other than QUERY, and an error code.
         const int Others = 0b1111_1000_0000_1111;
-        const int MaxLabel = 63;
+        const int MaxLabelLength = 63;
         if (
             packet.Length < HeaderBytes
             || (BinaryPrimitives.ReadUInt16BigEndian(packet[2..]) & Others) != 0
@@ -149,7 +149,7 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
         )
             return null;
         var at = HeaderBytes;
-        while (at < packet.Length && packet[at] is > 0 and <= MaxLabel)
+        while (at < packet.Length && packet[at] is > 0 and <= MaxLabelLength)
             at += packet[at] + 1;
         var end = at + 1 + 4;
         return end <= packet.Length && packet[at] == 0 ? end : null;

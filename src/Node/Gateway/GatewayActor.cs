@@ -30,7 +30,7 @@ internal sealed class GatewayActor : ReceiveActor
         Receive<Response>(OnAnswer);
         // Clients belong to no formation, and sign nothing.
         Receive<UnauthenticatedMessage>(m => Self.Forward(m.Message));
-        Receive<RegisterEnvelope>(m => OnStateWanted(m.Token), m => m.Message is RegisterMessage.StateRequest);
+        Receive<RegisterEnvelope>(m => OnStateRequest(m.Token), m => m.Message is RegisterMessage.StateRequest);
         Receive<StateLearned>(m => OnState(m.State));
         Receive<FormationRead>(m => OnState(m.State));
         Receive<Terminated>(m => _watching.Remove(m.ActorRef));
@@ -48,7 +48,7 @@ internal sealed class GatewayActor : ReceiveActor
     }
 
     /// <summary>Sends the client the current state, and every change for as long as it periodically repeats the request.</summary>
-    private void OnStateWanted(string token)
+    private void OnStateRequest(string token)
     {
         if (_authenticate(token) is not { } credential)
         {

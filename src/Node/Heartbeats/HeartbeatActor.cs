@@ -42,7 +42,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
         _setup = setup;
         _onDeadline = () => _self.Tell(VoterInput.DeadlineReached.Instance);
         _voter = new VoterDriver(
-            new Voter(setup.Options, setup.Board, setup.Memory.Votes, setup.Memory.Formation, setup.Clock.Now),
+            new Voter(setup.Options, setup.NodeStatus, setup.Memory.Votes, setup.Memory.Formation, setup.Clock.Now),
             this
         );
         _writer = new VoteWriter(setup.Memory, _self);
@@ -126,7 +126,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
                 Send(beat.Heartbeat);
                 break;
             case VoterEffect.Vote vote:
-                Send(vote.Votes, (HeartbeatConnection)vote.Link, vote.To);
+                Send(vote.Responses, (HeartbeatConnection)vote.Link, vote.To);
                 break;
             case VoterEffect.Send send:
                 Send(send.To, send.Message);
@@ -159,9 +159,9 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
                 foreach (var observer in _observers)
                     observer.Tell(observed);
                 break;
-            case VoterEffect.LogMessage noted:
-                _log.Info("{0}", noted.Message);
-                Context.System.EventStream.Publish(new OperatorEvent(noted.Kind, noted.Message));
+            case VoterEffect.LogMessage logged:
+                _log.Info("{0}", logged.Message);
+                Context.System.EventStream.Publish(new OperatorEvent(logged.Kind, logged.Message));
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
@@ -186,7 +186,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
 
     private void Send(LeaseResponses responses, HeartbeatConnection connection, ProcessId to)
     {
-        var frame = HeartbeatCodec.Encode(responses, connection.Sent.Votes);
+        var frame = HeartbeatCodec.Encode(responses, connection.Sent.Responses);
         if (connection.TrySend(HeartbeatCodec.Sign(frame, _authenticator, to)))
             connection.Sent.Advance(responses);
     }
@@ -332,7 +332,7 @@ internal sealed class HeartbeatActor : ReceiveActor, IVoterHost
 internal sealed record VoterSetup(
     VoterOptions Options,
     AcceptorStore Memory,
-    SharedNodeStatus Board,
+    SharedNodeStatus NodeStatus,
     PeerStatusTable PeerStatuses,
     PeerLimitUpdater PeerLimits,
     PeerDirectory Directory,

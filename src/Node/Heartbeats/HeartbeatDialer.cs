@@ -110,7 +110,7 @@ internal sealed class HeartbeatDialer : IDisposable
             }
 
             if (refused)
-                Report(ProbeState.Refused);
+                Report(HeartbeatLinkState.Refused);
             if (!_everConnected && !_complained && Stopwatch.GetElapsedTime(_connectedAt) > SuspiciousAfter)
             {
                 _complained = true;
@@ -154,7 +154,7 @@ internal sealed class HeartbeatDialer : IDisposable
 
         _connectedAt = Stopwatch.GetTimestamp();
         _connection = new HeartbeatConnection(_loop, link, _receiver, _authenticator, OnEnded);
-        Report(ProbeState.Connected);
+        Report(HeartbeatLinkState.Connected);
     }
 
     private void OnEnded(HeartbeatConnection ended)
@@ -162,7 +162,7 @@ internal sealed class HeartbeatDialer : IDisposable
         _connection = null;
         if (_stopped.IsSet)
             return;
-        Report(ProbeState.Lost);
+        Report(HeartbeatLinkState.Lost);
         _pause = Stopwatch.GetElapsedTime(_connectedAt) < _retryEvery ? Longer(_pause) : TimeSpan.Zero;
         Dial();
     }
@@ -200,7 +200,7 @@ internal sealed class HeartbeatDialer : IDisposable
         }
     }
 
-    private void Report(ProbeState state) =>
+    private void Report(HeartbeatLinkState state) =>
         _receiver.Tell(new VoterInput.LinkChanged(_peer.Node, _peer.Incarnation, state), ActorRefs.NoSender);
 }
 

@@ -79,7 +79,9 @@ internal sealed partial class ApplicationLifecycle(
         Func<Task<string?>> check = () => command.Run(CancellationToken.None);
         var hasHandler = _settings.HasData && _settings.Handler is not null;
         runtime.StartCritical(
-            Props.Create(() => new HealthActor(settings, check, hasHandler, runtime.Board, voter, runtime.Metrics)),
+            Props.Create(() =>
+                new HealthActor(settings, check, hasHandler, runtime.NodeStatus, voter, runtime.Metrics)
+            ),
             "health"
         );
     }
@@ -130,7 +132,7 @@ internal sealed partial class ApplicationLifecycle(
             };
         var terms = new ServiceTerms(
             new ServiceSetup(
-                runtime.Board.LeaseOf(partition),
+                runtime.NodeStatus.LeaseOf(partition),
                 ServiceTimes.Lapse(_settings),
                 runtime.Clock,
                 term => services.Run(term, partition, LocalServices()),
@@ -149,7 +151,7 @@ internal sealed partial class ApplicationLifecycle(
             _settings.Lease.Duration,
             Run,
             runtime.Clock,
-            runtime.Board,
+            runtime.NodeStatus,
             runtime.StateCache,
             runtime.PeerStatuses,
             runtime.Directory,

@@ -93,14 +93,14 @@ internal sealed partial class FormationWatch(
             context.PeerStatuses.Peers
         )
         {
-            HoldsSiteLease = context.Board.SiteHeldUntil > now,
+            HoldsSiteLease = context.NodeStatus.SiteHeldUntil > now,
             RecoveryTimeout = settings.RecoveryWait,
         };
-        detector.Step(diagnostics, context.Board.LatencyMargin, now, context.Clock.WallNow);
+        detector.Step(diagnostics, context.NodeStatus.LatencyMargin, now, context.Clock.WallNow);
         // First, so that a client is not refused after a health check has passed.
         UpdateIsolation(diagnostics, detector.Outages, now);
-        context.Board.Outages = detector.Outages;
-        context.Feed.Faults = WatchFaults(context.Board);
+        context.NodeStatus.Outages = detector.Outages;
+        context.Feed.Faults = WatchFaults(context.NodeStatus);
 
         foreach (var outage in detector.Outages ?? [])
         {
@@ -126,10 +126,10 @@ internal sealed partial class FormationWatch(
     }
 
     /// <summary>Why this node cannot serve watches, indexed by partition.</summary>
-    private static string?[] WatchFaults(SharedNodeStatus board)
+    private static string?[] WatchFaults(SharedNodeStatus nodeStatus)
     {
-        var faults = new string?[board.Count];
-        foreach (var outage in board.Outages?.Where(o => o.Diagnosis.BlocksReads) ?? [])
+        var faults = new string?[nodeStatus.Count];
+        foreach (var outage in nodeStatus.Outages?.Where(o => o.Diagnosis.BlocksReads) ?? [])
         {
             foreach (var partition in outage.Partitions.Where(p => p.Value < faults.Length))
                 faults[partition.Value] ??= outage.Diagnosis.Reason;
@@ -137,7 +137,7 @@ internal sealed partial class FormationWatch(
 
         for (var i = 0; i < faults.Length; i++)
         {
-            if (board.Of(new(i))?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed)
+            if (nodeStatus.Of(new(i))?.Role is ReplicaRole.Starting or ReplicaRole.Joining or ReplicaRole.Failed)
                 faults[i] ??= $"this node's replica of partition {i} is not in sync";
         }
 
@@ -153,7 +153,7 @@ internal sealed partial class FormationWatch(
             LogShortage(shortage);
         _isShort = shortage is not null;
         var split = host.Actors.Context.Directory.SplitAlarm;
-        host.Actors.Context.Board.Alarms =
+        host.Actors.Context.NodeStatus.Alarms =
         [
             .. NodeAlarms.OfTailFiles(files),
             .. settings.Ignored,

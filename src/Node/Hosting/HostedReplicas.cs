@@ -18,7 +18,7 @@ internal sealed partial class HostedReplicas(
     NodeSettings settings,
     ActorSystem system,
     ReplicaDisk disk,
-    SharedNodeStatus board,
+    SharedNodeStatus nodeStatus,
     LocalRoutes local,
     FormationStateCache stateCache,
     Func<PartitionId, DataId, DataSetup> setupOf,
@@ -60,7 +60,7 @@ internal sealed partial class HostedReplicas(
     {
         _voter = voter;
         SetPartitions(stateCache.Partitions ?? settings.Partitions);
-        foreach (var partition in FirstReplicas(board.Count, memory).ToArray())
+        foreach (var partition in FirstReplicas(nodeStatus.Count, memory).ToArray())
             Host(partition);
     }
 
@@ -73,8 +73,8 @@ internal sealed partial class HostedReplicas(
 
     private void SetPartitions(int count)
     {
-        var before = board.Count;
-        board.Count = count;
+        var before = nodeStatus.Count;
+        nodeStatus.Count = count;
         if (!settings.HasData)
             return;
         for (var i = count; i < before; i++)
@@ -144,7 +144,7 @@ internal sealed partial class HostedReplicas(
 
         var setup = setupOf(partition, recovered.Data);
         // The first heartbeat must list every replica of this node, or a formation could be bootstrapped without it.
-        board.Post(
+        nodeStatus.Post(
             new ReplicaStatus(
                 partition,
                 setup.Options.Self,

@@ -59,7 +59,7 @@ internal sealed partial class NodeActors : IDisposable
         _settings = settings;
         _log = loggers.CreateLogger<NodeActors>();
         _runtime = new NodeRuntime(settings, disk, system, metrics, _log);
-        var (board, directory, stateCache) = (_runtime.Board, _runtime.Directory, _runtime.StateCache);
+        var (nodeStatus, directory, stateCache) = (_runtime.NodeStatus, _runtime.Directory, _runtime.StateCache);
         Memory = memory ?? new NodeMemory(settings.Memory);
         RedisLimits = RedisConnections.LimitsOf(settings, Memory);
         _feed = new ChangeFeed(TimeProvider.System, settings.Memory[MemoryUse.Watches]);
@@ -81,9 +81,9 @@ internal sealed partial class NodeActors : IDisposable
             stateCache.LearnPartitions(remembered);
         _site = settings.Site is null ? null : new SiteLifecycle(_runtime, settings.Site);
         Secrets = new SecretSource(new SettingsReader(settings.Config, "failover"), TimeProvider.System, LogSecret);
-        board.Signs = !Secrets.Current.IsEmpty;
+        nodeStatus.Signs = !Secrets.Current.IsEmpty;
         if (
-            !board.Signs
+            !nodeStatus.Signs
             && !NetworkExposure.HasMutualTls(settings)
             && !IPAddress.IsLoopback(IPAddress.Parse(settings.AnnouncedProbeHost))
         )
@@ -91,7 +91,7 @@ internal sealed partial class NodeActors : IDisposable
         Tails = new TailFiles(Path.Combine(settings.DataDirectory, "tails"));
         // With two sites, neither acknowledges anything until it holds the site lease.
         if (settings.Site is not null)
-            board.SiteHeldUntil = null;
+            nodeStatus.SiteHeldUntil = null;
         Observer = new NodeObserver(settings.Node, TimeProvider.System);
 
         _runtime.StartCritical(Props.Create(() => new ObserverActor(Observer, stateCache, metrics)), "observer");
@@ -100,7 +100,7 @@ internal sealed partial class NodeActors : IDisposable
             settings,
             system,
             _replicaDisk,
-            board,
+            nodeStatus,
             _local,
             stateCache,
             SetupOf,
@@ -121,7 +121,7 @@ internal sealed partial class NodeActors : IDisposable
         if (settings.Health is { } health)
             Application.StartHealthChecks(health);
         var standIn = StartMonitoring();
-        var positions = new LogPositions(board, _runtime.PeerStatuses);
+        var positions = new LogPositions(nodeStatus, _runtime.PeerStatuses);
         var router = _runtime.StartCritical(
             Props
                 .Create(() =>
@@ -143,7 +143,7 @@ internal sealed partial class NodeActors : IDisposable
             system,
             _runtime.Clock,
             directory,
-            board,
+            nodeStatus,
             _runtime.PeerStatuses,
             positions,
             _feed,
@@ -169,7 +169,7 @@ internal sealed partial class NodeActors : IDisposable
             Sites = _site.Start(Context, Tails);
         else if (settings.HasData)
             _runtime.StartCritical(
-                Props.Create(() => new MissingSiteWatch(board, directory, _voter)),
+                Props.Create(() => new MissingSiteWatch(nodeStatus, directory, _voter)),
                 "missing-site-watch"
             );
     }
@@ -212,7 +212,7 @@ internal sealed partial class NodeActors : IDisposable
                 Detection = _settings.Detection,
             },
             votes,
-            _runtime.Board,
+            _runtime.NodeStatus,
             _runtime.PeerStatuses,
             new PeerLimitUpdater(_settings.Node, Memory),
             _runtime.Directory,
@@ -283,7 +283,7 @@ internal sealed partial class NodeActors : IDisposable
             options,
             _runtime.Directory,
             _runtime.Clock,
-            _runtime.Board,
+            _runtime.NodeStatus,
             _voter,
             _runtime.Metrics,
             ProposalTimeout,

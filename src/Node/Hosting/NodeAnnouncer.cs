@@ -57,7 +57,7 @@ internal sealed class NodeAnnouncer(
             node => runtime.PeerStatuses.Peers.GetValueOrDefault(node),
             membership.RestartWithIncarnation,
             new RememberedPeers(runtime.Disk.File("peers")),
-            runtime.Board
+            runtime.NodeStatus
         );
         var directory = runtime.StartCritical(Props.Create(() => new DirectoryActor(setup)), ActorNames.Directory);
         secrets.Changed = () => directory.Tell(SecretsRead.Instance);
@@ -81,7 +81,7 @@ internal sealed class NodeAnnouncer(
     /// <summary>Records for the peers, and for this node's next run, that the shutdown was requested.</summary>
     public void AnnounceStop()
     {
-        runtime.Board.IsStopping = true;
+        runtime.NodeStatus.IsStopping = true;
         voter.Tell(VoterInput.ReplicaChanged.Instance);
         runtime.Disk.NoteStop();
     }

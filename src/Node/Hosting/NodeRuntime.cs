@@ -30,7 +30,7 @@ internal sealed class NodeRuntime(
     public FormationStateCache StateCache { get; } = new();
     public PeerDirectory Directory { get; } = new(system);
 
-    public SharedNodeStatus Board { get; } =
+    public SharedNodeStatus NodeStatus { get; } =
         new(NodeSettings.MaxPartitions)
         {
             Count = 0,

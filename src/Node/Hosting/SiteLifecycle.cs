@@ -17,7 +17,7 @@ internal sealed class SiteLifecycle(NodeRuntime runtime, SiteSettings settings) 
         var setup = new SiteCopierSetup(
             _other,
             _status,
-            runtime.Board,
+            runtime.NodeStatus,
             runtime.Clock,
             () => runtime.StateCache.State,
             findReplica,
@@ -33,7 +33,7 @@ internal sealed class SiteLifecycle(NodeRuntime runtime, SiteSettings settings) 
             settings,
             _other,
             _status,
-            runtime.Board,
+            runtime.NodeStatus,
             runtime.Clock,
             context.Voter,
             () => SiteService.Report(settings.Name, context),

@@ -40,7 +40,7 @@ internal sealed class WarmUp
         {
             foreach (var other in _peers.Where(p => p != peer))
                 other.Tell(new VoterInput.PeerAdmitted(peer.Node, WarmUpPeer.Run));
-            TellOthers(peer, ProbeState.Connected);
+            TellOthers(peer, HeartbeatLinkState.Connected);
         }
 
         _peers[0].Tell(new VoterInput.MonitorRuns(true));
@@ -53,8 +53,8 @@ internal sealed class WarmUp
         if (rehearsal.WriteSomething() is not { } first)
             return null;
         rehearsal._peers.Remove(first);
-        rehearsal.TellOthers(first, ProbeState.Lost);
-        rehearsal.TellOthers(first, ProbeState.Refused);
+        rehearsal.TellOthers(first, HeartbeatLinkState.Lost);
+        rehearsal.TellOthers(first, HeartbeatLinkState.Refused);
         return rehearsal.WriteSomething()?.Policy.State;
     }
 
@@ -142,7 +142,7 @@ internal sealed class WarmUp
     private T Sent<T>(T message)
         where T : IWireMessage => (T)_wire.FromBinary(_wire.ToBinary(message), _wire.Manifest(message));
 
-    private void TellOthers(WarmUpPeer about, ProbeState link)
+    private void TellOthers(WarmUpPeer about, HeartbeatLinkState link)
     {
         foreach (var peer in _peers.Where(p => p != about))
             peer.Tell(new VoterInput.LinkChanged(about.Node, WarmUpPeer.Run, link));
@@ -162,7 +162,7 @@ internal sealed class WarmUp
         public WarmUpPeer(WarmUp stage, NodeId node, ImmutableArray<NodeId> nodes)
         {
             (_stage, Node) = (stage, node);
-            var board = new SharedNodeStatus(1);
+            var nodeStatus = new SharedNodeStatus(1);
             var replica = new Replica(
                 new ReplicaOptions
                 {
@@ -173,9 +173,9 @@ internal sealed class WarmUp
                 },
                 Snapshot.Empty,
                 [],
-                board.LeaseOf(Partition)
+                nodeStatus.LeaseOf(Partition)
             );
-            _replica = new ReplicaDriver(replica, Partition, board, Tick, this);
+            _replica = new ReplicaDriver(replica, Partition, nodeStatus, Tick, this);
             _replica.Begin();
             var options = new VoterOptions
             {
@@ -185,7 +185,7 @@ internal sealed class WarmUp
                 // Without a profile, nothing plans the placement. A stand-in first does that in the step that proposes the failover.
                 Profile = new NodeProfile(Zone: "", HasData: true, MayMonitor: true),
             };
-            _voter = new VoterDriver(new Voter(options, board, AcceptorState.Initial, formation: null, Now), this);
+            _voter = new VoterDriver(new Voter(options, nodeStatus, AcceptorState.Initial, formation: null, Now), this);
             var policy = new PolicyOptions
             {
                 Self = node,
@@ -252,7 +252,7 @@ internal sealed class WarmUp
                         _stage.Send(other.Node, p => p.Tell(new VoterInput.HeartbeatReceived(beat.Heartbeat, this)));
                     break;
                 case VoterEffect.Vote grants:
-                    var frame = HeartbeatCodec.Encode(grants.Votes)[HeartbeatCodec.HeaderBytes..];
+                    var frame = HeartbeatCodec.Encode(grants.Responses)[HeartbeatCodec.HeaderBytes..];
                     var votes = new VoterInput.LeaseResponsesReceived((LeaseResponses)HeartbeatCodec.Decode(frame));
                     _stage.Send(((WarmUpPeer)grants.Link).Node, p => p.Tell(votes));
                     break;

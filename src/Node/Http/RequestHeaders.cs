@@ -7,7 +7,7 @@ namespace Failover.Node.Http;
 /// <summary>Parses the headers that control a request.</summary>
 internal static class RequestHeaders
 {
-    private const int MaxClient = 128;
+    private const int MaxClientLength = 128;
     private const string TimeoutHeader = "Failover-Timeout-Ms";
 
     /// <summary><c>Failover-Timeout-Ms</c> can shorten the timeout, but not extend it beyond <paramref name="max"/>.</summary>
@@ -36,8 +36,8 @@ internal static class RequestHeaders
             return null;
         if (hasClient != hasRequest)
             throw Bad("Failover-Client and Failover-Request must be sent together");
-        if (client.ToString() is not { Length: > 0 and <= MaxClient } name)
-            throw Bad($"Failover-Client must have 1 to {MaxClient} characters");
+        if (client.ToString() is not { Length: > 0 and <= MaxClientLength } name)
+            throw Bad($"Failover-Client must have 1 to {MaxClientLength} characters");
         if (ParseNumber(number) is not { } count)
             throw Bad(
                 $"Failover-Request is '{number}'; send a whole number, 1 or more, that increases with each request"

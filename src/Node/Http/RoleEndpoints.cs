@@ -150,9 +150,15 @@ internal static class RoleEndpoints
     private static IResult Standby(INodeService node, uint? partition, uint? lag) =>
         Role(node, partition, "standby", check => check.IsStandby(lag));
 
-    private static IResult ReadOnly(INodeService node, ReadinessCheck catchUp, uint? partition, uint? lag, bool? all) =>
+    private static IResult ReadOnly(
+        INodeService node,
+        ReadinessCheck readiness,
+        uint? partition,
+        uint? lag,
+        bool? all
+    ) =>
         all is not true ? Role(node, partition, "readable", check => check.IsPrimary || check.IsStandby(lag))
-        : catchUp.IsReady(node.Current, node.Self) ? TypedResults.Ok(Process("ready", node))
+        : readiness.IsReady(node.Current, node.Self) ? TypedResults.Ok(Process("ready", node))
         : new Problem(503, "not-readable", $"the replicas of {node.Self} are not in sync")
         {
             Members = { ["node"] = node.Self.Value },

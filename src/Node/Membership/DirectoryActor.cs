@@ -48,7 +48,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         );
         _splitWatch = Context.ActorOf(Props.Create(() => new SplitWatch(setup)), "split-watch");
 
-        Receive<HandshakeMessage>(OnIntroduction);
+        Receive<HandshakeMessage>(OnHandshake);
         Receive<ClusterEntry>(entry => entry.Step(_state, Now));
         Receive<AdmissionInput.Learned>(OnLearned);
         Receive<ClusterEvent.MemberRemoved>(_ => { });
@@ -99,7 +99,8 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         if (member.UniqueAddress == _cluster.SelfUniqueAddress)
         {
             Timers.Cancel(nameof(ClusterEntry));
-            _setup.Board.HasCluster = member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
+            _setup.NodeStatus.HasCluster =
+                member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
         }
 
         // A member that joins is a new process, even at a known address.
@@ -131,7 +132,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
         }
     }
 
-    private void OnIntroduction(HandshakeMessage handshake)
+    private void OnHandshake(HandshakeMessage handshake)
     {
         _introduced[handshake.Node.Node] = handshake.Node;
         _admission.Tell(new AdmissionInput.HandshakeReceived(handshake.Handshake));
@@ -178,9 +179,9 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
             case AdmissionEffect.RestartWithIncarnation above:
                 _setup.RestartWithIncarnation(above.Known);
                 break;
-            case AdmissionEffect.LogMessage noted:
-                _log.Warning("{0}", noted.Message);
-                Context.System.EventStream.Publish(new OperatorEvent("membership", noted.Message));
+            case AdmissionEffect.LogMessage logged:
+                _log.Warning("{0}", logged.Message);
+                Context.System.EventStream.Publish(new OperatorEvent("membership", logged.Message));
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
@@ -197,7 +198,7 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
             _cluster.JoinSeedNodes(own);
         // Akka.NET starts a cluster on the first seed when its timeout ends, even if a peer has just started one.
         if (own.FirstOrDefault() == _cluster.SelfAddress)
-            _setup.Board.HasCluster = true;
+            _setup.NodeStatus.HasCluster = true;
         var entry = new ClusterEntry(_cluster, _setup, own);
         Timers.StartPeriodicTimer(nameof(ClusterEntry), entry, ClusterEntry.StepEvery);
     }
@@ -222,5 +223,5 @@ internal sealed record DirectorySetup(
     Func<NodeId, PeerStatus?> StatusOf,
     Action<Incarnation> RestartWithIncarnation,
     RememberedPeers Peers,
-    SharedNodeStatus Board
+    SharedNodeStatus NodeStatus
 );

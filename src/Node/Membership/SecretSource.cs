@@ -5,7 +5,7 @@ namespace Failover.Node.Membership;
 /// <summary>The formation's secret, from a setting or from a file that is reloaded when it changes.</summary>
 internal sealed class SecretSource : IDisposable
 {
-    private const int MinSecret = 16;
+    private const int MinSecretLength = 16;
 
     private readonly string? _path;
     private readonly WatchedFile? _file;
@@ -42,9 +42,9 @@ internal sealed class SecretSource : IDisposable
             throw new SettingsException($"{name} is not UTF-8; save it as UTF-8, and encode random bytes as base64");
         foreach (var secret in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         {
-            if (secret.Length < MinSecret)
+            if (secret.Length < MinSecretLength)
                 throw new SettingsException(
-                    $"{name} has a secret of {secret.Length} characters; it must have at least {MinSecret}"
+                    $"{name} has a secret of {secret.Length} characters; it must have at least {MinSecretLength}"
                 );
         }
 

@@ -49,7 +49,7 @@ internal sealed class SplitWatch : ReceiveActor, IWithTimers
         _split.Step(_state, members, LivePeers());
         if (_split.HasWithdrawn != hadWithdrawn)
         {
-            _setup.Board.HasCluster = !_split.HasWithdrawn;
+            _setup.NodeStatus.HasCluster = !_split.HasWithdrawn;
             _setup.Directory.SplitAlarm = _split.HasWithdrawn ? $"it is {Separated}" : null;
             if (_split.HasWithdrawn)
                 _log.Warning($"this node is {Separated}");

@@ -50,7 +50,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             setup.Options,
             recovered.Snapshot,
             recovered.Entries,
-            setup.Board.LeaseOf(setup.Options.Partition),
+            setup.NodeStatus.LeaseOf(setup.Options.Partition),
             setup.Clock.Now
         );
         _checkpoints = store is null ? null : new Checkpoints(_replica, store, setup.SnapshotAfter, _self);
@@ -63,7 +63,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
         _replica.Changes = _changes = new ChangePublisher(_replica, feed, _blocked.Queues, setup);
         _executors = new RedisExecutors(setup, _blocked.Queues, _self);
         _replica.Executor = _executors.OnLoop;
-        _driver = new ReplicaDriver(_replica, setup.Options.Partition, setup.Board, setup.SignOfLifeEvery, this);
+        _driver = new ReplicaDriver(_replica, setup.Options.Partition, setup.NodeStatus, setup.SignOfLifeEvery, this);
         _timer = new DeadlineTimer(Context.System.Scheduler, setup.Clock, _self, ReplicaInput.DeadlineReached.Instance);
 
         // The hot path first: the types are tried in this order.
@@ -155,7 +155,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
     public RequestOutcome? TryRead(Command read)
     {
         var start = Now;
-        _executors.OnLoop.Partitions = _setup.Board.Count;
+        _executors.OnLoop.Partitions = _setup.NodeStatus.Count;
         var outcome = _replica.TryRead(read, start);
         if (outcome is not null)
             _setup.Metrics.Read(Now - start, "linearizable");
@@ -199,7 +199,7 @@ internal sealed class DataActor : ReceiveActor, IReplicaHost
             isRead: command.IsRead,
             bytes: sender is null ? 0 : command.Size
         );
-        _executors.OnLoop.Partitions = _setup.Board.Count;
+        _executors.OnLoop.Partitions = _setup.NodeStatus.Count;
         Drive(
             new ReplicaInput.Write(token, command, request.Session, request.Term)
             {

@@ -15,7 +15,7 @@ internal sealed record DataSetup(
     ReplicaOptions Options,
     PeerDirectory Directory,
     MonotonicClock Clock,
-    SharedNodeStatus Board,
+    SharedNodeStatus NodeStatus,
     IActorRef Voter,
     FailoverMetrics Metrics,
     TimeSpan Timeout,

@@ -43,7 +43,7 @@ internal sealed class RedisExecutors(DataSetup setup, WaitQueues blocked, IActor
         new(setup.Limits)
         {
             Partition = setup.Options.Partition.Value,
-            Partitions = setup.Board.Count,
+            Partitions = setup.NodeStatus.Count,
             IsDetached = isDetached,
             Subscribers = setup.PubSub.Count,
             Waiting = isDetached ? null : blocked,

@@ -27,7 +27,7 @@ internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
     private Core.Voting.ReplicaStatus? StandbyOf(PartitionId partition) =>
         confirmed.Site is null
         && confirmed.ViewOf(partition) is { } view
-        && parts.Board.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false } status
+        && parts.NodeStatus.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false } status
         && status.Epoch == view.Epoch
         && view.Contains(status.Replica)
             ? status

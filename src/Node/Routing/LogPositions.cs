@@ -9,18 +9,18 @@ namespace Failover.Node.Routing;
 /// The latest known log position of each partition, from local replicas and peers' heartbeats. Any request made from now on can only be
 /// logged after it. Thread-safe.
 /// </summary>
-internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerStatuses)
+internal sealed class LogPositions(SharedNodeStatus nodeStatus, PeerStatusTable peerStatuses)
 {
     /// <summary>A longer list takes too long to build for each response, and exceeds the header limits of common proxies.</summary>
     public const int MaxInOneMark = 128;
 
-    private const int MaxMark = 32_768;
+    private const int MaxMarkLength = 32_768;
 
     /// <returns>Null if no position of the partition is known.</returns>
     public Position? Of(PartitionId partition) =>
-        board.Of(partition) is { Role: Core.Replication.ReplicaRole.Primary } own
+        nodeStatus.Of(partition) is { Role: Core.Replication.ReplicaRole.Primary } own
             ? own.Last
-            : board.FurthestOf(partition, peerStatuses.Peers.Values);
+            : nodeStatus.FurthestOf(partition, peerStatuses.Peers.Values);
 
     /// <summary>The positions of partitions 0, 1, …, in the format of <c>Failover-Position</c> and <c>Failover-Since</c>.</summary>
     public string Mark(int partitions) =>
@@ -36,7 +36,7 @@ internal sealed class LogPositions(SharedNodeStatus board, PeerStatusTable peerS
     public static bool TryParse(string mark, [NotNullWhen(true)] out IReadOnlyList<Position>? positions)
     {
         positions = null;
-        if (mark.Length > MaxMark)
+        if (mark.Length > MaxMarkLength)
             return false;
         var read = new List<Position>();
         if (

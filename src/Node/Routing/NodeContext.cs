@@ -17,7 +17,7 @@ internal sealed record NodeContext(
     ActorSystem System,
     MonotonicClock Clock,
     PeerDirectory Directory,
-    SharedNodeStatus Board,
+    SharedNodeStatus NodeStatus,
     PeerStatusTable PeerStatuses,
     LogPositions Positions,
     ChangeFeed Feed,

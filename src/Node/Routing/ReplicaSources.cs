@@ -11,7 +11,7 @@ namespace Failover.Node.Routing;
 internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
 {
     /// <summary>A reply refreshes the bookmarks, which must be recent enough to resume from if the peer dies.</summary>
-    private static readonly TimeSpan MaxHeartbeat = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxHeartbeatInterval = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ReplyTimeout = WatchServer.HoldFor + TimeSpan.FromSeconds(4);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(100);
@@ -45,7 +45,7 @@ internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
     )
     {
         var (server, lost) = (parts.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
-        var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / MaxHeartbeat);
+        var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / MaxHeartbeatInterval);
         var opening = WatchCodec.Encode(request with { Heartbeat = heartbeat });
         var message = new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening);
         using var batch = new IncomingBatch(parts.DataDirectory);
@@ -62,7 +62,7 @@ internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
                     yield return new FeedEvent.Unavailable(
                         $"cannot receive a large value from {node}: {failure.Message}"
                     );
-                    await Task.Delay(MaxHeartbeat, cancel).ConfigureAwait(false);
+                    await Task.Delay(MaxHeartbeatInterval, cancel).ConfigureAwait(false);
                     break;
                 }
 

@@ -14,16 +14,16 @@ namespace Failover.Node.Sites;
 /// </summary>
 internal sealed class MissingSiteWatch : ReceiveActor
 {
-    private readonly SharedNodeStatus _board;
+    private readonly SharedNodeStatus _nodeStatus;
     private readonly PeerDirectory _directory;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _voter;
     private FormationState? _state;
     private bool _isProposing;
 
-    public MissingSiteWatch(SharedNodeStatus board, PeerDirectory directory, IActorRef voter)
+    public MissingSiteWatch(SharedNodeStatus nodeStatus, PeerDirectory directory, IActorRef voter)
     {
-        (_board, _directory, _voter) = (board, directory, voter);
+        (_nodeStatus, _directory, _voter) = (nodeStatus, directory, voter);
         Receive<StateLearned>(m => Check(m.State));
         Receive<PeerAdmitted>(_ => Check(_state));
         Receive<ChangeEnded>(ended =>
@@ -53,10 +53,10 @@ internal sealed class MissingSiteWatch : ReceiveActor
             site is not null && _directory.Nodes.Values.Any(n => n is { HasData: true, HasSite: true })
                 ? $"failover.site is not set on this node, but its formation is site {site}: it cannot be primary"
                 : null;
-        if (fault is not null && _board.SiteFault is null)
+        if (fault is not null && _nodeStatus.SiteFault is null)
             _log.Warning("{0}", fault);
-        _board.SiteFault = fault;
-        _board.SiteHeldUntil = fault is null ? Instant.Never : null;
+        _nodeStatus.SiteFault = fault;
+        _nodeStatus.SiteHeldUntil = fault is null ? Instant.Never : null;
         if (fault is not null || _isProposing || state is null || NextChange(state) is not { } change)
             return;
         _isProposing = true;

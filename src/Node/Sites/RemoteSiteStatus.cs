@@ -6,16 +6,16 @@ namespace Failover.Node.Sites;
 /// <summary>This node's knowledge of the other site, for status reports. Any thread may read it.</summary>
 internal sealed class RemoteSiteStatus
 {
-    private volatile News? _update;
+    private volatile Update? _update;
 
     /// <param name="HeardAt">When the other site last responded.</param>
     /// <param name="HeldUntil">Until when this site may acknowledge writes; null if it may not now.</param>
     /// <param name="Fault">Why the other site or the witness did not respond.</param>
-    internal sealed record News(
+    internal sealed record Update(
         SiteReport? Other,
         Instant? HeardAt,
         Instant? HeldUntil,
-        bool IsForeignNode,
+        bool IsForeignSite,
         string? Fault
     )
     {
@@ -36,7 +36,7 @@ internal sealed class RemoteSiteStatus
     /// <param name="LevelAt">When this site was last caught up.</param>
     internal sealed record Copy(long Missing, Instant LevelAt);
 
-    public News? Newest
+    public Update? Newest
     {
         get => _update;
         set => _update = value;

@@ -22,7 +22,11 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     public SiteActor(SiteSetup setup)
     {
         _setup = setup;
-        _coordinator = new SiteDriver(new SiteCoordinator(setup.Settings.Options, setup.Clock.Now), setup.Board, this);
+        _coordinator = new SiteDriver(
+            new SiteCoordinator(setup.Settings.Options, setup.Clock.Now),
+            setup.NodeStatus,
+            this
+        );
         Receive<SiteInput>(OnInput);
         Receive<StateLearned>(_ => Observe());
         Receive<Unanswered>(OnUnanswered);
@@ -54,7 +58,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _setup.Board.SiteHeldUntil = null;
+        _setup.NodeStatus.SiteHeldUntil = null;
     }
 
     public SiteReport? Report() => _setup.Report();
@@ -80,7 +84,7 @@ internal sealed class SiteActor : ReceiveActor, IWithTimers, ISiteHost
     public void Stepped(SiteCoordinator coordinator)
     {
         var fault = _faults.Count > 0 ? string.Join("; ", _faults.Select(t => $"{t.Key}: {t.Value}")) : null;
-        var until = _setup.Board.SiteHeldUntil;
+        var until = _setup.NodeStatus.SiteHeldUntil;
         ImmutableArray<string> complaints = [.. coordinator.Complaints()];
         foreach (var complaint in complaints.Except(_setup.PeerStatus.Newest?.Complaints ?? []))
             _log.Warning("{0}", complaint);
@@ -182,7 +186,7 @@ internal sealed record SiteSetup(
     SiteSettings Settings,
     OtherSite Other,
     RemoteSiteStatus PeerStatus,
-    SharedNodeStatus Board,
+    SharedNodeStatus NodeStatus,
     MonotonicClock Clock,
     IActorRef Voter,
     Func<SiteReport?> Report,

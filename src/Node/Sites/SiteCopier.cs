@@ -48,7 +48,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
     /// <summary>Whether this node's replica is the one that copies.</summary>
     private bool Leads =>
         setup.State()?.ViewOf(partition) is { Follows: true } view
-        && setup.Board.Of(partition) is { Role: ReplicaRole.Primary } replica
+        && setup.NodeStatus.Of(partition) is { Role: ReplicaRole.Primary } replica
         && replica.Epoch == view.Epoch
         && setup.PeerStatus.Newest?.Mismatch is null;
 
@@ -65,7 +65,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 
     private async Task Copy(CancellationToken stop)
     {
-        if (setup.Board.Of(partition) is not { Last: var last })
+        if (setup.NodeStatus.Of(partition) is not { Last: var last })
             return;
         await using var stream = await setup.Other.Open($"/site/log/{partition}?after={last}&{OwnPair}", stop);
         if (stream is null)
@@ -130,7 +130,7 @@ internal sealed class SiteCopier(SiteCopierSetup setup, PartitionId partition)
 internal sealed record SiteCopierSetup(
     OtherSite Other,
     RemoteSiteStatus PeerStatus,
-    Core.Voting.SharedNodeStatus Board,
+    Core.Voting.SharedNodeStatus NodeStatus,
     MonotonicClock Clock,
     Func<Core.Consensus.FormationState?> State,
     Func<PartitionId, IActorRef?> Replica,

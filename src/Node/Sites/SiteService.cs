@@ -76,7 +76,7 @@ internal sealed class SiteService(
                 yield break;
             foreach (var complaint in update.Complaints)
                 yield return $"{parts.Self}: {complaint}";
-            if (update.IsForeignNode)
+            if (update.IsForeignSite)
                 yield return $"site {update.Other!.Name} was bootstrapped again and is not part of this pair: neither site replicates the other";
             if (parts.StateCache.State?.Site is { IsActive: true } && !(update.HeldUntil > parts.Clock.Now))
                 yield return $"site {Name} cannot acknowledge writes: it needs the other site or the witness ({update.Fault ?? "both were contacted"})";
@@ -116,7 +116,7 @@ internal sealed class SiteService(
     /// <returns>This site's status; null until its formation is known.</returns>
     public static SiteReport? Report(string name, NodeContext parts) =>
         parts.StateCache.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
-                    ? parts.Board.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
+                    ? parts.NodeStatus.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
                 : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
                     ? status.Report?.Of(partition)
                 : null) : null;
@@ -246,5 +246,5 @@ internal sealed class SiteService(
             : RequestOutcome.NotPrimary.Instance;
 
     /// <summary>Sequence up to which this node knows the partition to be committed.</summary>
-    public long CommitOf(PartitionId partition) => parts.Board.Of(partition)?.Commit ?? 0;
+    public long CommitOf(PartitionId partition) => parts.NodeStatus.Of(partition)?.Commit ?? 0;
 }

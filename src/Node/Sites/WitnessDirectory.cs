@@ -30,12 +30,12 @@ internal sealed class WitnessDirectory(string path)
     {
         if (record.Witness is { } meant && meant != Identity())
             return (Read(), false);
-        if (!record.Holds.All.IsEmpty)
+        if (!record.Leases.All.IsEmpty)
             TryLink(
-                HoldsOf(record.Number),
+                LeasesOf(record.Number),
                 string.Join(
                     ',',
-                    record.Holds.All.Select(h => $"{h.Number}:{(long)Math.Ceiling(h.Duration.TotalMilliseconds)}")
+                    record.Leases.All.Select(h => $"{h.Number}:{(long)Math.Ceiling(h.Duration.TotalMilliseconds)}")
                 )
             );
         if (!TryLink(NameOf(record.Number), $"{record.Term}:{record.Holder}"))
@@ -44,14 +44,14 @@ internal sealed class WitnessDirectory(string path)
         var numbers = Numbers().ToArray();
         foreach (var old in numbers.Where(n => n <= record.Number - RecordsKept))
         {
-            File.Delete(HoldsOf(old));
+            File.Delete(LeasesOf(old));
             File.Delete(NameOf(old));
         }
 
         // After a long absence, a node finds its next number free again, because that record has been deleted.
         return numbers.Any(n => n > record.Number)
             ? (Read(), false)
-            : (record with { Holds = ReadHolds(record.Number) }, true);
+            : (record with { Leases = ReadLeases(record.Number) }, true);
     }
 
     /// <returns>False if the link exists already.</returns>
@@ -78,24 +78,24 @@ internal sealed class WitnessDirectory(string path)
             : throw new IOException($"{name} is not a valid witness identity");
     }
 
-    private SiteLeases ReadHolds(long record)
+    private SiteLeases ReadLeases(long record)
     {
-        return new([.. (new FileInfo(HoldsOf(record)).LinkTarget?.Split(',') ?? []).Select(Parse)]);
+        return new([.. (new FileInfo(LeasesOf(record)).LinkTarget?.Split(',') ?? []).Select(Parse)]);
 
         SiteLease Parse(string hold) =>
             hold.Split(':') is [var first, var second]
             && long.TryParse(first, CultureInfo.InvariantCulture, out var number)
             && uint.TryParse(second, CultureInfo.InvariantCulture, out var milliseconds)
                 ? new SiteLease(number, TimeSpan.FromMilliseconds(milliseconds))
-                : throw new IOException($"{HoldsOf(record)} is not a list of holds");
+                : throw new IOException($"{LeasesOf(record)} is not a list of holds");
     }
 
-    private string HoldsOf(long number) => $"{NameOf(number)}.holds";
+    private string LeasesOf(long number) => $"{NameOf(number)}.holds";
 
     private WitnessRecord Read(long number) =>
         new FileInfo(NameOf(number)).LinkTarget?.Split(':', 2) is [var term, var holder]
         && long.TryParse(term, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
-            ? new WitnessRecord(number, parsed, holder) { Holds = ReadHolds(number) }
+            ? new WitnessRecord(number, parsed, holder) { Leases = ReadLeases(number) }
             : throw new IOException($"{NameOf(number)} is not a valid witness record");
 
     private IEnumerable<long> Numbers() =>

@@ -42,7 +42,7 @@ internal static class LostData
     {
         if (parts.StateCache.State?.ViewOf(partition) is not { } view)
             return null;
-        var own = parts.Board.Report(parts.Clock.Now);
+        var own = parts.NodeStatus.Report(parts.Clock.Now);
         return Describe(partition, view, node => node == parts.Self ? own.FirstOrDefault(r => r.Partition == partition)
             : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
                 ? status.Report?.Of(partition)

@@ -20,8 +20,8 @@ internal sealed class NodeSnapshotBuilder
 
     private NodeSnapshotBuilder(NodeContext parts)
     {
-        (_parts, _now, _outages) = (parts, parts.Clock.Now, parts.Board.Outages);
-        _own = parts.Board.Report(_now).ToDictionary(report => report.Partition);
+        (_parts, _now, _outages) = (parts, parts.Clock.Now, parts.NodeStatus.Outages);
+        _own = parts.NodeStatus.Report(_now).ToDictionary(report => report.Partition);
         _blocked = [.. (_outages ?? []).Where(o => o.Diagnosis.BlocksReads).SelectMany(o => o.Partitions)];
     }
 
@@ -89,7 +89,7 @@ internal sealed class NodeSnapshotBuilder
             Level = state?.Level.Value ?? 0,
             LevelHeldBy =
                 state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_parts, state).Holding,
-            Application = _parts.Board.Application,
+            Application = _parts.NodeStatus.Application,
             Leader = Cluster.Get(_parts.System).State.Leader?.ToString(),
         };
     }
@@ -133,7 +133,7 @@ internal sealed class NodeSnapshotBuilder
                 ? (_now > last ? _now - last : TimeSpan.Zero)
                 : null,
             peerStatus?.Phi ?? 0,
-            (peerStatus?.Probe ?? ProbeState.Unknown).ToString().ToLowerInvariant(),
+            (peerStatus?.Probe ?? HeartbeatLinkState.Unknown).ToString().ToLowerInvariant(),
             state?.Maintenance.Contains(node) ?? false,
             info?.Version,
             Replicas(state, node, info)
@@ -210,7 +210,7 @@ internal sealed class NodeSnapshotBuilder
     private TimeSpan TolerableLapse => _parts.LiveReport(_parts.Self)?.Timing?.Interval / 2 ?? TimeSpan.Zero;
 
     private TimeSpan? LeaseLeft(ReplicaReport report) =>
-        _parts.Board.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
+        _parts.NodeStatus.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
         && lease.Epoch == report.Epoch
         && !report.Released
             ? until - _now
@@ -254,7 +254,7 @@ internal sealed class NodeSnapshotBuilder
             primary is { Role: ReplicaRole.Primary, Released: false }
             && primary.Epoch == view.Epoch
             && !view.Follows
-            && _parts.Board.SiteHeldUntil > _now
+            && _parts.NodeStatus.SiteHeldUntil > _now
             && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > -TolerableLapse)
             && HasMajority(_parts.StateCache.State!);
         return new PartitionView(
@@ -355,7 +355,7 @@ internal sealed class NodeSnapshotBuilder
                 problems.Add($"no heartbeat of {node} has been received yet: is its heartbeat port reachable?");
         }
 
-        if (_parts.Board.Fault is { } fault)
+        if (_parts.NodeStatus.Fault is { } fault)
             problems.Add(fault);
         foreach (var same in _own.Values.Where(r => r.Fault is not null).GroupBy(r => r.Fault, r => r.Partition))
             problems.Add($"{HealthMessages.Partitions(same)}: {same.Key}");

@@ -43,7 +43,7 @@ internal sealed record RecoveryPlan(
 
         var counts = state!
             .Views.CountBy(v =>
-                parts.Board.Of(v.Key) is not { } own ? nameof(Missing)
+                parts.NodeStatus.Of(v.Key) is not { } own ? nameof(Missing)
                 : v.Value.Contains(own.Replica) ? nameof(InSync)
                 : own.Last == Position.Zero ? nameof(Missing)
                 : nameof(Behind)

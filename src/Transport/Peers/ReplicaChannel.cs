@@ -138,7 +138,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
                 Received(envelope);
                 break;
             case Request request:
-                Asked(request, AskerOn(from, frame[1..head]));
+                Asked(request, ReplyTargetOn(from, frame[1..head]));
                 break;
             case Response answer:
                 Answered(answer);
@@ -186,7 +186,7 @@ internal sealed class ReplicaChannel(ExtendedActorSystem system) : IExtension
     private LoopConnection? Inbound(NodeId peer) =>
         _inbound.TryGetValue(peer, out var connection) && connection.IsOpen ? connection : null;
 
-    private IActorRef AskerOn(LoopConnection connection, ReadOnlySpan<byte> path)
+    private IActorRef ReplyTargetOn(LoopConnection connection, ReadOnlySpan<byte> path)
     {
         if (connection.ReplyTo is not { } replyTo || !path.SequenceEqual(replyTo.Path))
             connection.ReplyTo = replyTo = (

@@ -123,7 +123,7 @@ internal static class MutantTable
         new("forget-predecessor", Promise: "1 (reads), 2",
             "a successor's claim erases the grant to its predecessor",
             "A successor commits only after the old primary has stopped serving",
-            "Core.Consensus.OverlapTests.The_successor_learns_how_long_the_grant_lasts")
+            "Core.Consensus.LeaseOverlapTests.The_successor_learns_how_long_the_grant_lasts")
             { Scenario = ("A_firewall_makes_a_live_primary_look_dead", "no answer after deposition") },
         new("skip-succession", Promise: "1 (reads), 2",
             "a new primary does not wait for its predecessor's grants",

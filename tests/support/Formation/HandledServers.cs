@@ -28,7 +28,7 @@ public abstract class HandledServers : IAsyncDisposable
         string.Join(
             '\n',
             from file in Directory.GetFiles(Folder, "*.log").Concat(Directory.GetFiles(Formation.Directory, "*.log"))
-            from line in File.ReadLines(file).Where(IsNew).TakeLast(60).Prepend($"--- {file}")
+            from line in File.ReadLines(file).Where(IsRelevant).TakeLast(60).Prepend($"--- {file}")
             select line
         );
 
@@ -93,7 +93,7 @@ public abstract class HandledServers : IAsyncDisposable
     protected abstract int ServerOf(string node);
 
     /// <summary>Whether a line of a log is worth showing.</summary>
-    protected virtual bool IsNew(string line) => true;
+    protected virtual bool IsRelevant(string line) => true;
 
     /// <summary>Ends those that must not simply be killed.</summary>
     protected virtual Task StopServers() => Task.CompletedTask;

@@ -100,7 +100,7 @@ public sealed class PostgresServers : HandledServers
     }
 
     /// <summary>The clients are refused many times a second, and each session is warned.</summary>
-    protected override bool IsNew(string line) =>
+    protected override bool IsRelevant(string line) =>
         !"Sortierfolge|INSERT|insert into|Datenbanksystem startet|noch keine Verbindungen|Konsistenter Wiederherstellungszustand wurde noch|work_mem"
             .Split('|')
             .Any(line.Contains);

@@ -30,16 +30,16 @@ public sealed class WriterCrowd : IAsyncDisposable
     /// </summary>
     public TimeSpan MaxPause(long from, long until)
     {
-        var max = TimeSpan.Zero;
+        var longest = TimeSpan.Zero;
         long? before = null;
         foreach (var at in _writers.SelectMany(w => w.All).Select(w => w.At).Order())
         {
             if (before is { } last && last < until && at > from)
-                max = TimeSpan.FromTicks(Math.Max(max.Ticks, Stopwatch.GetElapsedTime(last, at).Ticks));
+                longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, Stopwatch.GetElapsedTime(last, at).Ticks));
             before = at;
         }
 
-        return max;
+        return longest;
     }
 
     /// <summary>How many acknowledged writes a replica's map lacks.</summary>

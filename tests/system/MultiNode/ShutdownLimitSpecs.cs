@@ -12,7 +12,7 @@ public sealed class ShutdownLimitSpecs
     [InlineData(310, 400, "failover.service.stop-timeout = 300 s")]
     [InlineData(340, 340, "failover.replication.switchover-timeout = 300 s")]
     [InlineData(7, 7, "akka.coordinated-shutdown.phases.before-service-unbind.timeout = 7 s")]
-    public async Task The_limit_of_the_handover_covers_what_the_settings_allow(int least, int max, string setting)
+    public async Task The_limit_of_the_handover_covers_what_the_settings_allow(int min, int max, string setting)
     {
         await using var formation = await TestFormation.StartAsync(
             new TestFormationOptions
@@ -30,6 +30,6 @@ public sealed class ShutdownLimitSpecs
 
         var shutdown = CoordinatedShutdown.Get(formation["app1"].Services.GetRequiredService<NodeSystem>().Actors);
 
-        Assert.InRange(shutdown.Timeout(CoordinatedShutdown.PhaseBeforeServiceUnbind).TotalSeconds, least, max);
+        Assert.InRange(shutdown.Timeout(CoordinatedShutdown.PhaseBeforeServiceUnbind).TotalSeconds, min, max);
     }
 }

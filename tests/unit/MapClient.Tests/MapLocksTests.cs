@@ -42,7 +42,7 @@ public sealed class MapLocksTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _locks.AcquireAsync("bill", TimeSpan.FromDays(63)));
         Assert.Empty(_map.Keys);
 
-        await using var max = await _locks.AcquireAsync("bill", TimeSpan.FromDays(62));
+        await using var longest = await _locks.AcquireAsync("bill", TimeSpan.FromDays(62));
     }
 
     [Fact]

@@ -146,7 +146,7 @@ public sealed class HeartbeatDeltaTests
     {
         var bytes = frame is Heartbeat heartbeat
             ? HeartbeatCodec.Encode(heartbeat, _sent.Heartbeat)
-            : HeartbeatCodec.Encode((LeaseResponses)frame, _sent.Votes);
+            : HeartbeatCodec.Encode((LeaseResponses)frame, _sent.Responses);
         _sent.Advance(frame);
         var decoded = HeartbeatCodec.Decode(bytes.AsSpan(HeartbeatCodec.HeaderBytes), _received);
         _received.Advance(decoded);

@@ -74,7 +74,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
         private readonly Random _random;
         private readonly int _type;
         private readonly int _keys;
-        private readonly int _max;
+        private readonly int _maxLength;
         private readonly ReplicatedMap _map = new();
         private readonly Batch _batch = new();
         private readonly RedisExecutor _executor = new(Limits) { IsDetached = true };
@@ -88,12 +88,12 @@ public sealed class AccountingTests(ITestOutputHelper output)
             _random = new Random(seed);
             (var shape, _type) = Math.DivRem(seed, Types + 1);
             _keys = ((int[])[2, 100, 5_000])[shape];
-            _max = ((int[])[4, 200, 3_000])[(shape + _type) % 3];
+            _maxLength = ((int[])[4, 200, 3_000])[(shape + _type) % 3];
         }
 
         public void Advance(double adds)
         {
-            for (var i = Math.Min(2_500, 500_000 / _max); i > 0; i--)
+            for (var i = Math.Min(2_500, 500_000 / _maxLength); i > 0; i--)
                 Run(_random.NextDouble() < adds || _added is [] ? Add() : Change());
         }
 
@@ -113,7 +113,7 @@ public sealed class AccountingTests(ITestOutputHelper output)
             return new ReplicatedMap(loaded);
         }
 
-        private string Text() => new('v', _random.Next(_max));
+        private string Text() => new('v', _random.Next(_maxLength));
 
         private string[] Add()
         {

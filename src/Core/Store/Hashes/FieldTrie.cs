@@ -205,23 +205,23 @@ internal sealed class FieldTrie : Collection
     /// <summary>The threshold is below the maximum, so that the next insertion does not split the leaf again.</summary>
     private object MergeIfSmall(object[] branch)
     {
-        var (bytes, max) = (0, Array.Empty<byte>());
+        var (bytes, largest) = (0, Array.Empty<byte>());
         foreach (var child in branch)
         {
             if (child.GetType() != typeof(byte[]))
                 return branch;
             var leaf = (byte[])child;
-            (bytes, max) = (bytes + leaf.Length, leaf.Length > max.Length ? leaf : max);
+            (bytes, largest) = (bytes + leaf.Length, leaf.Length > largest.Length ? leaf : largest);
         }
 
-        if (bytes > Math.Max(max.Length, MaxLeafBytes / 4 * 3))
+        if (bytes > Math.Max(largest.Length, MaxLeafBytes / 4 * 3))
             return branch;
-        var merged = bytes == max.Length ? max : new byte[bytes];
+        var merged = bytes == largest.Length ? largest : new byte[bytes];
         _size += SizeOf(merged) - BranchBytes;
         var at = 0;
         foreach (byte[] leaf in branch)
         {
-            if (merged != max)
+            if (merged != largest)
                 leaf.CopyTo(merged, at);
             at += leaf.Length;
             _size -= SizeOf(leaf);

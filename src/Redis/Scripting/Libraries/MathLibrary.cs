@@ -74,9 +74,9 @@ internal sealed class MathLibrary(Func<int> seed)
         _random ??= new(seed());
         if (args.Count == 0)
             return _random.NextDouble();
-        var (least, max) = args.Count == 1 ? (1, (long)args.Number(0)) : ((long)args.Number(0), (long)args.Number(1));
-        return least <= max && least > long.MinValue
-            ? _random.NextInt64(least - 1, max) + 1
+        var (min, max) = args.Count == 1 ? (1, (long)args.Number(0)) : ((long)args.Number(0), (long)args.Number(1));
+        return min <= max && min > long.MinValue
+            ? _random.NextInt64(min - 1, max) + 1
             : throw Replies.Failure("ERR bad argument to 'random' (interval is empty)", args.Budget);
     }
 }

@@ -130,11 +130,11 @@ internal ref struct PatternMatcher(ReadOnlySpan<byte> text, ReadOnlySpan<byte> p
 
     private int MatchGreedy(int t, int p, int quantifier)
     {
-        var (least, max) = (At(quantifier) == '+' ? 1 : 0, At(quantifier) == '?' ? 1 : int.MaxValue);
+        var (min, max) = (At(quantifier) == '+' ? 1 : 0, At(quantifier) == '?' ? 1 : int.MaxValue);
         var (count, end) = (0, NoMatch);
         while (count < max && Accepts(t + count, p, quantifier))
             count++;
-        for (; count >= least && end == NoMatch; count--)
+        for (; count >= min && end == NoMatch; count--)
             end = Match(t + count, quantifier + 1);
         return end;
     }

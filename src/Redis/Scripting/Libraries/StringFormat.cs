@@ -6,7 +6,7 @@ namespace Failover.Redis.Scripting.Libraries;
 /// <summary>Implements <c>string.format</c>, which follows C's <c>printf</c>.</summary>
 internal static partial class StringFormat
 {
-    private const int MaxDirective = 12;
+    private const int MaxDirectiveLength = 12;
 
     [GeneratedRegex(@"^%([-+ #0]{0,5})([0-9]{0,2})(?:\.([0-9]{0,2}))?(.?)", RegexOptions.Singleline)]
     private static partial Regex Syntax { get; }
@@ -37,7 +37,7 @@ internal static partial class StringFormat
     {
         if (text is [_, var kind, ..] && char.IsAsciiLetter((char)kind))
             return new("", 0, null, (char)kind, 2);
-        var parts = Syntax.Match(Encoding.Latin1.GetString(text[..Math.Min(text.Length, MaxDirective)])).Groups;
+        var parts = Syntax.Match(Encoding.Latin1.GetString(text[..Math.Min(text.Length, MaxDirectiveLength)])).Groups;
         return new(
             parts[1].Value,
             Number(parts[2]),

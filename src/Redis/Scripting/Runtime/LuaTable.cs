@@ -4,7 +4,7 @@ namespace Failover.Redis.Scripting.Runtime;
 internal sealed class LuaTable : LuaObject
 {
     private const int EntrySize = 48;
-    private const int MaxName = 32;
+    private const int MaxNameLength = 32;
 
     private readonly Budget _budget;
 
@@ -55,7 +55,7 @@ internal sealed class LuaTable : LuaObject
     {
         get
         {
-            if (IsReadOnly && _hash is not null && key.AsString is { Length: <= MaxName } name)
+            if (IsReadOnly && _hash is not null && key.AsString is { Length: <= MaxNameLength } name)
                 return IndexOfName(name) is >= 0 and var index ? _hash.GetAt(index).Value : default;
             var offset = Offset(key);
             return offset < _count ? _array[offset]

@@ -119,7 +119,7 @@ internal sealed class Processes(World world)
             Resume(machine);
         foreach (var partition in machine.Process?.Replicas.ToArray() ?? [])
             partition.Hang(false);
-        machine.Process?.Board.HealthFault = null;
+        machine.Process?.NodeStatus.HealthFault = null;
         if (machine.Process is { } process && process.Replicas.Any(p => p.Replica.Role == ReplicaRole.Failed))
             Crash(machine);
         if (machine.Process is { HasLostVotes: true } || machine.Logs.Any(log => log.Failing))

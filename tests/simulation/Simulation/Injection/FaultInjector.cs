@@ -101,9 +101,9 @@ internal sealed class FaultInjector(World world)
                     world.Processes.CrashThenStart(other, until, wipe: false);
                 break;
             case FaultKind.Ailment:
-                var board = machine.Process!.Board;
-                board.HealthFault = "its check fails";
-                world.For(machine, world.Now + until, () => board.HealthFault = null);
+                var nodeStatus = machine.Process!.NodeStatus;
+                nodeStatus.HealthFault = "its check fails";
+                world.For(machine, world.Now + until, () => nodeStatus.HealthFault = null);
                 break;
             case FaultKind.WallClockJumps:
                 world.Clocks.SetWallClock();

@@ -57,8 +57,8 @@ internal sealed partial class Process
                 // Nobody can tell it from the original, which must be silent just now. That no disk is used twice is relied on.
                 _world.Intruders.TakeAway(_machine);
                 break;
-            case AdmissionEffect.LogMessage noted when _world.Logs:
-                _world.Log($"{_machine.Address} notes: {noted.Message}");
+            case AdmissionEffect.LogMessage logged when _world.Logs:
+                _world.Log($"{_machine.Address} notes: {logged.Message}");
                 break;
         }
     }
@@ -112,7 +112,7 @@ internal sealed partial class Process
                 new VoterInput.LinkChanged(
                     other.Name,
                     new Incarnation(refused ? known.Run : other.Run),
-                    refused ? ProbeState.Refused : ProbeState.Connected
+                    refused ? HeartbeatLinkState.Refused : HeartbeatLinkState.Connected
                 )
             );
         }
@@ -124,7 +124,7 @@ internal sealed partial class Process
         if (_links.GetValueOrDefault(other) is not { Open: true } link || link.Run != run)
             return;
         _links[other] = (run, Open: false);
-        Tell(new VoterInput.LinkChanged(other.Name, new Incarnation(run), ProbeState.Lost));
+        Tell(new VoterInput.LinkChanged(other.Name, new Incarnation(run), HeartbeatLinkState.Lost));
         Connect();
     }
 }

@@ -50,7 +50,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
         _world = world;
         _machine = machine;
         StartedAt = world.Now;
-        Board = new SharedNodeStatus(world.Scenario.Partitions);
+        NodeStatus = new SharedNodeStatus(world.Scenario.Partitions);
         Profile = new(world.ZoneOf(machine), machine.HasData, MayMonitor: true)
         {
             Copies = world.Members.Copies,
@@ -69,7 +69,10 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
             SlowNodeProbation = TimeSpan.FromSeconds(2),
             Application = Service is null ? default : ServiceDriver.LimitsOf(settings),
         };
-        _voter = new VoterDriver(new Voter(options, Board, machine.Acceptor, machine.Formation, machine.Clock), this);
+        _voter = new VoterDriver(
+            new Voter(options, NodeStatus, machine.Acceptor, machine.Formation, machine.Clock),
+            this
+        );
         _alarm = new Alarm(world, machine, () => Tell(VoterInput.DeadlineReached.Instance));
         var self = new PeerIdentity(machine.Name, options.Incarnation, machine.Address)
         {
@@ -111,7 +114,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
 
     public Machine Machine => _machine;
 
-    public SharedNodeStatus Board { get; }
+    public SharedNodeStatus NodeStatus { get; }
 
     public Instant Now => _machine.Clock;
 
@@ -203,7 +206,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 _world.Network.Send(
                     _machine,
                     asked.From,
-                    p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Votes)),
+                    p => p.Tell(new VoterInput.LeaseResponsesReceived(vote.Responses)),
                     asked.Run
                 );
                 break;
@@ -238,9 +241,9 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
             case VoterEffect.LogMessage { Kind: "health" } warning
                 when _world.Scenario is { ClockSkew: < 0.048, Outsiders: [] }:
                 throw new Violation("no false alarm", warning.Message);
-            case VoterEffect.LogMessage noted:
+            case VoterEffect.LogMessage logged:
                 if (_world.Logs)
-                    _world.Log($"{_machine.Name} notes: {noted.Message}");
+                    _world.Log($"{_machine.Name} notes: {logged.Message}");
                 break;
             default:
                 throw new System.Diagnostics.UnreachableException($"Unhandled effect: {effect}");
@@ -285,7 +288,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
 
     /// <summary>How far a partition's log has come, for all that this node knows.</summary>
     private Position? LastHeardOf(PartitionId partition) =>
-        Board.FurthestOf(partition, _voter.Voter.PeerStatuses(Now).Values);
+        NodeStatus.FurthestOf(partition, _voter.Voter.PeerStatuses(Now).Values);
 
     public void Perform(RouterEffect effect)
     {

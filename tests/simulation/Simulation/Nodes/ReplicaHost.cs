@@ -67,12 +67,12 @@ internal sealed class ReplicaHost : IReplicaHost
             },
             replay.Committed,
             replay.Entries,
-            process.Board.LeaseOf(id),
+            process.NodeStatus.LeaseOf(id),
             process.Now
         );
         replica.Executor = new ScriptExecutor(world.ExecutionRandom);
         replica.Changes = Changes = new ChangeRecorder(replica);
-        _driver = new ReplicaDriver(replica, id, process.Board, Settings.Detection.HungAfter / 3, this);
+        _driver = new ReplicaDriver(replica, id, process.NodeStatus, Settings.Detection.HungAfter / 3, this);
         _driver.Begin();
         SeenCommit = Replica.Commit;
     }

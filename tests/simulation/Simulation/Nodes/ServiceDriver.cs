@@ -28,8 +28,8 @@ internal sealed class ServiceDriver(World world, Process process)
         if (process.State is not { } state)
             return;
 
-        var lease = process.Board.LeaseOf(default).Current;
-        var leads = lease.HeldUntil > process.Now && !process.Board.LimitsArePending;
+        var lease = process.NodeStatus.LeaseOf(default).Current;
+        var leads = lease.HeldUntil > process.Now && !process.NodeStatus.LimitsArePending;
         if (leads && Runs && lease.Epoch == _epoch)
             _runsUntil = process.Now + process.Settings.StopTimeout;
         var others = world.Machines.Where(m => m.HasData && m.Name != Self && process.HasMet(m.Name)).ToArray();
@@ -67,7 +67,7 @@ internal sealed class ServiceDriver(World world, Process process)
         _epoch = starts ? desired.Epoch : default;
         if (
             starts
-            && process.Board.LeaseOf(default).Current is var lease
+            && process.NodeStatus.LeaseOf(default).Current is var lease
             && lease.Epoch == _epoch
             && lease.HeldUntil > process.Now
         )

@@ -15,7 +15,7 @@ internal sealed record Message(Machine From, Machine To, object Body)
         {
             VoterInput.Received received => new(world.MachineOf(received.From), to, received.Message),
             VoterInput.HeartbeatReceived beat => new(world.MachineOf(beat.Heartbeat.Report.Node), to, beat.Heartbeat),
-            VoterInput.LeaseResponsesReceived votes => new(world.MachineOf(votes.Votes.Voter), to, votes.Votes),
+            VoterInput.LeaseResponsesReceived votes => new(world.MachineOf(votes.Responses.Voter), to, votes.Responses),
             ReplicaInput.Received received => new(world.MachineOf(received.From), to, received.Message),
             _ => new(to, to, input),
         };

@@ -35,7 +35,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     private ReplicaDriver _replica = null!;
     private PolicyDriver _monitor = null!;
     private SiteNode[] _nodes = [];
-    private SharedNodeStatus _board = null!;
+    private SharedNodeStatus _nodeStatus = null!;
     private ChangeRecorder? _changes;
     private bool _isCopying;
 
@@ -74,7 +74,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         IsUp
         && Replica is { Role: ReplicaRole.Primary or ReplicaRole.Draining, View.Follows: false }
         && (!Replica.Released || _isReleasePending)
-        && _board.LeaseOf(P0).Current is { HeldUntil: { } until } lease
+        && _nodeStatus.LeaseOf(P0).Current is { HeldUntil: { } until } lease
         && lease.Epoch == Replica.Epoch
         && until > Now;
 
@@ -82,7 +82,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
     public bool IsHeld => IsUp && (Holds(_nodes[0]) || (_nodes.Length > 1 && Holds(_nodes[1])));
 
     public override string ToString() =>
-        $"[{name} {State?.Site} {State?.Site?.Witness} {Replica.View} {Replica.Role} {Replica.Last} committed {Replica.Commit}, lease {_board.LeaseOf(P0).Current}, site {_board.SiteHeldUntil}, now {Now}]";
+        $"[{name} {State?.Site} {State?.Site?.Witness} {Replica.View} {Replica.Role} {Replica.Last} committed {Replica.Commit}, lease {_nodeStatus.LeaseOf(P0).Current}, site {_nodeStatus.SiteHeldUntil}, now {Now}]";
 
     public void Start()
     {
@@ -91,8 +91,8 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         IsOlderRelease = world.Scenario.IsUpgrade && Run == 1;
         _requests.Clear();
         _isCopying = false;
-        _board = new SharedNodeStatus(1) { SiteHeldUntil = null };
-        _nodes = [new SiteNode(world, this, _board)];
+        _nodeStatus = new SharedNodeStatus(1) { SiteHeldUntil = null };
+        _nodes = [new SiteNode(world, this, _nodeStatus)];
         if (world.Scenario.MixesSettings)
             _nodes = [_nodes[0], new SiteNode(world, this, new SharedNodeStatus(1))];
         var voter = new Voter(
@@ -104,7 +104,7 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
                 SupportedLevels = IsOlderRelease ? Machine.LastRelease : ProtocolLevelRange.Own,
                 Lease = new LeaseOptions { Interval = SitesWorld.BeatEvery },
             },
-            _board,
+            _nodeStatus,
             _votes,
             _formation,
             Now
@@ -120,11 +120,11 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
             },
             replay.Committed,
             replay.Entries,
-            _board.LeaseOf(P0)
+            _nodeStatus.LeaseOf(P0)
         );
         replica.Executor = new ScriptExecutor(world.ExecutionRandom);
         replica.Changes = _changes = new ChangeRecorder(replica);
-        _replica = new ReplicaDriver(replica, P0, _board, SitesWorld.BeatEvery, this);
+        _replica = new ReplicaDriver(replica, P0, _nodeStatus, SitesWorld.BeatEvery, this);
         _replica.Begin();
         _voter = new VoterDriver(voter, this);
         var policy = new PolicyOptions
@@ -185,7 +185,8 @@ internal sealed class SiteMachine(SitesWorld world, string name, double clockRat
         return null;
     }
 
-    public SiteReport Report() => SiteReport.Of(name, State, (_, _) => _board.Report(Now) is [var own] ? own : null);
+    public SiteReport Report() =>
+        SiteReport.Of(name, State, (_, _) => _nodeStatus.Report(Now) is [var own] ? own : null);
 
     private bool Holds(SiteNode node) => node.Coordinator.HeldUntil(Now) > Now;
 

@@ -15,12 +15,12 @@ internal sealed class SiteNode : ISiteHost
     /// <summary>The longest hold that the active site has had in this term. The coordinator forgets a hold once it has expired.</summary>
     private (long? Term, TimeSpan Silence) _longest;
 
-    public SiteNode(SitesWorld world, SiteMachine site, SharedNodeStatus board)
+    public SiteNode(SitesWorld world, SiteMachine site, SharedNodeStatus nodeStatus)
     {
         (_world, _site) = (world, site);
         (_options, _witness) = world.DrawSettings(site);
         world.Log($"a node of {site.Name} starts with {_options}, witness {_witness}");
-        _driver = new SiteDriver(new SiteCoordinator(_options, Now), board, this);
+        _driver = new SiteDriver(new SiteCoordinator(_options, Now), nodeStatus, this);
     }
 
     public SiteCoordinator Coordinator => _driver.Coordinator;

@@ -59,9 +59,9 @@ public sealed class PeerHealthTests
     public void A_refused_connection_is_death_at_once()
     {
         Beats(20);
-        _b.ProbeChanged(ProbeState.Connected, _now);
+        _b.ProbeChanged(HeartbeatLinkState.Connected, _now);
         _now += Ms(10);
-        _b.ProbeChanged(ProbeState.Refused, _now);
+        _b.ProbeChanged(HeartbeatLinkState.Refused, _now);
 
         Spelled.Same(
             new Assessment(
@@ -80,7 +80,7 @@ public sealed class PeerHealthTests
     public void A_lost_connection_alone_is_no_death()
     {
         Beats(20);
-        _b.ProbeChanged(ProbeState.Lost, _now);
+        _b.ProbeChanged(HeartbeatLinkState.Lost, _now);
 
         Assert.Equal(Verdict.Alive, After(100).Verdict);
     }
@@ -88,7 +88,7 @@ public sealed class PeerHealthTests
     [Fact]
     public void A_peer_that_refuses_before_it_was_ever_heard_of_is_dead()
     {
-        _b.ProbeChanged(ProbeState.Refused, _now);
+        _b.ProbeChanged(HeartbeatLinkState.Refused, _now);
 
         Assert.Equal((Verdict.Dead, null), (_b.Assess(_now).Verdict, _b.Assess(_now).Since));
     }
@@ -97,11 +97,11 @@ public sealed class PeerHealthTests
     public void A_heartbeat_disproves_the_refusal()
     {
         Beats(20);
-        _b.ProbeChanged(ProbeState.Refused, _now);
+        _b.ProbeChanged(HeartbeatLinkState.Refused, _now);
 
         Beat(50);
 
-        Assert.Equal((Verdict.Alive, ProbeState.Lost), (After(1).Verdict, _b.Probe));
+        Assert.Equal((Verdict.Alive, HeartbeatLinkState.Lost), (After(1).Verdict, _b.Probe));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Failover.Core.Tests.Drivers;
 /// <summary>A replica in its place among the machines of a node: what the others see of it, and when.</summary>
 public sealed class ReplicaDriverTests : IReplicaHost
 {
-    private readonly SharedNodeStatus _board = new(1);
+    private readonly SharedNodeStatus _nodeStatus = new(1);
     private readonly ReplicaDriver _driver;
     private readonly List<(VoterInput Told, ReplicaRole Shown)> _voterHeard = [];
     private readonly List<ReplicaEffect> _performed = [];
@@ -16,7 +16,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
     public ReplicaDriverTests()
     {
         var replica = new Replica(new ReplicaOptions { Self = ReplicaA, Partition = P0 }, Snapshot.Empty, []);
-        _driver = new ReplicaDriver(replica, P0, _board, TimeSpan.FromSeconds(1), this);
+        _driver = new ReplicaDriver(replica, P0, _nodeStatus, TimeSpan.FromSeconds(1), this);
         _driver.Begin();
     }
 
@@ -65,7 +65,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
 
         _driver.Tell(new ReplicaInput.StorageFailed("broken"));
 
-        Assert.Equal("broken", _board.Of(P0)!.Fault);
+        Assert.Equal("broken", _nodeStatus.Of(P0)!.Fault);
         Assert.Contains(new ReplicaEffect.Became(ReplicaRole.Failed, default), _performed);
     }
 
@@ -77,7 +77,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
         _driver.Tell(ReplicaInput.DeadlineReached.Instance);
 
         Assert.Equal(Now + TimeSpan.FromSeconds(1), _wokenAt);
-        Assert.Equal(Now, _board.Of(P0)!.ActiveAt);
+        Assert.Equal(Now, _nodeStatus.Of(P0)!.ActiveAt);
     }
 
     [Fact]
@@ -88,8 +88,8 @@ public sealed class ReplicaDriverTests : IReplicaHost
 
         _driver.Tell(ReplicaInput.DeadlineReached.Instance);
 
-        Assert.Equal("its disk is not responding", _board.Of(P0)!.Fault);
-        Assert.Equal(Now - DiskSilentFor, _board.Of(P0)!.ActiveAt);
+        Assert.Equal("its disk is not responding", _nodeStatus.Of(P0)!.Fault);
+        Assert.Equal(Now - DiskSilentFor, _nodeStatus.Of(P0)!.ActiveAt);
     }
 
     [Theory]
@@ -120,7 +120,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
 
         WakesAt(500);
 
-        Assert.Equal((At(stallsAt), Ms(500)), (_board.Of(P0)!.StallsAt, _board.LogSyncTime));
+        Assert.Equal((At(stallsAt), Ms(500)), (_nodeStatus.Of(P0)!.StallsAt, _nodeStatus.LogSyncTime));
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
     {
         _driver.End();
 
-        Assert.True(_board.Of(P0) is { Role: ReplicaRole.Failed, Released: true, Fault: not null });
+        Assert.True(_nodeStatus.Of(P0) is { Role: ReplicaRole.Failed, Released: true, Fault: not null });
         Assert.Equal([(VoterInput.ReplicaChanged.Instance, ReplicaRole.Failed)], _voterHeard);
     }
 
@@ -144,7 +144,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
         _driver.Tell(ReplicaInput.DeadlineReached.Instance);
     }
 
-    void IProposingHost.Tell(VoterInput input) => _voterHeard.Add((input, _board.Of(P0)!.Role));
+    void IProposingHost.Tell(VoterInput input) => _voterHeard.Add((input, _nodeStatus.Of(P0)!.Role));
 
     void IReplicaHost.Perform(ReplicaEffect effect)
     {

@@ -80,7 +80,7 @@ public abstract class PeerAdmissionStories
     private protected void Lives(NodeId node) => Sees(node, Verdict.Alive);
 
     private protected void Sees(NodeId node, Verdict verdict, double silentFor = 0) =>
-        _peerStatuses[node] = new PeerStatus(null, Now - Ms(silentFor), 0, ProbeState.Connected, verdict);
+        _peerStatuses[node] = new PeerStatus(null, Now - Ms(silentFor), 0, HeartbeatLinkState.Connected, verdict);
 
     private protected static string? Refused(IEnumerable<AdmissionEffect> effects) =>
         effects

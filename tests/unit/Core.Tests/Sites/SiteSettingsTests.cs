@@ -26,7 +26,7 @@ public sealed class SiteSettingsTests
     [Fact]
     public void A_takeover_waits_for_a_longer_hold_in_the_register()
     {
-        Given(AtB, Following with { Holds = ThirtySeconds }, OfA);
+        Given(AtB, Following with { Leases = ThirtySeconds }, OfA);
 
         Assert.Null(ClaimAt(29_999));
         Assert.NotNull(ClaimAt(30_000));
@@ -35,7 +35,7 @@ public sealed class SiteSettingsTests
     [Fact]
     public void A_takeover_waits_for_a_longer_hold_at_the_witness()
     {
-        Given(AtB, Following, OfA with { Holds = ThirtySeconds });
+        Given(AtB, Following, OfA with { Leases = ThirtySeconds });
 
         Assert.Null(ClaimAt(29_999));
         Assert.NotNull(ClaimAt(30_000));
@@ -44,7 +44,7 @@ public sealed class SiteSettingsTests
     [Fact]
     public void A_shorter_hold_does_not_end_a_longer_one()
     {
-        Given(AtB, Following, OfA with { Number = 8, Holds = ThirtySeconds.With(new SiteLease(8, Ms(10_000))) });
+        Given(AtB, Following, OfA with { Number = 8, Leases = ThirtySeconds.With(new SiteLease(8, Ms(10_000))) });
 
         Assert.Null(ClaimAt(29_999));
         Assert.NotNull(ClaimAt(30_000));

@@ -8,7 +8,7 @@ public sealed class FieldTrieTests
     [Theory]
     [InlineData(1, 10)]
     [InlineData(2, 700)]
-    public void It_holds_what_an_ordered_dictionary_holds_and_frees_everything(int seed, int max)
+    public void It_holds_what_an_ordered_dictionary_holds_and_frees_everything(int seed, int maxLength)
     {
         var (random, trie, expected) = (new Random(seed), new FieldTrie(), new OrderedDictionary<Bytes, Bytes>());
         for (var step = 0; step < 10_000; step++)
@@ -17,7 +17,7 @@ public sealed class FieldTrieTests
             Assert.Equal(expected.GetValueOrDefault(name).Length, trie.Find(name)?.Content.Length ?? 0);
             if (random.Next(10_000) > step)
             {
-                trie.Set(new Field(name, expected[name] = new string('v', 1 + random.Next(max))));
+                trie.Set(new Field(name, expected[name] = new string('v', 1 + random.Next(maxLength))));
             }
             else
             {

@@ -38,7 +38,7 @@ public sealed class IdleHeartbeatTests : VoterStories
         GivenPrimary();
         Lead(1500);
 
-        Board.Post(Board.Of(P0)! with { Last = Pos(1, 8) });
+        NodeStatus.Post(NodeStatus.Of(P0)! with { Last = Pos(1, 8) });
 
         Assert.Equal([Ms(12.5)], Lead(500).Distinct());
     }

@@ -14,7 +14,7 @@ public sealed class LeaseWaitTests : VoterStories
         Step(VoterInput.ReplicaChanged.Instance);
     }
 
-    private bool Waits => Board.LeaseOf(P0).AwaitsPredecessor;
+    private bool Waits => NodeStatus.LeaseOf(P0).AwaitsPredecessor;
 
     [Fact]
     public void A_successor_waits_until_the_grants_of_a_majority_have_ended()

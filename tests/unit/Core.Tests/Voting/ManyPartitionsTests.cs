@@ -19,7 +19,7 @@ public sealed class ManyPartitionsTests : VoterStories
 
     public ManyPartitionsTests()
     {
-        Board = new SharedNodeStatus(Count);
+        NodeStatus = new SharedNodeStatus(Count);
         GivenStarted(new AcceptorState(new Ballot(1, B, new(1)), new Ballot(1, B, new(1)), First), Formation);
         for (var i = 0; i < Count; i++)
             Post(new(i), ReplicaRole.Standby);
@@ -95,7 +95,7 @@ public sealed class ManyPartitionsTests : VoterStories
     public void Only_a_newly_promoted_replica_is_reminded_of_a_dead_process()
     {
         After(25);
-        Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Refused));
+        Step(new VoterInput.LinkChanged(B, new(1), HeartbeatLinkState.Refused));
         Post(P7, ReplicaRole.Promoting);
 
         Assert.Equal([P7], Told(Step(VoterInput.ReplicaChanged.Instance)));
@@ -115,20 +115,20 @@ public sealed class ManyPartitionsTests : VoterStories
         Commits(without);
 
         var replies = Hears(Of(B, version: 2, replicas: claim), LinkB).OfType<VoterEffect.Vote>();
-        Assert.Empty(replies.SelectMany(vote => vote.Votes.Answers));
+        Assert.Empty(replies.SelectMany(vote => vote.Responses.Answers));
     }
 
     [Fact]
     public void A_sparse_report_finds_exactly_its_partitions()
     {
-        var report = Of(A, replicas: [.. Board.Report(Now).Where(r => r.Partition.Value % 3 == 1)]);
+        var report = Of(A, replicas: [.. NodeStatus.Report(Now).Where(r => r.Partition.Value % 3 == 1)]);
 
         for (var i = -1; i <= Count; i++)
             Assert.Equal(i % 3 == 1 && i < Count ? i : null, report.Of(new(i))?.Partition.Value);
     }
 
     private void Post(PartitionId partition, ReplicaRole role) =>
-        Board.Post(new ReplicaStatus(partition, ReplicaA, role, new(1), Pos(1, 7), 7, false, null, Now));
+        NodeStatus.Post(new ReplicaStatus(partition, ReplicaA, role, new(1), Pos(1, 7), 7, false, null, Now));
 
     private static NodeReport ReportIn(ImmutableArray<VoterEffect> effects) =>
         Assert.Single(effects.OfType<VoterEffect.Beat>()).Heartbeat.Report;

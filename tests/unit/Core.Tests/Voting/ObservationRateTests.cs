@@ -33,7 +33,7 @@ public sealed class ObservationRateTests : VoterStories
 
         var rate = ReportsPerSecond(() =>
         {
-            Board.Post(Board.Of(P0)! with { Last = Pos(1, ++index) });
+            NodeStatus.Post(NodeStatus.Of(P0)! with { Last = Pos(1, ++index) });
             return Hears(Of(C), LinkC);
         });
 
@@ -53,7 +53,7 @@ public sealed class ObservationRateTests : VoterStories
         for (var end = Now + TimeSpan.FromSeconds(Seconds); Now < end; )
         {
             // Otherwise the replica would count as hung, and its report would keep changing.
-            Board.Post(Board.Of(P0)! with { ActiveAt = Now });
+            NodeStatus.Post(NodeStatus.Of(P0)! with { ActiveAt = Now });
             effects.AddRange([.. Hears(Of(B), LinkB), .. eachStep()]);
             // A late timer would end the idle state.
             for (var elapsed = 0; elapsed < StepMilliseconds; elapsed++)

@@ -221,7 +221,7 @@ public sealed class SlowDiskTests : VoterStories
     }
 
     private bool IsGranted(ReplicaId primary, long epoch) =>
-        Assert.Single(Assert.Single(Claims(primary, epoch).OfType<VoterEffect.Vote>()).Votes.Answers).Granted;
+        Assert.Single(Assert.Single(Claims(primary, epoch).OfType<VoterEffect.Vote>()).Responses.Answers).Granted;
 
     /// <summary>Time passes, and the live peers report fast disks.</summary>
     private List<VoterEffect> WhileSyncing(int milliseconds, params NodeId[] live)

@@ -35,7 +35,7 @@ public sealed class VoterLeaseTests : VoterStories
     [Fact]
     public void A_site_that_may_not_acknowledge_holds_no_lease_and_never_did()
     {
-        Board.SiteHeldUntil = null;
+        NodeStatus.SiteHeldUntil = null;
         GivenPrimary();
 
         Grants(B, Now);
@@ -47,7 +47,7 @@ public sealed class VoterLeaseTests : VoterStories
     public void A_replica_that_waits_for_its_lease_is_woken()
     {
         GivenPrimary();
-        Board.LeaseOf(P0).Await(Lease);
+        NodeStatus.LeaseOf(P0).Await(Lease);
 
         Spelled.Equal([new VoterEffect.TellReplica(P0, ReplicaInput.LeaseRenewed.Instance)], Grants(B, Now));
         Assert.Empty(Grants(C, Now));
@@ -59,7 +59,7 @@ public sealed class VoterLeaseTests : VoterStories
         GivenPrimary();
         Grants(B, Now);
 
-        Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Lost));
+        Step(new VoterInput.LinkChanged(B, new(1), HeartbeatLinkState.Lost));
 
         Assert.Null(Lease.HeldUntil);
     }
@@ -88,8 +88,8 @@ public sealed class VoterLeaseTests : VoterStories
 
         var vote = Assert.Single(Hears(Claims(B, run: 1), LinkB, sentAt: 77).OfType<VoterEffect.Vote>());
 
-        Assert.Equal((LinkB, A, At(77)), (vote.Link, vote.Votes.Voter, vote.Votes.SentAt));
-        Assert.True(Assert.Single(vote.Votes.Answers).Granted);
+        Assert.Equal((LinkB, A, At(77)), (vote.Link, vote.Responses.Voter, vote.Responses.SentAt));
+        Assert.True(Assert.Single(vote.Responses.Answers).Granted);
     }
 
     [Fact]

@@ -16,11 +16,11 @@ public abstract class VoterStories
 
     private double _sent;
 
-    private protected SharedNodeStatus Board { get; init; } = new(1);
+    private protected SharedNodeStatus NodeStatus { get; init; } = new(1);
 
     private protected Voter Voter { get; private set; } = null!;
 
-    private protected Lease Lease => Board.LeaseOf(P0).Current;
+    private protected Lease Lease => NodeStatus.LeaseOf(P0).Current;
 
     private protected void GivenStarted(AcceptorState? votes = null, FormationId? formation = null)
     {
@@ -30,7 +30,7 @@ public abstract class VoterStories
             Incarnation = Run,
             Voters = ImmutableArray.Create(A, B, C),
         };
-        Voter = new Voter(options, Board, votes ?? AcceptorState.Initial, formation, Now);
+        Voter = new Voter(options, NodeStatus, votes ?? AcceptorState.Initial, formation, Now);
         Meets(B);
         Meets(C);
     }
@@ -54,7 +54,7 @@ public abstract class VoterStories
     }
 
     private protected void Posts(ReplicaRole role, long epoch = 1, bool released = false) =>
-        Board.Post(new ReplicaStatus(P0, ReplicaA, role, new(epoch), Pos(1, 7), 7, released, null, Now));
+        NodeStatus.Post(new ReplicaStatus(P0, ReplicaA, role, new(epoch), Pos(1, 7), 7, released, null, Now));
 
     private protected ImmutableArray<VoterEffect> Commits(FormationState state) =>
         Step(new VoterInput.Received(B, new RegisterMessage.Committed(state)));

@@ -176,7 +176,7 @@ public sealed class VoterTests : VoterStories
         Hears(Of(B), LinkB);
         Hears(Of(C), LinkC);
 
-        var effects = Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Refused));
+        var effects = Step(new VoterInput.LinkChanged(B, new(1), HeartbeatLinkState.Refused));
 
         Assert.Equal(
             [(A, Verdict.Alive), (C, Verdict.Alive), (B, Verdict.Dead)],
@@ -198,9 +198,9 @@ public sealed class VoterTests : VoterStories
         Posts(ReplicaRole.Standby);
         Hears(Of(B), LinkB);
         After(25);
-        Step(new VoterInput.LinkChanged(B, new(1), ProbeState.Refused));
+        Step(new VoterInput.LinkChanged(B, new(1), HeartbeatLinkState.Refused));
 
-        Board.Post(Board.Of(P0)! with { Last = Pos(1, 8) });
+        NodeStatus.Post(NodeStatus.Of(P0)! with { Last = Pos(1, 8) });
 
         var seen = Assert.Single(After(50).OfType<VoterEffect.Observed>());
         Assert.Equal((A, Pos(1, 8)), (seen.Node, seen.Report!.Of(P0)!.Last));
@@ -224,7 +224,7 @@ public sealed class VoterTests : VoterStories
     public void A_replica_that_begins_to_lead_hears_who_is_gone()
     {
         GivenPrimary();
-        Step(new VoterInput.LinkChanged(C, new(1), ProbeState.Refused));
+        Step(new VoterInput.LinkChanged(C, new(1), HeartbeatLinkState.Refused));
         Assert.Empty(Step(VoterInput.ReplicaChanged.Instance).OfType<VoterEffect.TellReplica>());
 
         Posts(ReplicaRole.Promoting, epoch: 2);

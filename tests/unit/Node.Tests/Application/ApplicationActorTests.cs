@@ -29,7 +29,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     private readonly BlockingCollection<Run> _runs = [];
     private readonly FakeTimeProvider _time = new();
     private readonly MonotonicClock _clock;
-    private readonly SharedNodeStatus _board = new(1);
+    private readonly SharedNodeStatus _nodeStatus = new(1);
     private readonly FormationStateCache _stateCache = new();
     private readonly PeerStatusTable _peerStatuses = new();
     private readonly TestProbe _heartbeat;
@@ -55,7 +55,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
             Lease,
             Started,
             _clock,
-            _board,
+            _nodeStatus,
             _stateCache,
             _peerStatuses,
             directory,
@@ -79,9 +79,11 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
 
         var second = Take();
         Assert.Equal(new DesiredRole(ApplicationRole.Primary, new Epoch(2), App1), second.Desired);
-        Assert.Equal(("changing", false), (_board.Application, _board.ApplicationHasStarted));
+        Assert.Equal(("changing", false), (_nodeStatus.Application, _nodeStatus.ApplicationHasStarted));
         second.Ended.SetResult(null);
-        AwaitAssert(() => Assert.Equal(("primary", true), (_board.Application, _board.ApplicationHasStarted)));
+        AwaitAssert(() =>
+            Assert.Equal(("primary", true), (_nodeStatus.Application, _nodeStatus.ApplicationHasStarted))
+        );
     }
 
     [Fact]
@@ -89,7 +91,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
     {
         BecomesPrimary();
 
-        _board.LeaseOf(Zero).Publish(new(new Epoch(2), null));
+        _nodeStatus.LeaseOf(Zero).Publish(new(new Epoch(2), null));
         _time.Advance(Lease);
         Look();
         Assert.Empty(_runs);
@@ -160,7 +162,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         run.Ended.SetResult(null);
 
         Learn(App1, epoch: 3, activeSite: "a");
-        _board.LeaseOf(Zero).Publish(new(new Epoch(3), _clock.Now + (Timeout * 2)));
+        _nodeStatus.LeaseOf(Zero).Publish(new(new Epoch(3), _clock.Now + (Timeout * 2)));
         Post(ReplicaRole.Primary, epoch: 3);
         Look();
         await _actor.Ask<ActorIdentity>(new Identify(null), MaxWait);
@@ -179,12 +181,12 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         TakeRepeated().Ended.SetResult("exit 1: 'no such database'");
 
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Equal("the application's handler failed 2 times: exit 1: 'no such database'", _board.Fault);
+        Assert.Equal("the application's handler failed 2 times: exit 1: 'no such database'", _nodeStatus.Fault);
 
         TakeRepeated().Ended.SetResult(null);
         TakeRepeated().Ended.SetResult(null);
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
-        Assert.Null(_board.Fault);
+        Assert.Null(_nodeStatus.Fault);
     }
 
     [Theory]
@@ -198,7 +200,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
             Follows(epoch: 3);
             Take().Ended.SetResult(null);
             TakeRepeated().Ended.SetResult("exit 1");
-            AwaitAssert(() => Assert.Equal("changing", _board.Application));
+            AwaitAssert(() => Assert.Equal("changing", _nodeStatus.Application));
         }
 
         _actor.Tell(ApplicationActor.TakeDown.Instance);
@@ -250,12 +252,12 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         _other.FishForMessage<Demote>(_ => true);
         Look(Settle);
         Take().Ended.SetResult(null);
-        AwaitAssert(() => Assert.Equal("primary", _board.Application));
+        AwaitAssert(() => Assert.Equal("primary", _nodeStatus.Application));
     }
 
     private void Leads(long epoch)
     {
-        _board.LeaseOf(Zero).Publish(new(new Epoch(epoch), _clock.Now + TimeSpan.FromMilliseconds(91)));
+        _nodeStatus.LeaseOf(Zero).Publish(new(new Epoch(epoch), _clock.Now + TimeSpan.FromMilliseconds(91)));
         Post(ReplicaRole.Primary, epoch);
         Look();
     }
@@ -292,7 +294,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         _actor.Tell(ApplicationActor.Look.Instance);
     }
 
-    private void Post(ReplicaRole role, long epoch) => _board.Post(Line(role, epoch));
+    private void Post(ReplicaRole role, long epoch) => _nodeStatus.Post(Line(role, epoch));
 
     /// <summary>What app1's replica says of itself.</summary>
     internal static ReplicaStatus Line(ReplicaRole role, long epoch) =>
@@ -309,7 +311,7 @@ public sealed class ApplicationActorTests : Akka.TestKit.Xunit.TestKit
         );
 
     private static Dictionary<NodeId, PeerStatus> PeerStatus(Verdict verdict) =>
-        new() { [App2] = new PeerStatus(null, null, 0, ProbeState.Unknown, verdict) };
+        new() { [App2] = new PeerStatus(null, null, 0, HeartbeatLinkState.Unknown, verdict) };
 
     private NodeInfo Info(NodeId node) =>
         new(

@@ -13,7 +13,7 @@ namespace Failover.Node.Tests.Application;
 public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
 {
     private readonly BlockingCollection<TaskCompletionSource<string?>> _checks = [];
-    private readonly SharedNodeStatus _board = new(1);
+    private readonly SharedNodeStatus _nodeStatus = new(1);
     private readonly TestProbe _heartbeat;
     private readonly TestProbe _operatorEvents;
 
@@ -23,7 +23,7 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
         _heartbeat = CreateTestProbe();
         _operatorEvents = CreateTestProbe();
         Sys.EventStream.Subscribe(_operatorEvents, typeof(OperatorEvent));
-        _board.Post(ApplicationActorTests.Line(ReplicaRole.Primary, epoch: 1));
+        _nodeStatus.Post(ApplicationActorTests.Line(ReplicaRole.Primary, epoch: 1));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
     public void A_replicas_own_trouble_is_told_rather_than_the_applications()
     {
         Start();
-        _board.Post(_board.Of(new PartitionId(0))! with { Fault = "no space left" });
+        _nodeStatus.Post(_nodeStatus.Of(new PartitionId(0))! with { Fault = "no space left" });
         Answers("exit 1", "exit 1", "exit 1");
         _heartbeat.ExpectMsg<VoterInput.ReplicaChanged>();
 
@@ -67,7 +67,7 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
         var overlapping = _checks.Take();
         Assert.Null(Fault);
 
-        _board.ApplicationHasStarted = true;
+        _nodeStatus.ApplicationHasStarted = true;
         overlapping.SetResult("stopped");
         Answers("first", "second", "third");
 
@@ -75,14 +75,18 @@ public sealed class HealthActorTests : Akka.TestKit.Xunit.TestKit
         Assert.Equal("the application's health check failed 3 times: third", Fault);
     }
 
-    private string? Fault => Assert.Single(_board.Report(Instant.Zero)).Fault;
+    private string? Fault => Assert.Single(_nodeStatus.Report(Instant.Zero)).Fault;
 
     private void Start(bool hasHandler = false)
     {
         var settings = new HealthSettings(["check"], TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1), 3, 2);
-        var (board, heartbeat, metrics) = (_board, _heartbeat.Ref, new FailoverMetrics(new MetricsRegistry()));
+        var (nodeStatus, heartbeat, metrics) = (
+            _nodeStatus,
+            _heartbeat.Ref,
+            new FailoverMetrics(new MetricsRegistry())
+        );
         Func<Task<string?>> check = Asked;
-        Sys.ActorOf(Props.Create(() => new HealthActor(settings, check, hasHandler, board, heartbeat, metrics)));
+        Sys.ActorOf(Props.Create(() => new HealthActor(settings, check, hasHandler, nodeStatus, heartbeat, metrics)));
     }
 
     private Task<string?> Asked()

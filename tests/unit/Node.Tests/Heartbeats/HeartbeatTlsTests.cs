@@ -113,7 +113,7 @@ public sealed class HeartbeatTlsTests : Akka.TestKit.Xunit.TestKit
         _admitted = [Peer];
         dialer.TrySend(Beat);
 
-        _dialing.ExpectMsg<VoterInput.LinkChanged>(changed => changed.State == ProbeState.Lost);
+        _dialing.ExpectMsg<VoterInput.LinkChanged>(changed => changed.State == HeartbeatLinkState.Lost);
         _listening.ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -124,7 +124,7 @@ public sealed class HeartbeatTlsTests : Akka.TestKit.Xunit.TestKit
 
         _listener.Dispose();
 
-        _dialing.FishForMessage(message => message is VoterInput.LinkChanged { State: ProbeState.Refused });
+        _dialing.FishForMessage(message => message is VoterInput.LinkChanged { State: HeartbeatLinkState.Refused });
     }
 
     protected override void Dispose(bool disposing)
@@ -139,7 +139,7 @@ public sealed class HeartbeatTlsTests : Akka.TestKit.Xunit.TestKit
     {
         var dialer = new HeartbeatDialer(peer, _dialing, _loop, tls: TlsOf(certificates));
         dialer.Start();
-        _dialing.ExpectMsg<VoterInput.LinkChanged>(changed => changed.State == ProbeState.Connected);
+        _dialing.ExpectMsg<VoterInput.LinkChanged>(changed => changed.State == HeartbeatLinkState.Connected);
         return dialer;
     }
 

@@ -57,7 +57,13 @@ public sealed class PeerLimitUpdaterTests
     }
 
     private static PeerStatus PeerStatus(NodeId node, long limit) =>
-        new(new(node, new(1), null, 1, false, []) { DataLimit = limit }, null, 0, ProbeState.Connected, Verdict.Alive);
+        new(
+            new(node, new(1), null, 1, false, []) { DataLimit = limit },
+            null,
+            0,
+            HeartbeatLinkState.Connected,
+            Verdict.Alive
+        );
 
     private void UpdateAt(int milliseconds) =>
         _updater.Update(_peerStatuses, new Instant(TimeSpan.FromMilliseconds(milliseconds)));

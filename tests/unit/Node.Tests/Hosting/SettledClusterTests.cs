@@ -33,7 +33,7 @@ public sealed class SettledClusterTests()
                     .Index()
                     .ToDictionary(
                         v => new NodeId($"n{v.Index}"),
-                        v => new PeerStatus(null, null, 0, ProbeState.Connected, v.Item)
+                        v => new PeerStatus(null, null, 0, HeartbeatLinkState.Connected, v.Item)
                     )
             );
     }

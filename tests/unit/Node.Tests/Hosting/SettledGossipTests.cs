@@ -44,7 +44,7 @@ public sealed class SettledGossipTests
                     .Index()
                     .ToDictionary(
                         node => new NodeId($"n{node.Index}"),
-                        node => new PeerStatus(null, null, 0, ProbeState.Connected, node.Item)
+                        node => new PeerStatus(null, null, 0, HeartbeatLinkState.Connected, node.Item)
                     )
             );
             return settled.IsSettled();

@@ -171,10 +171,10 @@ public sealed class KeyRefusalTests : HttpTests
     public async Task A_key_as_long_as_allowed_is_fine_and_one_byte_more_is_413()
     {
         // Two bytes of UTF-8 and six characters of escapes each.
-        var max = string.Concat(Enumerable.Repeat("%C3%A9", 512));
+        var longestKey = string.Concat(Enumerable.Repeat("%C3%A9", 512));
 
-        Assert.Equal(HttpStatusCode.Created, (await Put(Root + max, """{"value":1}""")).StatusCode);
-        var problem = await IsProblem(await Put(Root + max + "a", """{"value":1}"""), 413, "limit");
+        Assert.Equal(HttpStatusCode.Created, (await Put(Root + longestKey, """{"value":1}""")).StatusCode);
+        var problem = await IsProblem(await Put(Root + longestKey + "a", """{"value":1}"""), 413, "limit");
 
         Assert.Equal("key", problem.GetProperty("limit").GetString());
         Assert.Equal(1024, problem.GetProperty("allowed").GetInt32());

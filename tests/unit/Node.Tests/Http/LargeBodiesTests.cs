@@ -12,7 +12,7 @@ namespace Failover.Node.Tests.Http;
 
 public sealed class LargeBodiesTests : IDisposable
 {
-    private static readonly byte[] Max = RandomNumberGenerator.GetBytes(8 << 20);
+    private static readonly byte[] LargestBody = RandomNumberGenerator.GetBytes(8 << 20);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryDirectory _directory = new();
@@ -35,10 +35,10 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task A_body_waits_until_an_earlier_response_has_ended()
     {
         var (first, second) = (new Upload(_bodies), new Upload(_bodies));
-        await first.Send(Max, isLast: true);
+        await first.Send(LargestBody, isLast: true);
         await first.Body;
 
-        await second.Send(Max, isLast: true);
+        await second.Send(LargestBody, isLast: true);
 
         Assert.False(second.Body.IsCompleted);
         Assert.Equal(8 << 20, _memory.UsedBy(MemoryUse.Clients));
@@ -52,16 +52,16 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task Stalled_uploads_hold_no_memory_and_delay_no_other_body()
     {
         var (stalled, other, fast) = (new Upload(_bodies), new Upload(_bodies), new Upload(_bodies));
-        await stalled.Send(Max[..^1]);
-        await other.Send(Max[..1000]);
+        await stalled.Send(LargestBody[..^1]);
+        await other.Send(LargestBody[..1000]);
         Assert.Equal(0, _memory.UsedBy(MemoryUse.Clients));
 
-        await fast.Send(Max, isLast: true);
+        await fast.Send(LargestBody, isLast: true);
 
-        Assert.Equal(Max, await fast.Body);
+        Assert.Equal(LargestBody, await fast.Body);
         await fast.End();
-        await stalled.Send(Max[^1..], isLast: true);
-        Assert.Equal(Max, await stalled.Body);
+        await stalled.Send(LargestBody[^1..], isLast: true);
+        Assert.Equal(LargestBody, await stalled.Body);
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 
@@ -69,14 +69,14 @@ public sealed class LargeBodiesTests : IDisposable
     public async Task A_body_that_exceeds_the_room_on_disk_is_refused_and_frees_its_share()
     {
         var (refused, small) = (new Upload(_bodies), new Upload(_bodies));
-        await new Upload(_bodies).Send(Max);
-        await new Upload(_bodies).Send(Max);
+        await new Upload(_bodies).Send(LargestBody);
+        await new Upload(_bodies).Send(LargestBody);
 
-        await refused.Send(Max, isLast: true);
+        await refused.Send(LargestBody, isLast: true);
 
         var problem = (await Assert.ThrowsAsync<ProblemException>(() => refused.Body)).Problem;
         Assert.Equal((503, "overloaded"), (problem.Status, problem.Reason));
-        await small.Send(Max[..100_000], isLast: true);
+        await small.Send(LargestBody[..100_000], isLast: true);
         Assert.Equal(100_000, (await small.Body).Length);
     }
 

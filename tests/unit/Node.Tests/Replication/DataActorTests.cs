@@ -31,7 +31,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     private readonly NodeMemory _memory = new(new(384 << 20));
     private readonly TestProbe _voter;
     private readonly TestProbe _peer;
-    private readonly SharedNodeStatus _board = new(1);
+    private readonly SharedNodeStatus _nodeStatus = new(1);
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly ChangeFeed _feed = new(TimeProvider.System);
     private readonly IActorRef _data;
@@ -65,7 +65,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
             },
             directory,
             new MonotonicClock(_time),
-            _board,
+            _nodeStatus,
             _voter,
             new FailoverMetrics(_metrics),
             TimeSpan.FromSeconds(5),
@@ -95,7 +95,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         _data.Tell(new ReplicaInput.FormationRead(null, 0));
 
         ExpectRole(ReplicaRole.Joining, 0);
-        Assert.Equal(ReplicaRole.Joining, _board.Of(P0)!.Role);
+        Assert.Equal(ReplicaRole.Joining, _nodeStatus.Of(P0)!.Role);
         _data.Tell(new Request.Write(1, P0, new Command.Put("k", "1"), null));
         ExpectMsg(new Response(1, RequestOutcome.NotPrimary.Instance));
     }
@@ -161,7 +161,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         HoldsLease();
         ExpectMsg<Response>(a => Assert.Equal(1, a.Id));
 
-        _board.LeaseOf(P0).Publish(new Lease(new Epoch(1), null));
+        _nodeStatus.LeaseOf(P0).Publish(new Lease(new Epoch(1), null));
         _data.Tell(new Request.Read(2, P0, "k"));
         ExpectNoMsg(TimeSpan.Zero);
         HoldsLease();
@@ -178,7 +178,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
         HoldsLease(1);
         ExpectMsg<Response>();
 
-        _board.LeaseOf(P0).Publish(new Lease(new Epoch(1), new Instant(TimeSpan.FromHours(1))));
+        _nodeStatus.LeaseOf(P0).Publish(new Lease(new Epoch(1), new Instant(TimeSpan.FromHours(1))));
         _time.Advance(TimeSpan.FromMinutes(1));
         _data.Tell(new Request.Read(2, P0, "k"));
 
@@ -276,8 +276,8 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
         ExpectTerminated(_data);
         ExpectRole(ReplicaRole.Failed, 1);
-        Assert.Equal(ReplicaRole.Failed, _board.Of(P0)!.Role);
-        Assert.NotNull(_board.Of(P0)!.Fault);
+        Assert.Equal(ReplicaRole.Failed, _nodeStatus.Of(P0)!.Role);
+        Assert.NotNull(_nodeStatus.Of(P0)!.Fault);
     }
 
     private static FormationState State(long version, long epoch, params ReplicaId[] others) =>
@@ -296,7 +296,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
 
     private void Leads(params ReplicaId[] others)
     {
-        _board.Wall = new(Own: 1000, Low: 1000, High: 1000);
+        _nodeStatus.Wall = new(Own: 1000, Low: 1000, High: 1000);
         _data.Tell(new ReplicaInput.FormationRead(null, 0));
         ExpectRole(ReplicaRole.Joining, 0);
         _data.Tell(new ReplicaInput.ViewCommitted(State(1, 1, others).ViewOf(P0)!, 1));
@@ -306,9 +306,9 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     private void HoldsLease(long untilSeconds = 3600)
     {
         // Nothing is granted for an epoch before its heartbeat has claimed it, which the replica's promotion brings about.
-        AwaitCondition(() => _board.Of(P0) is { Role: ReplicaRole.Primary or ReplicaRole.Promoting });
+        AwaitCondition(() => _nodeStatus.Of(P0) is { Role: ReplicaRole.Primary or ReplicaRole.Promoting });
         var lease = new Lease(new Epoch(1), new Instant(TimeSpan.FromSeconds(untilSeconds)));
-        if (_board.LeaseOf(P0).Publish(lease))
+        if (_nodeStatus.LeaseOf(P0).Publish(lease))
             _data.Tell(ReplicaInput.LeaseRenewed.Instance);
     }
 
@@ -356,7 +356,7 @@ public sealed class DataActorTests : Akka.TestKit.Xunit.TestKit
     {
         _voter.FishForMessage(m =>
             m is VoterInput.ReplicaChanged
-            && _board.Of(P0) is { } status
+            && _nodeStatus.Of(P0) is { } status
             && (status.Role, status.Epoch.Value) == (role, epoch)
         );
     }

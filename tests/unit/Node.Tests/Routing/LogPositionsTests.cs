@@ -6,23 +6,23 @@ namespace Failover.Node.Tests.Routing;
 
 public sealed class LogPositionsTests
 {
-    private readonly SharedNodeStatus _board = new(partitions: 2);
+    private readonly SharedNodeStatus _nodeStatus = new(partitions: 2);
     private readonly PeerStatusTable _peerStatuses = new();
 
     [Fact]
     public void Of_what_was_heard_the_furthest_position_counts()
     {
-        _board.Post(Line(0, Pos(3, 41)));
+        _nodeStatus.Post(Line(0, Pos(3, 41)));
         Heard(Report(0, Pos(2, 99)), Report(0, Pos(3, 47)), null);
 
-        Assert.Equal(Pos(3, 47), new LogPositions(_board, _peerStatuses).Of(new(0)));
+        Assert.Equal(Pos(3, 47), new LogPositions(_nodeStatus, _peerStatuses).Of(new(0)));
     }
 
     [Fact]
     public void A_node_without_data_knows_what_the_others_say()
     {
         Heard(Report(1, Pos(2, 17)));
-        var positions = new LogPositions(_board, _peerStatuses);
+        var positions = new LogPositions(_nodeStatus, _peerStatuses);
 
         Assert.Null(positions.Of(new(0)));
         Assert.Equal("0:0,2:17", positions.Mark(2));
@@ -32,10 +32,10 @@ public sealed class LogPositionsTests
     [Fact]
     public void A_mark_is_read_as_it_was_written()
     {
-        _board.Post(Line(0, Pos(3, 41)));
-        _board.Post(Line(1, Pos(2, 17)));
+        _nodeStatus.Post(Line(0, Pos(3, 41)));
+        _nodeStatus.Post(Line(1, Pos(2, 17)));
 
-        Assert.True(LogPositions.TryParse(new LogPositions(_board, _peerStatuses).Mark(2), out var read));
+        Assert.True(LogPositions.TryParse(new LogPositions(_nodeStatus, _peerStatuses).Mark(2), out var read));
         Assert.Equal([Pos(3, 41), Pos(2, 17)], read);
     }
 
@@ -78,7 +78,10 @@ public sealed class LogPositionsTests
                 var said = report is null
                     ? null
                     : new NodeReport(node, new Incarnation(1), null, 0, Monitoring: false, [report]);
-                return KeyValuePair.Create(node, new PeerStatus(said, null, 0, ProbeState.Connected, Verdict.Alive));
+                return KeyValuePair.Create(
+                    node,
+                    new PeerStatus(said, null, 0, HeartbeatLinkState.Connected, Verdict.Alive)
+                );
             }
         );
         _peerStatuses.Publish(new Dictionary<NodeId, PeerStatus>(peers));

@@ -50,9 +50,9 @@ public sealed class WitnessDirectoryTests : IDisposable
     {
         var holds = new SiteLeases([new(1, TimeSpan.FromMinutes(1)), new(2, TimeSpan.FromSeconds(2))]);
 
-        Witness.Write(new WitnessRecord(2, 1, "a") { Holds = holds });
+        Witness.Write(new WitnessRecord(2, 1, "a") { Leases = holds });
 
-        Assert.Equal(holds, Witness.Read().Holds);
+        Assert.Equal(holds, Witness.Read().Leases);
         Assert.Equal("1:a", new FileInfo(Path.Combine(_directory.Path, "2")).LinkTarget);
     }
 

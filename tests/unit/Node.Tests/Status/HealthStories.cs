@@ -44,7 +44,7 @@ public abstract class HealthStories
             {
                 Timing = new(TimeSpan.FromMilliseconds(25), 3, TimeSpan.FromSeconds(3)),
             };
-            _peerStatuses[node] = new(report, null, 0, ProbeState.Connected, Verdict.Alive);
+            _peerStatuses[node] = new(report, null, 0, HeartbeatLinkState.Connected, Verdict.Alive);
         }
     }
 

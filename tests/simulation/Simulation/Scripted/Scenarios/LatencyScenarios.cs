@@ -48,7 +48,7 @@ internal static class LatencyScenarios
             var outcome = Propose(c.Monitor, new Change.SetPaused(true));
             c.Until(() =>
             {
-                var lease = c.A.Process!.Board.LeaseOf(default).Current;
+                var lease = c.A.Process!.NodeStatus.LeaseOf(default).Current;
                 Expect(lease.HeldUntil > c.A.Clock, "a lease grant never waits for a disk");
                 return outcome() is not null;
             });

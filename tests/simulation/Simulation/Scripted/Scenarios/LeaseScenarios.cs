@@ -104,7 +104,7 @@ internal static class LeaseScenarios
         });
 
     private static void UntilLeaseLasts(Cluster c, TimeSpan time) =>
-        c.Until(() => c.A.Process!.Board.LeaseOf(default).Current.HeldUntil - c.A.Clock > time);
+        c.Until(() => c.A.Process!.NodeStatus.LeaseOf(default).Current.HeldUntil - c.A.Clock > time);
 
     private static void ExpectNoRead(Cluster c)
     {

@@ -105,7 +105,7 @@ internal static class MembershipScenarios
             c.RunFor(Ms(3_000));
 
             c.Commit(c.B, new Change.ChangeMembers((c.A.Name, profile), null));
-            c.Until(() => c.IsInSync(c.A) && !c.A.Process!.Board.LimitsArePending);
+            c.Until(() => c.IsInSync(c.A) && !c.A.Process!.NodeStatus.LimitsArePending);
             var needed = Nodes.ServiceDriver.LimitsOf(c.A.Process!.Settings);
             Expect(
                 c.State.Limits.GetValueOrDefault(c.A.Name).Covers(needed),

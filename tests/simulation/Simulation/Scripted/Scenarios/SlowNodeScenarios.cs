@@ -119,7 +119,7 @@ internal static class SlowNodeScenarios
             c.World.Machines.All(node => IsRecorded(c, DecisionKind.NodeSlow, node) == slow.Contains(node)),
             "a slow node is in the history"
         );
-        var isAnyOutlier = c.Monitor.Process!.Board.SlowNodes.Values.Any(slowness => slowness.IsOutlier);
+        var isAnyOutlier = c.Monitor.Process!.NodeStatus.SlowNodes.Values.Any(slowness => slowness.IsOutlier);
         Expect(isAnyOutlier == (slow.Length == 1), NothingMoves);
     }
 

@@ -28,9 +28,9 @@ internal static class StandInScenarios
     public static ScriptedScenario An_unhealthy_primary_hands_over_without_a_monitor => new(ThreeNodes, c =>
         {
             c.LoseMonitor();
-            c.A.Process!.Board.HealthFault = "its check fails";
+            c.A.Process!.NodeStatus.HealthFault = "its check fails";
 
             c.Within(Ms(2_200), "an unhealthy primary hands over after the absence timeout", () => c.Serves(c.B));
-            c.A.Process!.Board.HealthFault = null;
+            c.A.Process!.NodeStatus.HealthFault = null;
         });
 }

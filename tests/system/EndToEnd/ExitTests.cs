@@ -2,7 +2,7 @@ namespace Failover.EndToEnd;
 
 /// <summary>A node that is asked to end does so at any moment, and in any shortage.</summary>
 [Trait("Tier", "Slow")]
-public sealed class EndingTests
+public sealed class ExitTests
 {
     [Fact]
     public async Task A_node_whose_output_nobody_reads_serves_and_ends()

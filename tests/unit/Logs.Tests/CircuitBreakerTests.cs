@@ -3,13 +3,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Failover.Logs.Tests;
 
-public sealed class CircuitTests
+public sealed class CircuitBreakerTests
 {
     private readonly FakeTimeProvider _time = new(Events.Noon);
     private readonly Told _log = [];
     private readonly CircuitBreaker _circuit;
 
-    public CircuitTests() => _circuit = new("events cannot be stored", _time, _log);
+    public CircuitBreakerTests() => _circuit = new("events cannot be stored", _time, _log);
 
     [Fact]
     public async Task A_lasting_failure_is_told_once_with_the_other_sides_words_and_since_when()

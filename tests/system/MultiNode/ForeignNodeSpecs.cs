@@ -3,7 +3,7 @@ using Failover.Core.Membership;
 namespace Failover.MultiNode;
 
 /// <summary>Nodes that know addresses of a formation which is not theirs, and bear the same names.</summary>
-public sealed class StrangerSpecs : MultiNodeSpec
+public sealed class ForeignNodeSpecs : MultiNodeSpec
 {
     [Fact]
     public async Task Two_formations_whose_nodes_have_the_same_names_refuse_each_other_and_keep_their_data()

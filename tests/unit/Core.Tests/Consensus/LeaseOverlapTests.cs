@@ -4,11 +4,11 @@ using Failover.Core.Membership;
 namespace Failover.Core.Tests.Consensus;
 
 /// <summary>Node a relies on its grant for 50 ms, which are 55 ms to the voter.</summary>
-public sealed class OverlapTests : AcceptorStories
+public sealed class LeaseOverlapTests : AcceptorStories
 {
     private static readonly FormationState Successor = OfB;
 
-    public OverlapTests()
+    public LeaseOverlapTests()
     {
         GivenAccepted(OfA);
         Claims(A, epoch: 1);

@@ -10,7 +10,7 @@ using Failover.Node.Heartbeats;
 namespace Failover.Node.Tests.Heartbeats;
 
 /// <summary>Both ends of the connection that heartbeats travel on, over real sockets.</summary>
-public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
+public sealed class HeartbeatConnectionTests : Akka.TestKit.Xunit.TestKit
 {
     private static readonly NodeId App1 = new("app1");
     private static readonly Incarnation First = new(1);
@@ -23,7 +23,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     private readonly TestProbe _here;
     private readonly TestProbe _there;
 
-    public ProbeTests()
+    public HeartbeatConnectionTests()
         : base("akka.loglevel = WARNING")
     {
         _here = CreateTestProbe();
@@ -35,7 +35,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         Assert.True(dialer.TrySend(Beat));
         var link = (HeartbeatConnection)_there.ExpectMsg<VoterInput.HeartbeatReceived>().Link;
@@ -49,7 +49,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
         var vote = Committed(historyBytes: 900_000);
 
         Assert.True(dialer.TrySend(HeartbeatCodec.Encode(vote)));
@@ -66,7 +66,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         Assert.False(dialer.TrySend(HeartbeatCodec.Encode(Committed(historyBytes: HeartbeatCodec.MaxFrameBytes))));
 
@@ -79,16 +79,16 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         listener.Dispose();
-        Expect(ProbeState.Lost);
-        Expect(ProbeState.Refused);
+        Expect(HeartbeatLinkState.Lost);
+        Expect(HeartbeatLinkState.Refused);
         Assert.False(dialer.TrySend(Beat));
 
         using var again = new HeartbeatListener(IPAddress.Loopback, listener.Port, _there, _loop);
         again.Start();
-        _here.FishForMessage(m => m is VoterInput.LinkChanged { State: ProbeState.Connected });
+        _here.FishForMessage(m => m is VoterInput.LinkChanged { State: HeartbeatLinkState.Connected });
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
 
         using var dialer = Dialling(((IPEndPoint)taken.LocalEndPoint!).Port);
 
-        Expect(ProbeState.Refused);
+        Expect(HeartbeatLinkState.Refused);
         Assert.False(dialer.TrySend(Beat));
     }
 
@@ -112,7 +112,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
         using var stranger = new TcpClient();
         await stranger.ConnectAsync(IPAddress.Loopback, listener.Port);
 
@@ -158,7 +158,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         (await dying.AcceptSocketAsync()).Dispose();
         dying.Stop();
 
-        _here.FishForMessage(m => m is VoterInput.LinkChanged { State: ProbeState.Refused });
+        _here.FishForMessage(m => m is VoterInput.LinkChanged { State: HeartbeatLinkState.Refused });
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         using var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
         using var flooding = new TcpClient();
         await flooding.ConnectAsync(IPAddress.Loopback, listener.Port);
         var flood = Enumerable.Repeat(Ack, 1000).SelectMany(frame => frame).ToArray();
@@ -226,7 +226,7 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         stuck.Start();
         using var dialer = Dialling(((IPEndPoint)stuck.LocalEndpoint).Port);
         using var peer = await stuck.AcceptTcpClientAsync();
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
         var frame = HeartbeatCodec.Encode(
             new Heartbeat(new NodeReport(App1, First, null, 0, false, Faulty(50_000)), Instant.Zero)
         );
@@ -255,12 +255,12 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
         other.Start();
         using var dialer = Dialling(((IPEndPoint)other.LocalEndpoint).Port);
         using var client = await other.AcceptTcpClientAsync();
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         await client.GetStream().WriteAsync("SSH-2.0-OpenSSH\r\n"u8.ToArray());
 
         _here.ExpectMsg<InvalidHeartbeatFrame>();
-        Expect(ProbeState.Lost);
+        Expect(HeartbeatLinkState.Lost);
     }
 
     [Theory]
@@ -286,12 +286,12 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
     {
         using var listener = Listening();
         var dialer = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         dialer.Dispose();
         // The other end sees it at once; a frame sent by another dialer proves that this one was done before.
         using var second = Dialling(listener.Port);
-        Expect(ProbeState.Connected);
+        Expect(HeartbeatLinkState.Connected);
 
         Assert.False(dialer.TrySend(Beat));
         _here.ExpectNoMsg(TimeSpan.Zero);
@@ -367,5 +367,5 @@ public sealed class ProbeTests : Akka.TestKit.Xunit.TestKit
             ),
         ];
 
-    private void Expect(ProbeState state) => _here.ExpectMsg(new VoterInput.LinkChanged(App1, First, state));
+    private void Expect(HeartbeatLinkState state) => _here.ExpectMsg(new VoterInput.LinkChanged(App1, First, state));
 }

@@ -10,7 +10,7 @@ using Failover.Messages;
 namespace Failover.Client.Tests.Interactive;
 
 /// <summary>A cluster of one, whose desk answers what the test tells it to.</summary>
-public sealed class DeskClientTests : IAsyncLifetime
+public sealed class GatewayClientTests : IAsyncLifetime
 {
     private readonly ActorSystem _cluster = ActorSystem.Create(
         "failover",
