@@ -19,7 +19,7 @@ internal static class ActorNames
     public const string StandIn = "stand-in";
 
     /// <summary>The gateway for client requests, registered with the cluster receptionist.</summary>
-    public const string Desk = "desk";
+    public const string Gateway = "desk";
 
     /// <summary>On data nodes: the actor that tracks the primary of partition 0 for the application.</summary>
     public const string Application = "application";

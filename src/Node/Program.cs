@@ -94,7 +94,7 @@ static async Task<ExitReason> Run(CommandLine commandLine, bool isFirst, Cancell
     app.MapFailover();
     await app.StartAsync(asked);
     await app.WaitForShutdownAsync(asked);
-    return app.Services.GetRequiredService<NodeHost>().Ending;
+    return app.Services.GetRequiredService<NodeHost>().ExitReason;
 }
 
 /// <summary>The web SDK would make it public, and an application could then not name its own <c>Program</c> in tests.</summary>

@@ -20,7 +20,7 @@ internal sealed class RunningNode(WebApplication app)
     /// Long timeouts, so that a busy machine does not look like a failure. A killed node is still detected at once, because its port
     /// refuses connections.
     /// </summary>
-    public static readonly string[] Patient =
+    public static readonly string[] RelaxedTimeouts =
     [
         "failover.heartbeat.lease = 3 s",
         "failover.heartbeat.misses = 30",
@@ -43,7 +43,7 @@ internal sealed class RunningNode(WebApplication app)
 
     public Uri Url { get; } = app.Services.GetRequiredService<HttpAddress>().Url;
 
-    public ExitReason Ending => _host.Ending;
+    public ExitReason ExitReason => _host.ExitReason;
 
     public static async Task<RunningNode> Start(
         IEnumerable<string> settings,
@@ -56,7 +56,7 @@ internal sealed class RunningNode(WebApplication app)
         );
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<IHostLifetime, NestedHostLifetime>();
-        builder.AddFailover(null, [.. Patient, .. settings]);
+        builder.AddFailover(null, [.. RelaxedTimeouts, .. settings]);
         Configure(builder, configure);
         var app = builder.Build();
         try

@@ -138,7 +138,7 @@ public sealed class TestNode
                 {
                     if (_run != run)
                         return;
-                    var ending = run.Ending;
+                    var ending = run.ExitReason;
                     await Take($"exiting ({ending})")!.Kill().ConfigureAwait(false);
                     if (ending == ExitReason.Removed)
                         await Start().ConfigureAwait(false);

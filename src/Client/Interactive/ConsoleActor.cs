@@ -14,7 +14,7 @@ namespace Failover.Client.Interactive;
 /// </summary>
 internal sealed class ConsoleActor : ReceiveActor, IWithTimers
 {
-    private const string Gateway = "/user/" + ActorNames.Desk;
+    private const string Gateway = "/user/" + ActorNames.Gateway;
 
     /// <summary>The interval for retrying a request that was lost with a node, and for renewing the subscription.</summary>
     private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);

@@ -27,8 +27,8 @@ internal static class Garnet
         folder=$1 port=$2 garnet=$3
         shift 3
         mkdir -p "$folder"
-        rm -f "$folder/leash"
-        mkfifo "$folder/leash"
+        rm -f "$folder/parent-pipe"
+        mkfifo "$folder/parent-pipe"
         case $1 in */dotnet) export DOTNET_ROOT="${1%/*}" ;; esac
         (
             trap 'kill -KILL $server; wait; exit' TERM
@@ -41,8 +41,8 @@ internal static class Garnet
             done
         ) >>"$folder.log" 2>&1 &
         keeper=$!
-        (read -r _ <"$folder/leash"; kill $keeper) &
-        exec "$@" 9>"$folder/leash"
+        (read -r _ <"$folder/parent-pipe"; kill $keeper) &
+        exec "$@" 9>"$folder/parent-pipe"
         """;
 
     /// <returns>The server's executable: from PATH, or else installed for this user.</returns>

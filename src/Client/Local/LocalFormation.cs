@@ -230,13 +230,13 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
             );
             if (answers.FirstOrDefault(answer => answer is { Status: 401 }) is not null)
                 throw new CommandException("the nodes require a valid token; set FAILOVER_TOKEN");
-            ClusterDocument[] told =
+            ClusterDocument[] reported =
             [
                 .. answers
                     .Where(answer => answer is { IsSuccess: true })
                     .Select(answer => FormationApi.Parse(answer!, DocumentsContext.Default.ClusterDocument)),
             ];
-            if (told.Length == nodes.Count && told.FirstOrDefault(isWanted) is { } wanted)
+            if (reported.Length == nodes.Count && reported.FirstOrDefault(isWanted) is { } wanted)
                 return wanted;
             ProblemDocument[] loading =
             [
@@ -249,11 +249,11 @@ internal sealed class LocalFormation(string directory, TimeProvider? time = null
                 start = _time.GetTimestamp();
             progress.UnionWith(loading);
             if (_time.GetElapsedTime(start) > timeout)
-                return told.FirstOrDefault(cluster =>
+                return reported.FirstOrDefault(cluster =>
                     cluster.Partitions is [_, ..] && cluster.Partitions.All(each => each.Serving)
                 )
                     ?? throw new CommandException(
-                        $"not ready after {timeout.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? told.SelectMany(StatusView.Faults).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
+                        $"not ready after {timeout.TotalSeconds:0} s: {loading.FirstOrDefault()?.Detail ?? reported.SelectMany(StatusView.Faults).FirstOrDefault("no node is reachable")}; see the logs in {directory}"
                     );
             await Task.Delay(PollEvery + (PollPausePerPartition * partitions), cancel);
         }

@@ -40,7 +40,7 @@ internal sealed partial class Proposer
     {
         // Ignore a promise from another formation: its ballots may be higher although its state is not newer. The voter counts again once
         // it accepts a state of this formation.
-        if (promise.State is { } told && _formation is { } mine && told.Formation != mine)
+        if (promise.State is { } reported && _formation is { } mine && reported.Formation != mine)
             return;
         _promises[from] = promise;
         AskNewcomers(promise, effects);

@@ -26,10 +26,10 @@ internal closed record AdmissionEffect
     public sealed record SendHandshake(string Address, Handshake Handshake) : AdmissionEffect;
 
     /// <summary>The process is admitted: from now on, messages to and from its node name use it.</summary>
-    public sealed record Met(PeerIdentity Peer) : AdmissionEffect;
+    public sealed record Admitted(PeerIdentity Peer) : AdmissionEffect;
 
     /// <summary>The peer is gone after its removal, or its release is too old. It gets no more handshakes.</summary>
-    internal sealed record Forgot(PeerIdentity Peer) : AdmissionEffect;
+    internal sealed record Removed(PeerIdentity Peer) : AdmissionEffect;
 
     /// <summary>No peer has rejected this node, so it is admitted.</summary>
     public sealed record Entered : AdmissionEffect

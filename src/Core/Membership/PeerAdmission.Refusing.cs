@@ -25,7 +25,7 @@ internal sealed partial class PeerAdmission
         + "the other process has acknowledged since. Once the other process is gone, restart this node: with "
         + "its data if that is the newest, otherwise with an empty data directory";
 
-    private Instant? NextForgotten => _refusals.Count == 0 ? null : _refusals.Values.Select(r => r.Until).Min();
+    private Instant? NextExpiry => _refusals.Count == 0 ? null : _refusals.Values.Select(r => r.Until).Min();
 
     private Rejection? RejectionOf(Handshake handshake)
     {

@@ -98,7 +98,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
             Instant? next = IsAdmitted || IsExcluded ? null : _asksUntil;
             foreach (var contact in _contacts.Values)
                 next = Instant.Earliest(next, contact.NextHandshakeAt);
-            return Instant.Earliest(next, NextForgotten);
+            return Instant.Earliest(next, NextExpiry);
         }
     }
 
@@ -165,7 +165,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
                 _contacts[peer.Address] = contact;
                 Peers = Peers.With(peer);
                 _metAt[peer.Node] = _now;
-                _effects.Add(new AdmissionEffect.Met(peer));
+                _effects.Add(new AdmissionEffect.Admitted(peer));
             }
         }
 
@@ -228,7 +228,7 @@ internal sealed partial class PeerAdmission(AdmissionOptions options, Func<NodeI
             foreach (var (address, _) in _contacts.Where(c => c.Value.Met == peer.Node).ToArray())
                 _contacts.Remove(address);
             Peers = Peers.Without(peer.Node);
-            _effects.Add(new AdmissionEffect.Forgot(peer));
+            _effects.Add(new AdmissionEffect.Removed(peer));
         }
     }
 

@@ -8,7 +8,7 @@ namespace Failover.Core.Replication;
 /// </summary>
 /// <remarks>
 /// An evicted request is never executed again. An executed request's entry follows its <see cref="SessionStamp.Since"/>, and every
-/// evicted session was last used at or before <see cref="Forgotten"/>. So a request from before that position may have been evicted and
+/// evicted session was last used at or before <see cref="EvictedUpTo"/>. So a request from before that position may have been evicted and
 /// is refused, and a later one is new.
 /// </remarks>
 internal sealed class SessionTable
@@ -128,7 +128,7 @@ internal sealed class SessionTable
     {
         CloseReply();
         if (!_sessions.TryGetValue(stamp.Client, out var session))
-            return MayBeForgotten(stamp, Forgotten) ? CommandResult.SessionExpired.Instance : null;
+            return MayBeForgotten(stamp, EvictedUpTo) ? CommandResult.SessionExpired.Instance : null;
         if (session.Answers.TryGetValue(stamp.Request, out var answer))
             // Data written by the first release has no fingerprints.
             return answer.Fingerprint == 0 || answer.Fingerprint == fingerprint
@@ -197,7 +197,8 @@ internal sealed class SessionTable
     }
 
     /// <summary>No evicted session was used after this position. A full table evicts only sessions older than those it has.</summary>
-    private Position Forgotten => _sessions.Count < _capacity ? _trimmed : _sessions[_byLastUse.First!.Value].LastUsed;
+    private Position EvictedUpTo =>
+        _sessions.Count < _capacity ? _trimmed : _sessions[_byLastUse.First!.Value].LastUsed;
 
     private static bool MayBeForgotten(SessionStamp stamp, Position floor) =>
         stamp.Since < floor && !Mutant.ForgetEviction;
@@ -211,7 +212,7 @@ internal sealed class SessionTable
         }
         else
         {
-            var floor = Forgotten;
+            var floor = EvictedUpTo;
             if (_sessions.Count >= _capacity)
                 DropLeastRecent();
             // Copy the ID: it is a slice that would keep the entry's buffer alive.

@@ -17,7 +17,7 @@ internal sealed class Keyspace
     public readonly record struct Savepoint(
         int Changes,
         int EffectBytes,
-        MemoryDelta Growth,
+        MemoryDelta MemoryDelta,
         long Allocated,
         ImmutableDictionary<Bytes, Bytes> Scripts,
         StoreSettings Settings
@@ -50,13 +50,15 @@ internal sealed class Keyspace
     public Capacity Remaining => Capacity.After(BatchGrowth.Total);
 
     /// <summary>The current entry does not fit, and must be rolled back.</summary>
-    public bool Overflows => !Remaining.Admits(Growth);
+    public bool Overflows => !Remaining.Admits(MemoryDelta);
 
     public string OverflowReason =>
-        Remaining.IsFull ? Remaining.Reason : $"the write would add {Growth.Total >> 10} KiB, and {Remaining.Reason}";
+        Remaining.IsFull
+            ? Remaining.Reason
+            : $"the write would add {MemoryDelta.Total >> 10} KiB, and {Remaining.Reason}";
 
     /// <summary>The growth of the current entry.</summary>
-    public MemoryDelta Growth { get; set; }
+    public MemoryDelta MemoryDelta { get; set; }
 
     /// <summary>Bytes of the values that the current entry's edits have created.</summary>
     public long Allocated { get; private set; }
@@ -94,10 +96,10 @@ internal sealed class Keyspace
     {
         _undo.Clear();
         _effects.Clear();
-        (BatchGrowth, Growth, Allocated) = (BatchGrowth + Growth, default, 0);
+        (BatchGrowth, MemoryDelta, Allocated) = (BatchGrowth + MemoryDelta, default, 0);
     }
 
-    public Savepoint Save() => new(_undo.Count, _effects.Length, Growth, Allocated, Scripts, Settings);
+    public Savepoint Save() => new(_undo.Count, _effects.Length, MemoryDelta, Allocated, Scripts, Settings);
 
     public void Rollback(in Savepoint to)
     {
@@ -110,9 +112,9 @@ internal sealed class Keyspace
         }
 
         _undo.RemoveRange(to.Changes, _undo.Count - to.Changes);
-        (_effects.Length, Growth, Allocated, Scripts, Settings) = (
+        (_effects.Length, MemoryDelta, Allocated, Scripts, Settings) = (
             Mutant.LogRolledBack ? _effects.Length : to.EffectBytes,
-            to.Growth,
+            to.MemoryDelta,
             to.Allocated,
             to.Scripts,
             to.Settings
@@ -281,7 +283,7 @@ internal sealed class Keyspace
             Edit(key, value.Type, operation, arguments);
     }
 
-    private void Grow(long bytes) => Growth += new MemoryDelta(bytes, UsesReserve ? 0 : bytes);
+    private void Grow(long bytes) => MemoryDelta += new MemoryDelta(bytes, UsesReserve ? 0 : bytes);
 
     /// <summary>
     /// The size of the item that an effect replaces. A plain <c>SET</c> has not read it, and the cache misses of that lookup
@@ -290,7 +292,8 @@ internal sealed class Keyspace
     private long FreedBy(in Effect effect, in Item before) =>
         effect.Kind switch
         {
-            EffectKind.Set when Capacity.IsAmpleAfter(BatchGrowth.Total + Growth.Total + effect.Operand.Length) => 0,
+            EffectKind.Set when Capacity.IsAmpleAfter(BatchGrowth.Total + MemoryDelta.Total + effect.Operand.Length) =>
+                0,
             EffectKind.Set or EffectKind.Copy => Lookup(effect.Key).Size,
             _ => before.Size,
         };

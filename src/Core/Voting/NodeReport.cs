@@ -83,29 +83,29 @@ internal sealed record NodeReport(
     }
 
     /// <summary>
-    /// Whether a change since <paramref name="told"/> must be reported at once. Ignores positions, which always differ, and the version,
+    /// Whether a change since <paramref name="reported"/> must be reported at once. Ignores positions, which always differ, and the version,
     /// which catches up by itself.
     /// </summary>
-    public bool DiffersFrom(NodeReport told)
+    public bool DiffersFrom(NodeReport reported)
     {
         if (
             (Incarnation, Formation, Monitoring, SupportedLevels, Signs, IsStopping)
                 != (
-                    told.Incarnation,
-                    told.Formation,
-                    told.Monitoring,
-                    told.SupportedLevels,
-                    told.Signs,
-                    told.IsStopping
+                    reported.Incarnation,
+                    reported.Formation,
+                    reported.Monitoring,
+                    reported.SupportedLevels,
+                    reported.Signs,
+                    reported.IsStopping
                 )
-            || Replicas.Length != told.Replicas.Length
+            || Replicas.Length != reported.Replicas.Length
         )
             return true;
-        if (Replicas == told.Replicas)
+        if (Replicas == reported.Replicas)
             return false;
         for (var i = 0; i < Replicas.Length; i++)
         {
-            if (!ReferenceEquals(Replicas[i], told.Replicas[i]) && Replicas[i].DiffersFrom(told.Replicas[i]))
+            if (!ReferenceEquals(Replicas[i], reported.Replicas[i]) && Replicas[i].DiffersFrom(reported.Replicas[i]))
                 return true;
         }
 
@@ -182,7 +182,8 @@ internal sealed record ReplicaReport(
         !Released && Idle < hungAfter && Role is ReplicaRole.Promoting or ReplicaRole.Primary or ReplicaRole.Draining;
 
     /// <inheritdoc cref="NodeReport.DiffersFrom"/>
-    public bool DiffersFrom(ReplicaReport told) =>
-        (Replica, Role, Epoch, Released, Fault) != (told.Replica, told.Role, told.Epoch, told.Released, told.Fault)
-        || (Partition, IsUnconfirmed) != (told.Partition, told.IsUnconfirmed);
+    public bool DiffersFrom(ReplicaReport reported) =>
+        (Replica, Role, Epoch, Released, Fault)
+            != (reported.Replica, reported.Role, reported.Epoch, reported.Released, reported.Fault)
+        || (Partition, IsUnconfirmed) != (reported.Partition, reported.IsUnconfirmed);
 }

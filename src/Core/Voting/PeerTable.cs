@@ -212,7 +212,7 @@ internal sealed class PeerTable(VoterContext context, HeartbeatSchedule schedule
 
     private void NotifyIfChanged(Peer peer, Assessment assessment)
     {
-        if (peer.Report is { } report && (peer.Published?.Report is not { } told || report.DiffersFrom(told)))
+        if (peer.Report is { } report && (peer.Published?.Report is not { } reported || report.DiffersFrom(reported)))
             Tell(peer, assessment);
     }
 

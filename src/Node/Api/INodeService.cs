@@ -102,10 +102,6 @@ internal interface INodeService
 
     IAdminService Admin { get; }
 
-    /// <inheritdoc cref="IAdminService.Operate"/>
-    Task<ServiceResult<OperationDone>> Operate(Operation operation, TimeSpan timeout, CancellationToken cancellation) =>
-        Admin.Operate(operation, timeout, cancellation);
-
     /// <summary>Null if there is no second site.</summary>
     Sites.SiteService? Sites => null;
 

@@ -20,8 +20,8 @@ internal sealed partial class SupervisedProcess : IDisposable
     // The shell execs the program, so the process id is the program's own. It first starts a watcher, which is double-forked because a
     // program may wait for all of its children.
     private const string Begin = """
-        leash=/dev/fd/$1 watch=$2; shift 2
-        (setsid sh -c "$watch" $$ <"$leash" >/dev/null 2>&1 &)
+        parent_pipe=/dev/fd/$1 watch=$2; shift 2
+        (setsid sh -c "$watch" $$ <"$parent_pipe" >/dev/null 2>&1 &)
         exec "$@"
         """;
 

@@ -145,7 +145,7 @@ internal sealed class HeartbeatConnection
         _filled += read;
         try
         {
-            TellFrames();
+            DeliverFrames();
             return read > 0;
         }
         catch (InvalidDataException garbage)
@@ -156,18 +156,18 @@ internal sealed class HeartbeatConnection
     }
 
     /// <exception cref="InvalidDataException">The peer does not speak this protocol.</exception>
-    private void TellFrames()
+    private void DeliverFrames()
     {
-        var told = 0;
-        while (_filled - told >= HeartbeatCodec.HeaderBytes)
+        var consumed = 0;
+        while (_filled - consumed >= HeartbeatCodec.HeaderBytes)
         {
-            var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(told));
+            var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(consumed));
             if (length is < 0 or > HeartbeatCodec.MaxFrameBytes)
                 throw new InvalidDataException($"invalid heartbeat frame length ({length} bytes)");
-            var end = told + HeartbeatCodec.HeaderBytes + length;
+            var end = consumed + HeartbeatCodec.HeaderBytes + length;
             if (end > _filled)
                 break;
-            var body = _buffer.AsSpan((told + HeartbeatCodec.HeaderBytes)..end);
+            var body = _buffer.AsSpan((consumed + HeartbeatCodec.HeaderBytes)..end);
             if (!HeartbeatCodec.IsTrusted(body, _authenticator))
                 throw new InvalidDataException("the heartbeat is not signed with failover.secret");
             var frame = HeartbeatCodec.Decode(body, _received);
@@ -177,11 +177,11 @@ internal sealed class HeartbeatConnection
                 && (frame is not RegisterEnvelope || HeartbeatCodec.IsAccepted(body, _authenticator))
             )
                 _receiver.Tell(ToInput(frame), ActorRefs.NoSender);
-            told = end;
+            consumed = end;
         }
 
-        _buffer.AsSpan(told.._filled).CopyTo(_buffer);
-        _filled -= told;
+        _buffer.AsSpan(consumed.._filled).CopyTo(_buffer);
+        _filled -= consumed;
     }
 
     private VoterInput ToInput(object frame) =>

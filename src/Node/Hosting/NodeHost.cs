@@ -56,7 +56,7 @@ internal sealed partial class NodeHost(
     public NodeActors Actors => _actors ?? throw new InvalidOperationException("The node has not started yet.");
 
     /// <summary>Why the node has stopped, or is stopping.</summary>
-    public ExitReason Ending =>
+    public ExitReason ExitReason =>
         CoordinatedShutdown.Get(_system!).ShutdownReason switch
         {
             CoordinatedShutdown.ClrExitReason => ExitReason.Stopped,
@@ -146,7 +146,7 @@ internal sealed partial class NodeHost(
         _system.ActorOf(Props.Create(() => new JoinWatch(gossip, allLive)), "join-watch");
         _system.ActorOf(
             Gateway.GatewayActor.Props(_service, settings.Http.Checked, services.GetRequiredService<AccessTokens>()),
-            ActorNames.Desk
+            ActorNames.Gateway
         );
         // Whatever stops the node, it gives up its primary roles first, then its clients, then its membership.
         CoordinatedShutdown
@@ -168,9 +168,9 @@ internal sealed partial class NodeHost(
 
     public Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (Ending == ExitReason.Left)
+        if (ExitReason == ExitReason.Left)
             LogLeft(settings.Node);
-        else if (Ending == ExitReason.Removed)
+        else if (ExitReason == ExitReason.Removed)
             LogRemoved(settings.Node);
         return Task.CompletedTask;
     }
@@ -210,7 +210,7 @@ internal sealed partial class NodeHost(
 
     private async Task GiveUpRoles()
     {
-        var isRemoved = Ending == ExitReason.Removed;
+        var isRemoved = ExitReason == ExitReason.Removed;
         var timeout = isRemoved ? RemovedTimeout : settings.Replication.SwitchoverTimeout;
         var deadline = Task.Delay(isRemoved ? RemovedTimeout : Timeout.InfiniteTimeSpan);
         await await Task.WhenAny(_admin!.SwitchOverAll(timeout), _system!.WhenTerminated, deadline);

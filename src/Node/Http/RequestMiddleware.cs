@@ -23,7 +23,7 @@ internal sealed partial class RequestMiddleware(
     private const int ClientClosedRequest = 499;
 
     private readonly string _name = Uri.EscapeDataString(node.Self.Value);
-    private bool? _isGuest;
+    private bool? _isEmbedded;
 
     public async Task Invoke(HttpContext context)
     {
@@ -76,10 +76,11 @@ internal sealed partial class RequestMiddleware(
 
     /// <summary>Whether an unmatched path belongs to the host application.</summary>
     private bool IsElsewhere(PathString address) =>
-        path.Value.Length > 0 ? !address.StartsWithSegments(path.Value) : IsGuest;
+        path.Value.Length > 0 ? !address.StartsWithSegments(path.Value) : IsEmbedded;
 
     /// <summary>The host application has its own endpoints.</summary>
-    private bool IsGuest => _isGuest ??= endpoints.Endpoints.Any(e => e.Metadata.GetMetadata<NodeEndpoint>() is null);
+    private bool IsEmbedded =>
+        _isEmbedded ??= endpoints.Endpoints.Any(e => e.Metadata.GetMetadata<NodeEndpoint>() is null);
 
     /// <summary>ASP.NET Core returns only a status code if it cannot route or bind a request.</summary>
     private static Problem? Explain(HttpContext context) =>

@@ -163,13 +163,13 @@ internal sealed class DirectoryActor : ReceiveActor, IAdmissionHost, IWithTimers
                     .ActorSelection($"{sendHandshake.Address}/user/{ActorNames.Directory}")
                     .Tell(new HandshakeMessage(info, sendHandshake.Handshake));
                 break;
-            case AdmissionEffect.Met met:
+            case AdmissionEffect.Admitted met:
                 var node = _introduced[met.Peer.Node] with { NewestLevel = met.Peer.SupportedLevels.Newest };
                 if (_setup.Directory.Add(node))
                     Context.System.EventStream.Publish(new PeerAdmitted(node));
                 RememberPeers();
                 break;
-            case AdmissionEffect.Forgot forgot:
+            case AdmissionEffect.Removed forgot:
                 if (_setup.Directory.Remove(forgot.Peer.Node) is { } removed)
                     Context.System.EventStream.Publish(new PeerRemoved(removed));
                 break;

@@ -52,12 +52,12 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Connects this node's subscriptions to those of the others.</summary>
-    public static Props Connect(NodeContext parts, PubSub pubSub)
+    public static Props Connect(NodeContext context, PubSub pubSub)
     {
         pubSub.TellOthers = (channel, text) => Tell(Others(), Pack(channel, text));
         pubSub.KeyspaceEvents.Forward = (partition, words) =>
         {
-            var view = parts.StateCache.State?.ViewOf(new PartitionId(partition));
+            var view = context.StateCache.State?.ViewOf(new PartitionId(partition));
             Tell(Others().Where(node => view?.On(node) is null), Pack(words));
         };
         pubSub.Others = () => Others().Where(IsAlive).Select(Asking);
@@ -65,16 +65,16 @@ internal sealed class PeerMessages : ReceiveActor, IWithTimers
         return Props.Create(() => new PeerMessages(pubSub));
 
         IEnumerable<NodeId> Others() =>
-            from other in parts.Directory.Nodes.Values
-            where other.Node != parts.Self && other.Redis.Length > 0
+            from other in context.Directory.Nodes.Values
+            where other.Node != context.Self && other.Redis.Length > 0
             select other.Node;
 
         bool IsAlive(NodeId node) =>
-            parts.PeerStatuses.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive };
+            context.PeerStatuses.Peers.GetValueOrDefault(node) is null or { Verdict: Core.Detection.Verdict.Alive };
 
         AskPeer Asking(NodeId node) => question => Ask(ActorOf(node), Pack(question));
 
-        IActorRef ActorOf(NodeId node) => parts.Directory.Actor(node, Name) ?? ActorRefs.Nobody;
+        IActorRef ActorOf(NodeId node) => context.Directory.Actor(node, Name) ?? ActorRefs.Nobody;
 
         void Tell(IEnumerable<NodeId> nodes, byte[] message)
         {

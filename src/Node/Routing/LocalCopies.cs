@@ -9,7 +9,7 @@ namespace Failover.Node.Routing;
 /// standby that a majority lists as in sync has all earlier acknowledged writes in its log, and in its map once it has applied that log.
 /// </remarks>
 /// <param name="confirmed">A state that a majority has confirmed since the request arrived.</param>
-internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
+internal sealed class LocalCopies(NodeContext context, FormationState confirmed)
 {
     private static readonly TimeSpan AppliedWithin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(2);
@@ -17,8 +17,8 @@ internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
     /// <returns>False if the primary must be asked.</returns>
     public async Task<bool> CatchUp(PartitionId partition, CancellationToken cancellation)
     {
-        var (last, end) = (StandbyOf(partition)?.Last.Sequence, parts.Clock.Now + AppliedWithin);
-        while (StandbyOf(partition)?.Commit < last && parts.Clock.Now < end)
+        var (last, end) = (StandbyOf(partition)?.Last.Sequence, context.Clock.Now + AppliedWithin);
+        while (StandbyOf(partition)?.Commit < last && context.Clock.Now < end)
             await Task.Delay(CheckEvery, cancellation).ConfigureAwait(false);
         return StandbyOf(partition)?.Commit >= last;
     }
@@ -27,7 +27,7 @@ internal sealed class LocalCopies(NodeContext parts, FormationState confirmed)
     private Core.Voting.ReplicaStatus? StandbyOf(PartitionId partition) =>
         confirmed.Site is null
         && confirmed.ViewOf(partition) is { } view
-        && parts.NodeStatus.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false } status
+        && context.NodeStatus.Of(partition) is { Role: ReplicaRole.Standby, IsUnconfirmed: false } status
         && status.Epoch == view.Epoch
         && view.Contains(status.Replica)
             ? status

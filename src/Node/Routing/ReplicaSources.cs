@@ -8,7 +8,7 @@ using Failover.Node.Feed;
 namespace Failover.Node.Routing;
 
 /// <summary>The replicas from which this node reads without the primary's lease: for watches and stale reads. Thread-safe.</summary>
-internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
+internal sealed class ReplicaSources(NodeContext context) : IWatchSources
 {
     /// <summary>A reply refreshes the bookmarks, which must be recent enough to resume from if the peer dies.</summary>
     private static readonly TimeSpan MaxHeartbeatInterval = TimeSpan.FromSeconds(5);
@@ -22,21 +22,21 @@ internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
     public IEnumerable<NodeId> Of(int partition)
     {
         var id = new PartitionId(partition);
-        var (view, isHosted) = (parts.StateCache.State?.ViewOf(id), parts.Replica(id) is not null);
+        var (view, isHosted) = (context.StateCache.State?.ViewOf(id), context.Replica(id) is not null);
         var inSync = (view?.InSync ?? [])
             .Select(replica => replica.Node)
-            .Where(node => node == parts.Self ? isHosted : Serves(node))
-            .OrderBy(node => (node != parts.Self, node != view!.Primary.Node));
-        return isHosted ? inSync.DefaultIfEmpty(parts.Self) : inSync;
+            .Where(node => node == context.Self ? isHosted : Serves(node))
+            .OrderBy(node => (node != context.Self, node != view!.Primary.Node));
+        return isHosted ? inSync.DefaultIfEmpty(context.Self) : inSync;
     }
 
     public IAsyncEnumerable<FeedEvent> Read(NodeId node, WatchRequest request, CancellationToken cancel) =>
-        node == parts.Self ? Local(request).Read(cancel) : Remote(node, request, cancel);
+        node == context.Self ? Local(request).Read(cancel) : Remote(node, request, cancel);
 
-    public LocalWatch Local(WatchRequest request) => new(parts.Feed, request, parts.Positions.Of);
+    public LocalWatch Local(WatchRequest request) => new(context.Feed, request, context.Positions.Of);
 
     private bool Serves(NodeId peer) =>
-        parts.PeerStatuses.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: not null };
+        context.PeerStatuses.Peers.GetValueOrDefault(peer) is { Verdict: Verdict.Alive, Report: not null };
 
     private async IAsyncEnumerable<FeedEvent> Remote(
         NodeId node,
@@ -44,11 +44,11 @@ internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
-        var (server, lost) = (parts.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
+        var (server, lost) = (context.Directory.Actor(node, WatchServer.Name) ?? ActorRefs.Nobody, LossOf(node));
         var heartbeat = request.Heartbeat / Math.Ceiling(request.Heartbeat / MaxHeartbeatInterval);
         var opening = WatchCodec.Encode(request with { Heartbeat = heartbeat });
         var message = new WatchMessage(Random.Shared.NextInt64(), WatchStep.Open, opening);
-        using var batch = new IncomingBatch(parts.DataDirectory);
+        using var batch = new IncomingBatch(context.DataDirectory);
         try
         {
             while (
@@ -115,12 +115,12 @@ internal sealed class ReplicaSources(NodeContext parts) : IWatchSources
 
     private async Task AwaitLoss(NodeId peer)
     {
-        var process = parts.Directory.Find(peer)?.Incarnation;
+        var process = context.Directory.Find(peer)?.Incarnation;
         do await Task.Delay(CheckEvery).ConfigureAwait(false);
         while (
             Serves(peer)
-            && parts.Directory.Find(peer)?.Incarnation == process
-            && !parts.System.WhenTerminated.IsCompleted
+            && context.Directory.Find(peer)?.Incarnation == process
+            && !context.System.WhenTerminated.IsCompleted
         );
         _losses.TryRemove(peer, out _);
     }

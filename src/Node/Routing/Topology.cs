@@ -13,7 +13,7 @@ internal sealed record Topology(
 
 /// <summary>Thread-safe. A new state shows at once, and a change of liveness within 50 ms.</summary>
 /// <remarks>While all nodes are alive, an unchanged topology is the same object, so that nothing is derived from it again.</remarks>
-internal sealed class TopologyCache(NodeContext parts)
+internal sealed class TopologyCache(NodeContext context)
 {
     private static readonly TimeSpan KeptFor = TimeSpan.FromMilliseconds(50);
 
@@ -26,13 +26,13 @@ internal sealed class TopologyCache(NodeContext parts)
     {
         get
         {
-            if (parts.StateCache.State is not { } state)
+            if (context.StateCache.State is not { } state)
                 return null;
-            var (cached, now) = (_cached, parts.Clock.Now);
+            var (cached, now) = (_cached, context.Clock.Now);
             var isSameState = cached?.Topology.Version == state.Version;
             if (isSameState && now - cached!.At < KeptFor)
                 return cached.Topology;
-            var nodes = parts.Directory.Nodes;
+            var nodes = context.Directory.Nodes;
             if (isSameState && ReferenceEquals(nodes, cached!.Nodes) && AreAllLive(cached.Topology, nodes.Count))
                 return (_cached = cached with { At = now }).Topology;
             var primaries = isSameState
@@ -47,6 +47,6 @@ internal sealed class TopologyCache(NodeContext parts)
         topology.Live.Length == count && topology.Live.All(info => IsLive(info.Node));
 
     private bool IsLive(NodeId node) =>
-        node == parts.Self
-        || parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
+        node == context.Self
+        || context.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive };
 }

@@ -13,21 +13,21 @@ internal sealed class SiteService(
     SiteSettings settings,
     RemoteSiteStatus status,
     TailFiles tails,
-    NodeContext parts,
+    NodeContext context,
     IActorRef actor
 )
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    public string Name => parts.StateCache.State?.Site?.Name ?? settings.Name;
+    public string Name => context.StateCache.State?.Site?.Name ?? settings.Name;
 
     /// <summary>Null until the other site has replied.</summary>
     public ProtocolLevel? OtherLevel => status.Newest?.Other?.Level;
 
     public SiteDocument Describe(long? granted = null)
     {
-        var report = Report(Name, parts);
-        var (state, now, update) = (report?.State, parts.Clock.Now, status.Newest);
+        var report = Report(Name, context);
+        var (state, now, update) = (report?.State, context.Clock.Now, status.Newest);
         var follows = state is { IsActive: false };
         var copies = status.Copies.Values;
         return new SiteDocument(
@@ -47,7 +47,7 @@ internal sealed class SiteService(
                 )),
             ],
             tails.Kept,
-            [.. parts.Directory.Nodes.Values.Where(n => n.HasData && n.Http.Length > 0).Select(n => n.Http)],
+            [.. context.Directory.Nodes.Values.Where(n => n.HasData && n.Http.Length > 0).Select(n => n.Http)],
             state?.Pair.Value,
             state?.IsCeded ?? false,
             granted,
@@ -58,14 +58,14 @@ internal sealed class SiteService(
             state?.Witness,
             state?.HasOddTerms,
             report?.Level?.Value ?? 0,
-            parts.StateCache.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
+            context.StateCache.State?.Views.Values.Count(IsBelowMinInSync) ?? 0
         );
     }
 
     private bool IsBelowMinInSync(View view) =>
-        parts.LiveReport(view.Primary.Node)?.Profile is { } primary
-        && view.InSync.Count(replica => parts.LiveReport(replica.Node) is not null)
-            < InSyncMinimum.Of(primary.MinInSync, parts.StateCache.State?.CopyCount ?? 0);
+        context.LiveReport(view.Primary.Node)?.Profile is { } primary
+        && view.InSync.Count(replica => context.LiveReport(replica.Node) is not null)
+            < InSyncMinimum.Of(primary.MinInSync, context.StateCache.State?.CopyCount ?? 0);
 
     /// <summary>Conditions that need an operator.</summary>
     public IEnumerable<string> Alarms
@@ -75,10 +75,10 @@ internal sealed class SiteService(
             if (status.Newest is not { } update)
                 yield break;
             foreach (var complaint in update.Complaints)
-                yield return $"{parts.Self}: {complaint}";
+                yield return $"{context.Self}: {complaint}";
             if (update.IsForeignSite)
                 yield return $"site {update.Other!.Name} was bootstrapped again and is not part of this pair: neither site replicates the other";
-            if (parts.StateCache.State?.Site is { IsActive: true } && !(update.HeldUntil > parts.Clock.Now))
+            if (context.StateCache.State?.Site is { IsActive: true } && !(update.HeldUntil > context.Clock.Now))
                 yield return $"site {Name} cannot acknowledge writes: it needs the other site or the witness ({update.Fault ?? "both were contacted"})";
         }
     }
@@ -114,10 +114,10 @@ internal sealed class SiteService(
         other is { State.IsActive: false, IsCurrent: true } && other.State.Term == active.Term;
 
     /// <returns>This site's status; null until its formation is known.</returns>
-    public static SiteReport? Report(string name, NodeContext parts) =>
-        parts.StateCache.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == parts.Self
-                    ? parts.NodeStatus.Report(parts.Clock.Now).FirstOrDefault(r => r.Partition == partition)
-                : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
+    public static SiteReport? Report(string name, NodeContext context) =>
+        context.StateCache.State is { } state ? SiteReport.Of(name, state, (node, partition) => node == context.Self
+                    ? context.NodeStatus.Report(context.Clock.Now).FirstOrDefault(r => r.Partition == partition)
+                : context.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
                     ? status.Report?.Of(partition)
                 : null) : null;
 
@@ -145,7 +145,7 @@ internal sealed class SiteService(
         if (ordered.Refusal is { } refusal)
             return new RequestError(RefusalReason.Conflict, refusal);
         return await Until(Serves, timeout, cancellation)
-            ? Done($"site {Name} is active in term {parts.StateCache.State!.Site!.Term}")
+            ? Done($"site {Name} is active in term {context.StateCache.State!.Site!.Term}")
             : new RequestError(
                 RefusalReason.NoPrimary,
                 $"not yet: the other site must be unreachable for {status.Newest!.Silence.TotalSeconds:0.#} s, from both this site and the witness; site {Name} keeps trying for the same period"
@@ -160,10 +160,10 @@ internal sealed class SiteService(
         CancellationToken cancellation
     )
     {
-        if (parts.StateCache.State?.Site is not { IsActive: true } site)
+        if (context.StateCache.State?.Site is not { IsActive: true } site)
             return new RequestError(RefusalReason.Conflict, $"site {Name} is not active");
         // Its last report may predate its becoming a standby, so wait for the next one.
-        var asked = parts.Clock.Now;
+        var asked = context.Clock.Now;
         if (
             !await Until(
                 () => status.Newest?.HeardAt > asked && Follows(status.Newest.Other, site),
@@ -187,25 +187,25 @@ internal sealed class SiteService(
         var ended = await Propose(new Change.CedeSite(other.Name) { By = by }, timeout);
         if (ended is not ProposalOutcome.Done)
             return new RequestError(RefusalReason.Conflict, $"the register did not agree: {ended}");
-        return await Until(() => parts.StateCache.State?.Site?.Term > site.Term, timeout, cancellation)
-            ? Done($"site {other.Name} is active in term {parts.StateCache.State!.Site!.Term}")
+        return await Until(() => context.StateCache.State?.Site?.Term > site.Term, timeout, cancellation)
+            ? Done($"site {other.Name} is active in term {context.StateCache.State!.Site!.Term}")
             : new RequestError(
                 RefusalReason.NoPrimary,
                 $"site {other.Name} has not become active yet; if it cannot, let site {Name} take over again"
             );
     }
 
-    private OperationDone Done(string message) => new(parts.StateCache.State!.Version, default, null, message);
+    private OperationDone Done(string message) => new(context.StateCache.State!.Version, default, null, message);
 
     private bool Serves() =>
-        parts.StateCache.State is { Site: { IsActive: true } site } state && state.Views.Values.All(site.Suits);
+        context.StateCache.State is { Site: { IsActive: true } site } state && state.Views.Values.All(site.Suits);
 
     private async Task<bool> Until(Func<bool> holds, TimeSpan timeout, CancellationToken cancellation)
     {
-        var end = parts.Clock.Now + timeout;
+        var end = context.Clock.Now + timeout;
         while (!holds())
         {
-            if (parts.Clock.Now > end)
+            if (context.Clock.Now > end)
                 return false;
             await Task.Delay(PollInterval, cancellation);
         }
@@ -218,9 +218,9 @@ internal sealed class SiteService(
     {
         try
         {
-            var ended = await parts.Voter.Ask<ChangeEnded>(
+            var ended = await context.Voter.Ask<ChangeEnded>(
                 new ProposeChange(change, timeout),
-                timeout + parts.ReplicaTimeout
+                timeout + context.ReplicaTimeout
             );
             return ended.Outcome;
         }
@@ -232,7 +232,7 @@ internal sealed class SiteService(
 
     /// <returns>Why the asking site would misread this one's data; null if it can copy it.</returns>
     public string? WhyNotCopy(int? partitions, int? level) =>
-        parts.StateCache.State is not { } state ? null
+        context.StateCache.State is not { } state ? null
         : partitions is not null && partitions != state.Views.Count
             ? $"this site has {state.Views.Count} partitions, but the requesting site has {partitions}"
         : !(level >= ProtocolLevel.Minimum.Value)
@@ -241,10 +241,10 @@ internal sealed class SiteService(
 
     /// <summary>Sends a request to this node's replica. It is never forwarded to another node.</summary>
     public async Task<RequestOutcome> Ask(PartitionId partition, Func<RequestToken, ReplicaInput.SiteRequest> make) =>
-        parts.Replica(partition) is { } replica
-            ? (await replica.Ask<Response>(new SiteRequestMessage(make), parts.ReplicaTimeout)).Outcome
+        context.Replica(partition) is { } replica
+            ? (await replica.Ask<Response>(new SiteRequestMessage(make), context.ReplicaTimeout)).Outcome
             : RequestOutcome.NotPrimary.Instance;
 
     /// <summary>Sequence up to which this node knows the partition to be committed.</summary>
-    public long CommitOf(PartitionId partition) => parts.NodeStatus.Of(partition)?.Commit ?? 0;
+    public long CommitOf(PartitionId partition) => context.NodeStatus.Of(partition)?.Commit ?? 0;
 }

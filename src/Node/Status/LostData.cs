@@ -38,13 +38,14 @@ internal static class LostData
     }
 
     /// <inheritdoc cref="Describe"/>
-    public static string? Of(NodeContext parts, PartitionId partition)
+    public static string? Of(NodeContext context, PartitionId partition)
     {
-        if (parts.StateCache.State?.ViewOf(partition) is not { } view)
+        if (context.StateCache.State?.ViewOf(partition) is not { } view)
             return null;
-        var own = parts.NodeStatus.Report(parts.Clock.Now);
-        return Describe(partition, view, node => node == parts.Self ? own.FirstOrDefault(r => r.Partition == partition)
-            : parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
+        var own = context.NodeStatus.Report(context.Clock.Now);
+        return Describe(partition, view, node => node == context.Self
+                ? own.FirstOrDefault(r => r.Partition == partition)
+            : context.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
                 ? status.Report?.Of(partition)
             : null);
     }

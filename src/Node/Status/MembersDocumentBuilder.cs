@@ -31,20 +31,20 @@ internal sealed record MemberDocument(
 
 internal static class MembersDocumentBuilder
 {
-    public static ServiceResult<MembersDocument> Of(NodeContext parts)
+    public static ServiceResult<MembersDocument> Of(NodeContext context)
     {
-        if (parts.StateCache.State is not { } state)
+        if (context.StateCache.State is not { } state)
             return new RequestError(RefusalReason.NoPrimary, "the formation's state is not known yet");
 
-        var memberDirectory = new MemberDirectory(state, parts.LiveReport);
+        var memberDirectory = new MemberDirectory(state, context.LiveReport);
         var replicas = state.Views.Values.SelectMany(v => v.InSync).CountBy(r => r.Node).ToDictionary();
         var primaries = state.Views.Values.CountBy(v => v.Primary.Node).ToDictionary();
-        var names = state.Members.Keys.Union(state.Voters).Union(parts.Directory.Nodes.Keys).Order().ToArray();
+        var names = state.Members.Keys.Union(state.Voters).Union(context.Directory.Nodes.Keys).Order().ToArray();
         MemberDocument[] nodes =
         [
             .. names.Select(node => new MemberDocument(
                 node.Value,
-                StageOf(state, node, parts),
+                StageOf(state, node, context),
                 memberDirectory.ZoneOf(node) is { Length: > 0 } zone ? zone : null,
                 memberDirectory.IsUp(node),
                 state.VoterConfiguration.All.Contains(node),
@@ -80,10 +80,10 @@ internal static class MembersDocumentBuilder
         );
     }
 
-    public static string StageOf(FormationState? state, NodeId node, NodeContext parts) =>
+    public static string StageOf(FormationState? state, NodeId node, NodeContext context) =>
         state?.StageOf(node)?.ToString().ToLowerInvariant()
         ?? (
-            parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Profile is { AwaitsAdd: true }
+            context.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Profile is { AwaitsAdd: true }
                 ? "not-added"
                 : "active"
         );

@@ -8,26 +8,26 @@ namespace Failover.Node.Status;
 internal static class MemoryWatch
 {
     /// <summary>The partitions, in groups that each fit into this node's memory besides its own data.</summary>
-    public static List<SnapshotGroup> SnapshotGroups(NodeContext parts)
+    public static List<SnapshotGroup> SnapshotGroups(NodeContext context)
     {
-        if (parts.StateCache.State is not { } state)
+        if (context.StateCache.State is not { } state)
             return [];
-        var budget = parts.Memory.Budget;
+        var budget = context.Memory.Budget;
         var (memberDirectory, groups, available) = (
-            new MemberDirectory(state, parts.LiveReport),
+            new MemberDirectory(state, context.LiveReport),
             new List<SnapshotGroup>(),
             -1L
         );
         foreach (var partition in state.Views.Keys)
         {
             // A local copy shares its memory with the replica. One from a peer arrives encoded, and is then loaded.
-            var size = memberDirectory.SizeOf(partition) * (state.Views[partition].On(parts.Self) is null ? 2 : 1);
+            var size = memberDirectory.SizeOf(partition) * (state.Views[partition].On(context.Self) is null ? 2 : 1);
             if (size > available)
             {
                 groups.Add(new([], 0));
                 available =
                     budget[MemoryUse.Snapshots]
-                    + Math.Max(0, budget[MemoryUse.Data] - parts.Memory.UsedBy(MemoryUse.Data));
+                    + Math.Max(0, budget[MemoryUse.Data] - context.Memory.UsedBy(MemoryUse.Data));
             }
 
             groups[^1] = new([.. groups[^1].Partitions, partition], groups[^1].Bytes + size);
@@ -38,11 +38,11 @@ internal static class MemoryWatch
     }
 
     /// <returns>The alarm about replicas for which no node has enough memory. Only the first live data node raises it.</returns>
-    public static string? Shortage(NodeContext parts) =>
-        parts.StateCache.State is { } state
+    public static string? Shortage(NodeContext context) =>
+        context.StateCache.State is { } state
         && !PlacementPlan.IsEmptyFor(state)
-        && new MemberDirectory(state, parts.LiveReport) is var memberDirectory
-        && memberDirectory.DataNodes.FirstOrDefault(memberDirectory.IsUp) == parts.Self
+        && new MemberDirectory(state, context.LiveReport) is var memberDirectory
+        && memberDirectory.DataNodes.FirstOrDefault(memberDirectory.IsUp) == context.Self
             ? memberDirectory.Shortage()
             : null;
 }

@@ -12,38 +12,38 @@ namespace Failover.Node.Status;
 /// <summary>Builds this node's snapshot of the formation from what its actors have published.</summary>
 internal sealed class NodeSnapshotBuilder
 {
-    private readonly NodeContext _parts;
+    private readonly NodeContext _context;
     private readonly Instant _now;
     private readonly Dictionary<PartitionId, ReplicaReport> _own;
     private readonly IReadOnlyList<Outage>? _outages;
     private readonly HashSet<PartitionId> _blocked;
 
-    private NodeSnapshotBuilder(NodeContext parts)
+    private NodeSnapshotBuilder(NodeContext context)
     {
-        (_parts, _now, _outages) = (parts, parts.Clock.Now, parts.NodeStatus.Outages);
-        _own = parts.NodeStatus.Report(_now).ToDictionary(report => report.Partition);
+        (_context, _now, _outages) = (context, context.Clock.Now, context.NodeStatus.Outages);
+        _own = context.NodeStatus.Report(_now).ToDictionary(report => report.Partition);
         _blocked = [.. (_outages ?? []).Where(o => o.Diagnosis.BlocksReads).SelectMany(o => o.Partitions)];
     }
 
-    public static NodeSnapshot Of(NodeContext parts) => new NodeSnapshotBuilder(parts).Snapshot();
+    public static NodeSnapshot Of(NodeContext context) => new NodeSnapshotBuilder(context).Snapshot();
 
     /// <summary>Whether every partition has a primary that answers. Much cheaper than a snapshot.</summary>
-    public static bool AllAnswer(NodeContext parts)
+    public static bool AllAnswer(NodeContext context)
     {
-        var snapshotBuilder = new NodeSnapshotBuilder(parts);
-        return parts.StateCache.State?.Views.All(v => snapshotBuilder.Partition(v.Key, v.Value).Answers) ?? true;
+        var snapshotBuilder = new NodeSnapshotBuilder(context);
+        return context.StateCache.State?.Views.All(v => snapshotBuilder.Partition(v.Key, v.Value).Answers) ?? true;
     }
 
     /// <summary>The capabilities that all members share, as this node sees them.</summary>
-    public static CommonCapabilities CapabilitiesOf(NodeContext parts, FormationState state)
+    public static CommonCapabilities CapabilitiesOf(NodeContext context, FormationState state)
     {
-        var live = parts.PeerStatuses.Peers.Where(peer => peer.Value.Verdict == Verdict.Alive).ToDictionary();
+        var live = context.PeerStatuses.Peers.Where(peer => peer.Value.Verdict == Verdict.Alive).ToDictionary();
         return CommonCapabilities.Of(state, node => live.GetValueOrDefault(node)?.Report, live.Keys);
     }
 
     private NodeSnapshot Snapshot()
     {
-        var state = _parts.StateCache.State;
+        var state = _context.StateCache.State;
         var nodes = Names(state).Select(node => Node(state, node)).ToImmutableArray();
         ImmutableArray<PartitionView> partitions = state is null
             ? []
@@ -62,17 +62,17 @@ internal sealed class NodeSnapshotBuilder
         {
             Outages = _outages ?? [],
             Notices = SettingDifferences.Of(
-                _parts
+                _context
                     .PeerStatuses.Peers.Values.Where(s => s.Verdict == Verdict.Alive)
                     .Select(s => s.Report)
                     .OfType<NodeReport>()
             ),
-            DiskNotices = new SlowDisks(_parts.PeerStatuses.Peers).Notices,
+            DiskNotices = new SlowDisks(_context.PeerStatuses.Peers).Notices,
             Alarms =
             [
                 .. nodes.SelectMany(node => node.Alarms),
-                .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, _parts.Clock.WallNow),
-                .. state is null ? [] : OutOfSync.Of(state, node => Lives(node), _parts.Clock.WallNow),
+                .. state is null ? [] : Monitor.Policy.FailoverAlarms.Of(state, _context.Clock.WallNow),
+                .. state is null ? [] : OutOfSync.Of(state, node => Lives(node), _context.Clock.WallNow),
                 .. nodes
                     .Where(node => node is { Stage: "not-added" or "removed", IsStopped: false })
                     .Select(node =>
@@ -82,30 +82,30 @@ internal sealed class NodeSnapshotBuilder
                     ? [$"there are fewer data nodes than failover.replication.copies ({state!.Copies}); add a node"]
                     : (string[])[],
                 .. Faults(),
-                .. IsKeptOut() ? [] : _parts.Directory.Standing.Refusals,
+                .. IsKeptOut() ? [] : _context.Directory.Standing.Refusals,
             ],
             Copies = state?.Copies ?? 0,
             PreviousVoters = state?.Previous ?? [],
             Level = state?.Level.Value ?? 0,
             LevelHeldBy =
-                state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_parts, state).Holding,
-            Application = _parts.NodeStatus.Application,
-            Leader = Cluster.Get(_parts.System).State.Leader?.ToString(),
+                state is null || state.Level >= ProtocolLevel.Newest ? [] : CapabilitiesOf(_context, state).Holding,
+            Application = _context.NodeStatus.Application,
+            Leader = Cluster.Get(_context.System).State.Leader?.ToString(),
         };
     }
 
     private IEnumerable<NodeId> Names(FormationState? state) =>
-        _parts
+        _context
             .Directory.Nodes.Keys.Concat(state?.VoterConfiguration.All ?? [])
             .Concat(state?.Members.Keys ?? [])
             .Where(node => state?.StageOf(node) != MemberStage.Removed || Lives(node))
-            .Append(_parts.Self)
+            .Append(_context.Self)
             .Distinct()
             .Order();
 
     private NodeId? MonitorNode()
     {
-        foreach (var (node, status) in _parts.PeerStatuses.Peers)
+        foreach (var (node, status) in _context.PeerStatuses.Peers)
         {
             if (status is { Report.Monitoring: true, Verdict: Verdict.Alive })
                 return node;
@@ -116,8 +116,8 @@ internal sealed class NodeSnapshotBuilder
 
     private NodeView Node(FormationState? state, NodeId node)
     {
-        var info = _parts.Directory.Find(node);
-        var peerStatus = _parts.PeerStatuses.Peers.GetValueOrDefault(node);
+        var info = _context.Directory.Find(node);
+        var peerStatus = _context.PeerStatuses.Peers.GetValueOrDefault(node);
         var (status, clusterReachable) = Membership(info);
         var slow = peerStatus is { Verdict: not Verdict.Dead } ? peerStatus.Slowness?.Evidence : null;
         return new NodeView(
@@ -142,7 +142,7 @@ internal sealed class NodeSnapshotBuilder
             Redis = string.IsNullOrEmpty(info?.Redis) ? null : new Uri(info.Redis),
             IsStopped = peerStatus?.Report is { IsStopping: true },
             Zone = state?.Members.GetValueOrDefault(node)?.Zone is { Length: > 0 } zone ? zone : null,
-            Stage = MembersDocumentBuilder.StageOf(state, node, _parts),
+            Stage = MembersDocumentBuilder.StageOf(state, node, _context),
             Counters = peerStatus?.Report?.Counters,
             RoundTrip = peerStatus is { Verdict: Verdict.Alive } ? peerStatus.RoundTrip : null,
             Slow = slow,
@@ -158,7 +158,7 @@ internal sealed class NodeSnapshotBuilder
     {
         if (info is null)
             return ("unknown", false);
-        var state = Cluster.Get(_parts.System).State;
+        var state = Cluster.Get(_context.System).State;
         var member = state.Members.FirstOrDefault(m => m.Address.ToString() == info.Address);
         return member is null
             ? ("down", false)
@@ -179,9 +179,9 @@ internal sealed class NodeSnapshotBuilder
     {
         var views = ImmutableArray.CreateBuilder<ReplicaDocument>();
         var reports =
-            node == _parts.Self
+            node == _context.Self
                 ? [.. _own.Values]
-                : _parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Replicas ?? [];
+                : _context.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Replicas ?? [];
         foreach (var report in reports)
         {
             var view = state?.ViewOf(report.Partition);
@@ -194,7 +194,9 @@ internal sealed class NodeSnapshotBuilder
                     new(report.Last.Epoch.Value, report.Last.Sequence),
                     report.Commit,
                     Lag(view, report),
-                    node == _parts.Self && LeaseLeft(report) is { } left ? Math.Round(left.TotalMilliseconds, 1) : null,
+                    node == _context.Self && LeaseLeft(report) is { } left
+                        ? Math.Round(left.TotalMilliseconds, 1)
+                        : null,
                     report.Fault
                 )
             );
@@ -207,10 +209,10 @@ internal sealed class NodeSnapshotBuilder
     }
 
     /// <summary>An idle primary renews its lease this much later than a busy one, which must not make it look unready more often.</summary>
-    private TimeSpan TolerableLapse => _parts.LiveReport(_parts.Self)?.Timing?.Interval / 2 ?? TimeSpan.Zero;
+    private TimeSpan TolerableLapse => _context.LiveReport(_context.Self)?.Timing?.Interval / 2 ?? TimeSpan.Zero;
 
     private TimeSpan? LeaseLeft(ReplicaReport report) =>
-        _parts.NodeStatus.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
+        _context.NodeStatus.LeaseOf(report.Partition).Current is { HeldUntil: { } until } lease
         && lease.Epoch == report.Epoch
         && !report.Released
             ? until - _now
@@ -254,9 +256,9 @@ internal sealed class NodeSnapshotBuilder
             primary is { Role: ReplicaRole.Primary, Released: false }
             && primary.Epoch == view.Epoch
             && !view.Follows
-            && _parts.NodeStatus.SiteHeldUntil > _now
-            && (primary.Replica.Node != _parts.Self || LeaseLeft(primary) > -TolerableLapse)
-            && HasMajority(_parts.StateCache.State!);
+            && _context.NodeStatus.SiteHeldUntil > _now
+            && (primary.Replica.Node != _context.Self || LeaseLeft(primary) > -TolerableLapse)
+            && HasMajority(_context.StateCache.State!);
         return new PartitionView(
             partition,
             view.Epoch,
@@ -270,11 +272,12 @@ internal sealed class NodeSnapshotBuilder
     }
 
     private ReplicaReport? ReportOf(NodeId node, PartitionId partition) =>
-        node == _parts.Self
+        node == _context.Self
             ? _own.GetValueOrDefault(partition)
-            : _parts.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Of(partition);
+            : _context.PeerStatuses.Peers.GetValueOrDefault(node)?.Report?.Of(partition);
 
-    private bool Lives(NodeId node) => _parts.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Alive };
+    private bool Lives(NodeId node) =>
+        _context.PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Verdict.Alive };
 
     private bool HasMajority(FormationState state) => state.VoterConfiguration.IsMajority(node => Lives(node));
 
@@ -323,23 +326,23 @@ internal sealed class NodeSnapshotBuilder
 
     /// <summary>The faults that peers report. This node's own faults are listed as its problems.</summary>
     private IEnumerable<string> Faults() =>
-        from peer in _parts.PeerStatuses.Peers
+        from peer in _context.PeerStatuses.Peers
         orderby peer.Key
-        where peer.Key != _parts.Self && peer.Value is { Verdict: Verdict.Alive, Report: not null }
+        where peer.Key != _context.Self && peer.Value is { Verdict: Verdict.Alive, Report: not null }
         from fault in peer.Value.Report!.Replicas.Select(r => r.Fault).OfType<string>().Distinct()
         select $"{peer.Key}: {fault}";
 
     /// <summary>A rejection counts as this node's problem only while it has no peers or is not admitted.</summary>
-    private bool IsKeptOut() => !_parts.Directory.Standing.IsAdmitted || _parts.Directory.Nodes.Count <= 1;
+    private bool IsKeptOut() => !_context.Directory.Standing.IsAdmitted || _context.Directory.Nodes.Count <= 1;
 
     private ImmutableArray<string> Problems(FormationState? state, ImmutableArray<PartitionView> partitions)
     {
         var problems = ImmutableArray.CreateBuilder<string>();
         if (IsKeptOut())
-            problems.AddRange(_parts.Directory.Standing.Refusals);
+            problems.AddRange(_context.Directory.Standing.Refusals);
         if (state is null)
             problems.Add(
-                BootstrapWait.Describe(_parts.ConfiguredVoters.Remove(_parts.Self), _parts.PeerStatuses.Peers)
+                BootstrapWait.Describe(_context.ConfiguredVoters.Remove(_context.Self), _context.PeerStatuses.Peers)
                     ?? "the formation's state is not known yet"
             );
         else if (!HasMajority(state))
@@ -349,13 +352,13 @@ internal sealed class NodeSnapshotBuilder
             problems.Add($"{answering} of {state.Voters.Length} voters {verb}: no writes are accepted");
         }
 
-        foreach (var node in _parts.Directory.Nodes.Keys.Order())
+        foreach (var node in _context.Directory.Nodes.Keys.Order())
         {
-            if (_parts.PeerStatuses.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
+            if (_context.PeerStatuses.Peers.GetValueOrDefault(node) is not { LastHeartbeat: not null })
                 problems.Add($"no heartbeat of {node} has been received yet: is its heartbeat port reachable?");
         }
 
-        if (_parts.NodeStatus.Fault is { } fault)
+        if (_context.NodeStatus.Fault is { } fault)
             problems.Add(fault);
         foreach (var same in _own.Values.Where(r => r.Fault is not null).GroupBy(r => r.Fault, r => r.Partition))
             problems.Add($"{HealthMessages.Partitions(same)}: {same.Key}");

@@ -23,36 +23,37 @@ internal sealed record RecoveryPlan(
             "a majority of the voters is reachable, so no recovery is needed; use `failover node remove` for dead nodes"
         );
 
-    public static ServiceResult<RecoveryPlan> Of(NodeContext parts)
+    public static ServiceResult<RecoveryPlan> Of(NodeContext context)
     {
-        var state = new[] { parts.StateCache.State, parts.Remembered }.MaxBy(known => known?.Version);
+        var state = new[] { context.StateCache.State, context.Remembered }.MaxBy(known => known?.Version);
         var unavailability =
-            state is null ? $"{parts.Self} has no stored formation state; use another node, or import a backup"
-            : parts.Directory.Find(parts.Self) is not { HasData: true } ? $"{parts.Self} holds no data; use a data node"
-            : !parts.IsDurable
-                ? $"{parts.Self} keeps its data only in memory, and a recovery restarts it; run `failover export --replica {parts.Self}`, and import that into a new formation"
+            state is null ? $"{context.Self} has no stored formation state; use another node, or import a backup"
+            : context.Directory.Find(context.Self) is not { HasData: true }
+                ? $"{context.Self} holds no data; use a data node"
+            : !context.IsDurable
+                ? $"{context.Self} keeps its data only in memory, and a recovery restarts it; run `failover export --replica {context.Self}`, and import that into a new formation"
             // The register keeps its site after an operator has dissolved the pair.
             : state.Site is not null
-            && parts.Directory.Nodes.Values.Any(node => node is { HasData: true, HasSite: true })
+            && context.Directory.Nodes.Values.Any(node => node is { HasData: true, HasSite: true })
                 ? "this formation is one of two sites; let the other site take over, and set this one up again"
-            : parts.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
-                ? $"the clock of {parts.Self} is not set, and new fencing tokens are derived from it"
+            : context.Clock.WallNow is var now && RestoredEpochs.At(now) < RestoredEpochs.First
+                ? $"the clock of {context.Self} is not set, and new fencing tokens are derived from it"
             : null;
         if (unavailability is not null)
             return new RequestError(RefusalReason.Conflict, unavailability);
 
         var counts = state!
             .Views.CountBy(v =>
-                parts.NodeStatus.Of(v.Key) is not { } own ? nameof(Missing)
+                context.NodeStatus.Of(v.Key) is not { } own ? nameof(Missing)
                 : v.Value.Contains(own.Replica) ? nameof(InSync)
                 : own.Last == Position.Zero ? nameof(Missing)
                 : nameof(Behind)
             )
             .ToDictionary();
-        var live = parts.PeerStatuses.Peers.Keys.Where(node =>
-            node != parts.Self && parts.LiveReport(node) is not null
+        var live = context.PeerStatuses.Peers.Keys.Where(node =>
+            node != context.Self && context.LiveReport(node) is not null
         );
-        return state.VoterConfiguration.IsMajority(node => parts.LiveReport(node) is { HasNoVotes: false })
+        return state.VoterConfiguration.IsMajority(node => context.LiveReport(node) is { HasNoVotes: false })
             ? NotNeeded
             : new RecoveryPlan(
                 state,
@@ -63,7 +64,7 @@ internal sealed record RecoveryPlan(
                     node => node,
                     node =>
                         state.Views.Count(v =>
-                            parts.LiveReport(node)?.Of(v.Key) is { } report && v.Value.Contains(report.Replica)
+                            context.LiveReport(node)?.Of(v.Key) is { } report && v.Value.Contains(report.Replica)
                         )
                 )
             );

@@ -348,8 +348,8 @@ internal sealed class RedisExecutor(RedisLimits limits) : Context(limits), IExec
             if (Keys.HasChangedReserved(start))
                 throw new ErrorReplyException("ERR the key holds the formation's own state, and is read-only");
             // Removing a member of a JSON object converts it to a hash, which may be larger.
-            if (spec.Has(Traits.Frees) && Keys.Growth.Total > start.Growth.Total)
-                Keys.Growth = start.Growth;
+            if (spec.Has(Traits.Frees) && Keys.MemoryDelta.Total > start.MemoryDelta.Total)
+                Keys.MemoryDelta = start.MemoryDelta;
             // An entry must fit into one message to the followers.
             if (Keys.Effects.Length > Limits.BodyBytes / 2 * 3 || Keys.Allocated + PublishedBytes > Limits.ScriptBytes)
                 throw new AbortException(Errors.TooMuch.Message);

@@ -32,7 +32,7 @@ internal sealed class BlockingCommands(UnitRouter router, TimeProvider time)
             partition = router.PartitionOf(client.Database, spec, request) ?? 0;
             do
             {
-                var unit = new CommandUnit(UnitKind.Blocking, client.Database, client.SpeaksResp3).Encode([
+                var unit = new CommandUnit(UnitKind.Blocking, client.Database, client.UsesResp3).Encode([
                     ticket.Encode(),
                     .. request,
                 ]);

@@ -139,7 +139,7 @@ internal sealed class ClientCommands(ClientRegistry clients, ActorLoop loop)
                 + $"db={client.Database} sub={client.Topics.Count - patterns} psub={patterns} ssub=0 "
                 + $"multi={(client.Transaction.IsOpen ? client.Transaction.Count : -1)} qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 "
                 + $"rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem={connection.Held} events=r cmd={client.LastCommand.ToLowerInvariant()} "
-                + $"user=default redir=-1 resp={(client.SpeaksResp3 ? 3 : 2)} lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n"
+                + $"user=default redir=-1 resp={(client.UsesResp3 ? 3 : 2)} lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n"
         );
     }
 

@@ -12,7 +12,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
     {
         switch (name, args)
         {
-            case ("PING", [] or [_]) when client is { IsSubscribed: true, SpeaksResp3: false }:
+            case ("PING", [] or [_]) when client is { IsSubscribed: true, UsesResp3: false }:
                 // A subscriber takes lists only.
                 return Reply.Array(Reply.Bulk("pong"), args is [var said] ? Reply.Bulk(said) : Reply.Bulk(""));
             case ("PING", []):
@@ -24,7 +24,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                 return Reply.Ok;
             case ("RESET", []):
                 client.Transaction.Reset();
-                (client.Name, client.Database, client.SpeaksResp3) = ("", 0, false);
+                (client.Name, client.Database, client.UsesResp3) = ("", 0, false);
                 client.Credential = options.InitialCredential;
                 return Reply.Simple("RESET");
             case ("AUTH", [var password]):
@@ -65,7 +65,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
 
     private Reply Hello(byte[][] args, RedisClient client)
     {
-        var version = client.SpeaksResp3 ? 3L : 2;
+        var version = client.UsesResp3 ? 3L : 2;
         if (args is [var wanted, ..])
             version = ArgumentParser.TryNumber(wanted)
                 ?? throw new ErrorReplyException("ERR Protocol version is not an integer or out of range");
@@ -94,7 +94,7 @@ internal sealed class ConnectionCommands(IFormation formation, RedisOptions opti
                 "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
             );
         client.Name = name;
-        client.SpeaksResp3 = version == 3;
+        client.UsesResp3 = version == 3;
         return Reply.Map(
             Reply.Bulk("server"),
             Reply.Bulk("redis"),

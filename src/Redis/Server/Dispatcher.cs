@@ -238,8 +238,8 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
     {
         pipeline.Add(async () =>
         {
-            var (wasSubscribed, spokeResp3) = (client.IsSubscribed, client.SpeaksResp3);
-            var reply = Reply.Encoded(CommandUnitReply.Of(await task(), client.SpeaksResp3).Body);
+            var (wasSubscribed, spokeResp3) = (client.IsSubscribed, client.UsesResp3);
+            var reply = Reply.Encoded(CommandUnitReply.Of(await task(), client.UsesResp3).Body);
             if (client.IsSubscribed)
                 return reply;
             // RESET and EXEC can end the last subscription.
@@ -252,5 +252,5 @@ internal sealed class Dispatcher(RedisServer server, RedisClient client, Pipelin
         return null;
     }
 
-    private CommandUnit Header(UnitKind kind) => new(kind, client.Database, client.SpeaksResp3);
+    private CommandUnit Header(UnitKind kind) => new(kind, client.Database, client.UsesResp3);
 }

@@ -176,7 +176,7 @@ internal sealed class PubSub
             {
                 Change(client, topic, subscribes);
                 var reply = Confirm(name, topic.Name, client);
-                replies.Add(subscribes || isInTransaction ? reply : client.AfterMessages(reply, client.SpeaksResp3));
+                replies.Add(subscribes || isInTransaction ? reply : client.AfterMessages(reply, client.UsesResp3));
             }
 
             if (topics is [])

@@ -37,7 +37,7 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
 
     public ClientPresence Presence { get; } = new(isEnding, TimeProvider.System);
 
-    public bool SpeaksResp3 { get; set; }
+    public bool UsesResp3 { get; set; }
     public int Database { get; set; }
 
     /// <summary>Whether it takes this node for a Sentinel; null until a request shows that.</summary>
@@ -89,7 +89,7 @@ internal sealed class RedisClient(Action wake, Func<bool> isEnding)
     /// <returns>Whether more may be queued.</returns>
     public bool WriteMessages(PackedBuffer output)
     {
-        while (TryWriteMessage(output, SpeaksResp3))
+        while (TryWriteMessage(output, UsesResp3))
         {
             if (output.Length > 64 * 1024)
                 return true;

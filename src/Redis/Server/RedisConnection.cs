@@ -160,14 +160,14 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
         if (_client.IsLagging && !_client.IsLeaving)
             Evict($"ERR more than {RedisClient.MaxMessageBytes >> 20} MiB of messages are unread");
         if (!_pipeline.IsWaiting)
-            _pipeline.Drain(_output, _client.SpeaksResp3);
+            _pipeline.Drain(_output, _client.UsesResp3);
         var mayHaveMore = !_pipeline.IsEmpty;
         Flush();
         if (!_pipeline.IsWaiting && !_isBlocked && !_isClosed)
         {
             if (_pipeline.IsEmpty)
                 mayHaveMore = _client.WriteMessages(_output) | Fill();
-            _pipeline.Drain(_output, _client.SpeaksResp3);
+            _pipeline.Drain(_output, _client.UsesResp3);
             if (!_pipeline.IsEmpty)
                 _pipeline.Send();
             if (!_pipeline.IsWaiting)
@@ -192,7 +192,7 @@ internal sealed class RedisConnection : IClientProtocol, IThreadPoolWorkItem
 
     private void Finish(bool mayHaveMore)
     {
-        _pipeline.Drain(_output, _client.SpeaksResp3);
+        _pipeline.Drain(_output, _client.UsesResp3);
         if (_pipeline.IsEmpty && _farewell is { } error)
         {
             Reply.Error(error).WriteTo(_output, isResp3: false);

@@ -52,7 +52,7 @@ public sealed class ClusterEntrySpecs : MultiNodeSpec
         await formation.Kill("app1");
         await formation.Start("app1");
 
-        Assert.Equal(ExitReason.Removed, stray.Ending);
+        Assert.Equal(ExitReason.Removed, stray.ExitReason);
         await formation.AwaitMembers();
         await writer.ExpectWrites(20);
         await writer.Stop();

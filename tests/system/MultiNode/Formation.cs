@@ -198,7 +198,7 @@ internal sealed class Formation : IAsyncDisposable
     }
 
     public Task<ServiceResult<OperationDone>> Operate(string via, Operation operation) =>
-        this[via].Service.Operate(operation, RequestTimeout, CancellationToken.None);
+        this[via].Service.Admin.Operate(operation, RequestTimeout, CancellationToken.None);
 
     /// <summary>Waits until the map, as each of the replicas holds it, has exactly these entries.</summary>
     public async Task AwaitEntries(IEnumerable<KeyValuePair<string, string>> entries, params string[] replicas)

@@ -21,7 +21,7 @@ public sealed class LeaveSpecs : MultiNodeSpec
         Cluster.Get(formation["monitor1"].System).Leave(Cluster.Get(leaving.System).SelfAddress);
         await formation.ExpectExit(leaving);
 
-        Assert.Equal(ExitReason.Left, leaving.Ending);
+        Assert.Equal(ExitReason.Left, leaving.ExitReason);
         await formation.Stop(primary);
         await writer.ExpectWrites(20);
         await writer.Stop();
@@ -52,7 +52,7 @@ public sealed class LeaveSpecs : MultiNodeSpec
         // As the end of its process would: nobody listens at its ports any more.
         await formation.Kill(primary);
 
-        Assert.Equal(ExitReason.Removed, removed.Ending);
+        Assert.Equal(ExitReason.Removed, removed.ExitReason);
         await formation.ExpectEpochAfter(new Epoch(1));
         await writer.ExpectWrites(20);
         await writer.Stop();
@@ -72,7 +72,7 @@ public sealed class LeaveSpecs : MultiNodeSpec
         );
         await formation.ExpectExit(quarantined);
 
-        Assert.Equal(ExitReason.Removed, quarantined.Ending);
+        Assert.Equal(ExitReason.Removed, quarantined.ExitReason);
     }
 
     [Fact]
@@ -83,6 +83,6 @@ public sealed class LeaveSpecs : MultiNodeSpec
 
         await formation.Stop("app1");
 
-        Assert.Equal(ExitReason.Stopped, stopped.Ending);
+        Assert.Equal(ExitReason.Stopped, stopped.ExitReason);
     }
 }

@@ -56,7 +56,7 @@ public sealed class OwnActorSystemSpecs : MultiNodeSpec
         );
         if (isAkkaFirst)
             AddShop(builder);
-        builder.AddFailover(file, RunningNode.Patient).AddPrimaryActor<Billing>("billing", BillingProps);
+        builder.AddFailover(file, RunningNode.RelaxedTimeouts).AddPrimaryActor<Billing>("billing", BillingProps);
         if (!isAkkaFirst)
             AddShop(builder);
         builder.Services.AddDistributedMemoryCache().AddFailoverCache();

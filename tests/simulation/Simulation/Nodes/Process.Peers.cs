@@ -42,10 +42,10 @@ internal sealed partial class Process
                     p.Tell(new AdmissionInput.HandshakeReceived(sendHandshake.Handshake))
                 );
                 break;
-            case AdmissionEffect.Met met:
+            case AdmissionEffect.Admitted met:
                 OnMet(met.Peer);
                 break;
-            case AdmissionEffect.Forgot forgot:
+            case AdmissionEffect.Removed forgot:
                 _links.Remove(_peers[forgot.Peer.Node]);
                 _peers.Remove(forgot.Peer.Node);
                 Tell(new VoterInput.PeerRemoved(forgot.Peer.Node));

@@ -136,7 +136,10 @@ public sealed class GatewayClientTests : IAsyncLifetime
 
     private GatewayClient Connect(Func<Request, RequestOutcome?> answer, RequestOutcome? stateRefusal = null)
     {
-        var desk = _cluster.ActorOf(Props.Create(() => new FakeGateway(_asked, answer, stateRefusal)), ActorNames.Desk);
+        var desk = _cluster.ActorOf(
+            Props.Create(() => new FakeGateway(_asked, answer, stateRefusal)),
+            ActorNames.Gateway
+        );
         ClusterClientReceptionist.Get(_cluster).RegisterService(desk);
         return new GatewayClient([$"{Akka.Cluster.Cluster.Get(_cluster).SelfAddress}"], state =>
             _states.Writer.TryWrite(state)

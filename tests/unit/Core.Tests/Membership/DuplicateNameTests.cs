@@ -39,7 +39,7 @@ public sealed class DuplicateNameTests : PeerAdmissionStories
 
         var effects = ReceivesHandshake(Process(B, run: 9, at: "elsewhere") with { Waits = wasTurnedAway });
 
-        Assert.Equal(isLetIn, effects.OfType<AdmissionEffect.Met>().Any());
+        Assert.Equal(isLetIn, effects.OfType<AdmissionEffect.Admitted>().Any());
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class PeerAdmissionTests : PeerAdmissionStories
 
         Assert.Equal(["at-b", "at-c"], asked.Select(g => g.Address));
         Assert.All(asked, g => Assert.True(g.Handshake is { AnswerWanted: true, From.IsAdmitted: false }));
-        Assert.Empty(ReceivesHandshake(Process(B)).OfType<AdmissionEffect.Met>());
+        Assert.Empty(ReceivesHandshake(Process(B)).OfType<AdmissionEffect.Admitted>());
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class PeerAdmissionTests : PeerAdmissionStories
         var effects = ReceivesHandshake(OfRelease(supported));
 
         Assert.Equal([$"a refuses b at at-b: {reason}"], Said(effects));
-        Assert.Empty(effects.OfType<AdmissionEffect.Met>());
+        Assert.Empty(effects.OfType<AdmissionEffect.Admitted>());
     }
 
     [Theory]
@@ -146,7 +146,7 @@ public sealed class PeerAdmissionTests : PeerAdmissionStories
     public void An_admitted_peer_is_checked_again_when_the_level_becomes_known(int level, int supported, bool stays)
     {
         GivenMember();
-        Assert.Single(ReceivesHandshake(OfRelease(supported)).OfType<AdmissionEffect.Met>());
+        Assert.Single(ReceivesHandshake(OfRelease(supported)).OfType<AdmissionEffect.Admitted>());
 
         Step(new AdmissionInput.Learned(State(2, ViewOf(1, ReplicaA)) with { Level = new(level) }));
 
@@ -197,7 +197,7 @@ public sealed class PeerAdmissionTests : PeerAdmissionStories
     }
 
     private static (NodeId, Incarnation) Met(IEnumerable<AdmissionEffect> effects) =>
-        effects.OfType<AdmissionEffect.Met>().Select(m => (m.Peer.Node, m.Peer.Incarnation)).Single();
+        effects.OfType<AdmissionEffect.Admitted>().Select(m => (m.Peer.Node, m.Peer.Incarnation)).Single();
 
     private static IEnumerable<string> HandshakeReceived(IEnumerable<AdmissionEffect> effects) =>
         effects.OfType<AdmissionEffect.SendHandshake>().Select(g => g.Address);

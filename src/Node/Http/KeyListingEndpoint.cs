@@ -4,7 +4,7 @@ using Failover.Core.Store;
 namespace Failover.Node.Http;
 
 /// <summary>Lists keys page by page: <c>GET /kv-store/v1/kv?prefix=…</c>. The time per page does not depend on the map's size.</summary>
-internal static class KeyListEndpoint
+internal static class KeyListingEndpoint
 {
     private const int DefaultLimit = 1000;
 

@@ -8,7 +8,7 @@ using Failover.Node.Http;
 using Failover.Node.Tests.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Failover.Node.Tests.Desk;
+namespace Failover.Node.Tests.Gateway;
 
 public sealed class GatewayActorTests()
     : Akka.TestKit.Xunit.TestKit(
