@@ -94,7 +94,7 @@ internal sealed class FakeService : INodeService, IAdminService
     }
 
     /// <summary>When set, replaces the single map for reads and writes, and executes Redis commands.</summary>
-    public Redis.FakePrimaries? Primaries { get; init; }
+    public FakePrimaries? Primaries { get; init; }
 
     public ActorLoop? Loop { get; init; }
 

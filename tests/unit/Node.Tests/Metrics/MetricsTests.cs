@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Failover.Core.Application;
 using Failover.Node.Metrics;
+using Failover.Node.Tests.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Failover.Node.Tests.Metrics;
