@@ -66,11 +66,12 @@ internal sealed class HttpAddress
     public CertificateFile? Certificate { get; }
 
     /// <summary>The URL advertised to peers. It has the bound port, even if port 0 was configured.</summary>
+    /// <remarks>ASP.NET Core's test server binds no port.</remarks>
     public Uri Url =>
         new UriBuilder(
             Certificate is null ? "http" : "https",
             _settings.Http.AnnouncedHost,
-            _listening!.IPEndPoint!.Port,
+            _listening?.IPEndPoint!.Port ?? _settings.Http.Port,
             _path.Value
         ).Uri;
 
