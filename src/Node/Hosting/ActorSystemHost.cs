@@ -28,6 +28,7 @@ internal sealed class ActorSystemHost : IDisposable
                     .AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend)
                     // Other nodes may send to the pub/sub mediator before it has started here.
                     .AddHocon(DistributedPubSub.DefaultConfig(), HoconAddMode.Append)
+                    .InheritFrom(application)
                     .ConfigureLoggers(log => log.AddLoggerFactory().ClearLoggers().AddLogger<ActorLog>())
                     .AddSetup(guard.Authentication)
                     // Actors resolve dependencies from the application's container. AddSetup would ignore this setup.

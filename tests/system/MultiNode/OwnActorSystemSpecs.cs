@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Akka.Serialization;
 using Failover.Client;
 using Failover.Node;
 using Failover.Node.Api;
@@ -81,6 +82,35 @@ public sealed class OwnActorSystemSpecs : MultiNodeSpec
         }
 
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_primary_actor_gets_the_applications_journal_and_serializers_but_not_its_other_settings()
+    {
+        using var data = new TemporaryDirectory();
+        var started = CreateTestProbe();
+        await using var node = await SingleNode.Start("app1", data.Path, program =>
+        {
+            program.Services.AddAkka("shop", akka =>
+                akka.ConfigureLoggers(log => log.ClearLoggers())
+                    .AddHocon("akka.persistence.journal.plugin = orders, orders.table = first", HoconAddMode.Append)
+                    .AddHocon("orders.schema = second\nakka.actor.ask-timeout = 7s", HoconAddMode.Append)
+                    .WithCustomSerializer("bills", [typeof(Checkout)], system => new ByteArraySerializer(system))
+            );
+            program.AddPrimaryActor<Billing>("billing", (system, _, resolver, _) =>
+            {
+                started.Ref.Tell(system);
+                return resolver.Props<Billing>();
+            });
+        });
+
+        var system = await started.ExpectMsgAsync<ActorSystem>(Journal.Timeout);
+
+        var config = system.Settings.Config;
+        Assert.Equal("orders", config.GetString("akka.persistence.journal.plugin"));
+        Assert.Equal(("first", "second"), (config.GetString("orders.table"), config.GetString("orders.schema")));
+        Assert.IsType<ByteArraySerializer>(system.Serialization.FindSerializerForType(typeof(Checkout)));
+        Assert.NotEqual("7s", config.GetString("akka.actor.ask-timeout"));
     }
 
     private static Props BillingProps(
