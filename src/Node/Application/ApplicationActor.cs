@@ -156,7 +156,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         var lease = _setup.NodeStatus.LeaseOf(_setup.Partition).Current;
         if (lease.Epoch == line.Epoch && lease.HeldUntil is { } until)
             _held = (lease.Epoch, until);
-        return _held.In == line.Epoch && _setup.Clock.Now < _held.Until + _setup.Lease;
+        return _held.In == line.Epoch && (_setup.Clock.Now < _held.Until + _setup.Lease || _setup.IsAlone());
     }
 
     private ImmutableArray<NodeId> Others() =>
@@ -283,4 +283,7 @@ internal sealed record ApplicationSetup(
 {
     /// <summary>The partition whose primary the application follows.</summary>
     public PartitionId Partition { get; init; } = new(0);
+
+    /// <summary>Whether no other node can become primary, however long this one is paused.</summary>
+    public Func<bool> IsAlone { get; init; } = () => false;
 }

@@ -103,6 +103,13 @@ internal sealed partial class ApplicationLifecycle(
 
     private static TimeSpan Longer(TimeSpan? one, TimeSpan other) => one > other ? one.Value : other;
 
+    /// <summary>Only this node votes, and it has admitted no other node that it could promote.</summary>
+    private bool IsAlone() =>
+        _settings.Site is null
+        && runtime.Directory.Nodes.Count == 1
+        && runtime.StateCache.State?.Voters is [var voter]
+        && voter == _settings.Node;
+
     private HandlerCaFile? CaFile() =>
         httpCertificate is null
             ? null
@@ -139,6 +146,11 @@ internal sealed partial class ApplicationLifecycle(
                 _settings.ServiceStopTimeout,
                 Terminate
             )
+            {
+                MaxPause = _settings.Lease.Duration,
+                IsAlone = IsAlone,
+                LeaseExcludesSuccessor = () => _settings.Site is null && !runtime.NodeStatus.IsStopping,
+            }
         );
         var setup = new ApplicationSetup(
             _settings.Node,
@@ -160,6 +172,7 @@ internal sealed partial class ApplicationLifecycle(
         )
         {
             Partition = partition,
+            IsAlone = IsAlone,
         };
         return runtime.StartCritical(Props.Create(() => new ApplicationActor(setup)), ActorNames.Following(partition));
 

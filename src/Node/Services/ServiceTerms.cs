@@ -35,6 +35,15 @@ internal sealed record ServiceSetup(
     Action GiveUp
 )
 {
+    /// <summary>The longest pause of this process that cannot cause a failover.</summary>
+    public TimeSpan MaxPause { get; init; }
+
+    /// <summary>Whether no other node can become primary, however long this one is paused.</summary>
+    public Func<bool> IsAlone { get; init; } = () => false;
+
+    /// <summary>Whether this node's lease rules out a successor. It does not during a shutdown, or with a second site.</summary>
+    public Func<bool> LeaseExcludesSuccessor { get; init; } = () => false;
+
     /// <summary>For how long this node may still run services in an epoch, if the lease is not renewed.</summary>
     public TimeSpan Remaining(Epoch epoch) =>
         Lease.Current is { HeldUntil: { } until } lease && lease.Epoch == epoch
@@ -99,12 +108,21 @@ internal sealed class EpochTerms
     {
         using var lost = new CancellationTokenSource();
         var services = _setup.Run(new PrimaryTerm(Epoch.Value, lost.Token));
-        while (_setup.Remaining(Epoch) is var left && left > TimeSpan.Zero && !_over.Task.Wait(left)) { }
+        var deadline = new TermDeadline(_setup, Epoch);
+        while (deadline.Check() is var left && left > TimeSpan.Zero && !_over.Task.Wait(left)) { }
 
         // The services' cancellation callbacks run on another thread, because they may block or throw.
         var ended = Task.WhenAll(services, lost.CancelAsync());
         if (Task.WaitAny([ended], _setup.StopTimeout) >= 0)
             return;
+        // If the lease has been renewed, nobody waits for these services.
+        deadline = new TermDeadline(_setup, Epoch);
+        while (_setup.LeaseExcludesSuccessor() && deadline.Check() is var left && left > TimeSpan.Zero)
+        {
+            if (Task.WaitAny([ended], left) >= 0)
+                return;
+        }
+
         _over.TrySetResult();
         _setup.GiveUp();
     }

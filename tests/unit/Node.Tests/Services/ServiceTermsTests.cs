@@ -138,6 +138,28 @@ public sealed class ServiceTermsTests
         Assert.True(Take(_givenUp));
     }
 
+    [Fact]
+    public async Task A_slow_service_ends_its_process_only_once_the_renewed_lease_is_lost()
+    {
+        using var overdue = new SemaphoreSlim(0);
+        var setup = new ServiceSetup(_lease, Lapse, _clock, Start, TimeSpan.Zero, () => _givenUp.Add(true))
+        {
+            LeaseExcludesSuccessor = () => overdue.Release() >= 0,
+        };
+        var terms = new ServiceTerms(setup);
+        HoldsLease();
+        await terms.Begin(One);
+        Take(_runs);
+
+        _ = terms.End();
+        // The second check follows one that found the lease held.
+        Assert.True(await overdue.WaitAsync(Timeout) && await overdue.WaitAsync(Timeout));
+        Assert.Empty(_givenUp);
+
+        _time.Advance(ValidFor + Lapse);
+        Assert.True(Take(_givenUp));
+    }
+
     private ServiceTerms Terms(TimeSpan stopTimeout) =>
         new(new ServiceSetup(_lease, Lapse, _clock, Start, stopTimeout, () => _givenUp.Add(true)));
 
