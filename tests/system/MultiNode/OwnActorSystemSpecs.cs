@@ -89,7 +89,7 @@ public sealed class OwnActorSystemSpecs : MultiNodeSpec
     {
         using var data = new TemporaryDirectory();
         var started = CreateTestProbe();
-        await using var node = await SingleNode.Start("app1", data.Path, program =>
+        var node = await SingleNode.Start("app1", data.Path, program =>
         {
             program.Services.AddAkka("shop", akka =>
                 akka.ConfigureLoggers(log => log.ClearLoggers())
@@ -105,6 +105,7 @@ public sealed class OwnActorSystemSpecs : MultiNodeSpec
         });
 
         var system = await started.ExpectMsgAsync<ActorSystem>(Journal.Timeout);
+        await node.Stop();
 
         var config = system.Settings.Config;
         Assert.Equal("orders", config.GetString("akka.persistence.journal.plugin"));

@@ -11,11 +11,17 @@ public sealed class TestServerSpecs
     public async Task An_embedded_node_serves_its_map_on_the_test_server()
     {
         using var data = new TemporaryDirectory();
-        await using var node = await SingleNode.Start("app1", data.Path, program => program.WebHost.UseTestServer());
+        var node = await SingleNode.Start("app1", data.Path, program => program.WebHost.UseTestServer());
         var map = node.App.Services.GetRequiredService<IReplicatedMap>();
 
-        await map.PutAsync("color", "green");
-
-        Assert.Equal("green", (await map.GetAsync<string>("color"))?.Value);
+        try
+        {
+            await map.PutAsync("color", "green");
+            Assert.Equal("green", (await map.GetAsync<string>("color"))?.Value);
+        }
+        finally
+        {
+            await node.Stop();
+        }
     }
 }
