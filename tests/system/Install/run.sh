@@ -30,6 +30,8 @@ export HOME=$home DOTNET_CLI_HOME=$home DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPT
 
 if [ "$1" = --check ]; then
     cd "$home"
+    # Not in the first half: at idle priority, the compiler server may not answer in time.
+    dotnet build-server shutdown
     NUGET_PACKAGES=$home/cache NUGET_FALLBACK_PACKAGES=$cache env -u ArtifactsPath --chdir worker-tests dotnet test --no-build
     # The manual's ports are free in a network namespace.
     exec unshare --map-root-user --net "$here/failovers.sh" "$source/README.md"
@@ -91,4 +93,3 @@ follow docs/develop/service.md 'dotnet add package'
 dotnet add package Akka.Cluster.Hosting --version "$(sed -n 's/.*<AkkaVersion>\(.*\)<.*/\1/p' "$source/Directory.Packages.props")"
 cp "$source"/samples/shop/{*.cs,node.conf} .
 dotnet publish -v quiet -o bin/app --use-current-runtime -p:PublishReadyToRun=true
-dotnet build-server shutdown
