@@ -129,5 +129,6 @@ install_conda() {
 
 # upgrade_from COMMIT [OPTION…]: a rolling upgrade under load, and back.
 upgrade_from() {
-    program bench/Failover upgrade --rounds 1 --from "$@"
+    # Each process is replaced within seconds, long before recompiling its hot methods would pay.
+    DOTNET_TC_CallCounting=0 program bench/Failover upgrade --rounds 1 --from "$@"
 }
