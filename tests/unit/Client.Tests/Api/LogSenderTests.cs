@@ -4,12 +4,6 @@ namespace Failover.Client.Tests.Api;
 
 public sealed class LogSenderTests
 {
-    private static readonly FailoverClientOptions Impatient = new()
-    {
-        Timeout = TimeSpan.FromMilliseconds(200),
-        Failure = message => new CommandException(message),
-    };
-
     [Fact]
     public async Task While_no_node_takes_events_they_wait()
     {
@@ -17,7 +11,8 @@ public sealed class LogSenderTests
         await using var node = await FakeNode.StartAsync(_ =>
             Volatile.Read(ref isAway) ? FakeAnswer.Problem(429, "too much waits", "full") : new FakeAnswer(202, "{}")
         );
-        using var client = new FormationClient([node.Endpoint], Impatient);
+        // The timeout also covers the first request to a server that has just started.
+        using var client = new FormationClient([node.Endpoint], Within(TimeSpan.FromSeconds(3)));
         // The notice comes when a request has been refused for as long as it may take.
         using var error = new ObservedWriter(() => Volatile.Write(ref isAway, false));
         var sender = new LogSender(client, error, keepsTrying: true);
@@ -36,11 +31,14 @@ public sealed class LogSenderTests
     [Fact]
     public async Task An_address_where_nothing_was_ever_accepted_fails()
     {
-        using var client = new FormationClient([await FakeNode.GoneAsync()], Impatient);
+        using var client = new FormationClient([await FakeNode.GoneAsync()], Within(TimeSpan.FromMilliseconds(200)));
         var sender = new LogSender(client, TextWriter.Null, keepsTrying: true);
 
         await Assert.ThrowsAsync<CommandException>(() => sender.SendAsync([Event(1)], default));
     }
+
+    private static FailoverClientOptions Within(TimeSpan timeout) =>
+        new() { Timeout = timeout, Failure = message => new CommandException(message) };
 
     private static (int, NewLogEvent) Event(int line) => (line, new($"{line}", "INFO", "test", "text"));
 
