@@ -8,6 +8,7 @@ public sealed class LoadingTests
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_node_with_too_little_memory_for_its_data_says_how_much_it_needs_and_loses_nothing()
     {
         await using var formation = await LocalFormation.Start();

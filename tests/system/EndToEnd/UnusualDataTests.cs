@@ -30,6 +30,7 @@ public sealed class UnusualDataTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_backup_restores_odd_documents_long_keys_and_elements_that_outgrow_a_request_as_JSON()
     {
         var (zeros, binary) = (new byte[1_500_000], Enumerable.Repeat((byte)0xFF, 1_000_000).ToArray());

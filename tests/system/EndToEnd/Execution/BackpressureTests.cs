@@ -47,6 +47,7 @@ public sealed class BackpressureTests(SmallHeapFormation shared)
 
     /// <summary>JSON writes a control character as six, so the list takes 30 MB and each event 180 MB.</summary>
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_large_list_can_be_watched_through_a_node_without_a_replica()
     {
         const int Elements = 3_000;

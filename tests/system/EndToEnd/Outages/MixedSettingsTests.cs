@@ -7,6 +7,7 @@ namespace Failover.EndToEnd.Outages;
 public sealed class MixedSettingsTests
 {
     [Fact]
+    [Trait("Suite", "Full")]
     public async Task A_paused_primary_with_a_longer_lease_than_its_voters_serves_no_stale_read()
     {
         await using var formation = await LocalFormation.Start(
