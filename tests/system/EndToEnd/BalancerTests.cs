@@ -12,7 +12,7 @@ namespace Failover.EndToEnd;
 /// <summary>The shipped nginx.conf and haproxy.cfg.</summary>
 public sealed class BalancerTests
 {
-    [InstalledFact("nginx", "/usr/sbin/nginx")]
+    [InstalledFact("nginx haproxy", "/usr/sbin/nginx /usr/sbin/haproxy")]
     [Trait("Tier", "Slow")]
     [Trait("Suite", "Full")]
     public async Task A_browser_can_write_through_each_balancer_from_its_own_origin_only()
@@ -52,7 +52,7 @@ public sealed class BalancerTests
     }
 
     /// <summary>The servers restart much faster than nodes do.</summary>
-    [InstalledFact("nginx", "/usr/sbin/nginx")]
+    [InstalledFact("nginx haproxy", "/usr/sbin/nginx /usr/sbin/haproxy")]
     public async Task Nginx_fails_no_request_when_all_nodes_restart_within_its_fail_timeout()
     {
         string[] nodes = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePort.Take()}")];
@@ -83,7 +83,7 @@ public sealed class BalancerTests
     }
 
     /// <summary>No node is primary, so HAProxy also uses them all.</summary>
-    [InstalledFact("nginx", "/usr/sbin/nginx")]
+    [InstalledFact("nginx haproxy", "/usr/sbin/nginx /usr/sbin/haproxy")]
     public async Task Each_balancer_skips_a_loading_node_and_never_repeats_a_write_that_may_have_been_executed()
     {
         string[] nodes = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePort.Take()}")];

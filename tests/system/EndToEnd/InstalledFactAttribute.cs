@@ -6,17 +6,17 @@ namespace Failover.EndToEnd;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class InstalledFactAttribute : FactAttribute
 {
-    /// <param name="package">Debian's package.</param>
-    /// <param name="program">The program that it brings.</param>
+    /// <param name="packages">Debian's packages, separated by spaces.</param>
+    /// <param name="programs">Their programs, separated by spaces.</param>
     public InstalledFactAttribute(
-        string package,
-        string program,
+        string packages,
+        string programs,
         [CallerFilePath] string? sourceFilePath = null,
         [CallerLineNumber] int sourceLineNumber = -1
     )
         : base(sourceFilePath, sourceLineNumber)
     {
-        if (!File.Exists(program))
-            Skip = $"NOT RUN: there is no {program}; apt-get install {package}";
+        if (programs.Split(' ').FirstOrDefault(program => !File.Exists(program)) is { } missing)
+            Skip = $"NOT RUN: there is no {missing}; apt-get install {packages}";
     }
 }
