@@ -102,10 +102,10 @@ internal sealed class Inbox(string directory, string node, long limit, long repl
     /// <summary>Deletes the oldest segments while the remaining ones still cover the replay limit.</summary>
     private void Trim(Segment[] stored)
     {
-        var kept = stored.Sum(segment => new FileInfo(segment.Path).Length);
+        var kept = stored.Sum(segment => segment.Length);
         foreach (var segment in stored)
         {
-            kept -= new FileInfo(segment.Path).Length;
+            kept -= segment.Length;
             if (kept < replay)
                 return;
             File.Delete(segment.Path);

@@ -70,7 +70,7 @@ internal sealed class InboxWriter : IAsyncDisposable
             try
             {
                 var segments = Segment.In(_directory);
-                if (segments.Sum(segment => new FileInfo(segment.Path).Length) > _limit)
+                if (segments.Sum(segment => segment.Length) > _limit)
                     throw new SourceFullException($"{_limit} bytes are already queued in {_directory}");
                 // The next consumer could not read a file that has been deleted.
                 if (open is not null && !segments.Contains(open.Segment))

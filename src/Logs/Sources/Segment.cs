@@ -25,6 +25,9 @@ internal readonly record struct Segment(string Directory, long Number)
 
     public string Path => System.IO.Path.Combine(Directory, Number.ToString(CultureInfo.InvariantCulture) + Extension);
 
+    /// <summary>Zero if a consumer has moved or deleted the file since it was listed.</summary>
+    public long Length => new FileInfo(Path) is { Exists: true } file ? file.Length : 0;
+
     public static long PositionOf(long number, long offset) => (number << OffsetBits) | offset;
 
     public static (long Number, long Offset) Split(long position) =>

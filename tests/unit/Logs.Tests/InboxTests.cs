@@ -24,6 +24,19 @@ public sealed class InboxTests : IDisposable
     }
 
     [Fact]
+    public async Task A_segment_that_is_released_after_it_was_listed_adds_nothing_to_the_backlog()
+    {
+        await using (var inbox = Inbox())
+            await inbox.Append(Events.Of("1"), default);
+        var listed = Assert.Single(Segment.In(Path.Combine(_directory, "app1")));
+        Assert.NotEqual(0, listed.Length);
+
+        File.Delete(listed.Path);
+
+        Assert.Equal(0, listed.Length);
+    }
+
+    [Fact]
     public async Task A_line_that_a_crash_has_cut_off_counts_as_nothing_and_the_next_ones_are_read()
     {
         await using (var inbox = Inbox())
