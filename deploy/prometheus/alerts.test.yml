@@ -174,3 +174,29 @@ tests:
           - exp_labels: { severity: warning, formation: never }
             exp_annotations:
               summary: "never has keys and no backup; schedule `failover backup`"
+
+  - name: an application whose only standby is stale loses its primary
+    interval: 5s
+    input_series:
+      - series: 'failover_application_serving{job="failover", formation="f", node="a"}'
+        values: "1x12 0x6"
+      - series: 'failover_application_serving{job="failover", formation="f", node="b"}'
+        values: "0x19"
+      - series: 'failover_application_eligible{job="failover", formation="f", node="b"}'
+        values: "0x19"
+    alert_rule_test:
+      - eval_time: 60s
+        alertname: FailoverApplicationNotServing
+        exp_alerts: []
+      - eval_time: 60s
+        alertname: FailoverApplicationNotEligible
+        exp_alerts:
+          - exp_labels: { severity: warning, job: failover, formation: f, node: b }
+            exp_annotations:
+              summary: "the application on b is not in sync, and cannot be promoted"
+      - eval_time: 90s
+        alertname: FailoverApplicationNotServing
+        exp_alerts:
+          - exp_labels: { severity: critical, formation: f }
+            exp_annotations:
+              summary: "the application of f has no primary; run `failover status`"

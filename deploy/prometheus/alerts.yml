@@ -90,6 +90,20 @@ groups:
         annotations:
           summary: "the health check on {{ $labels.instance }} is failing; GET /health on that node gives the reason"
 
+      - alert: FailoverApplicationNotServing
+        expr: max by (formation) (failover_application_serving{job="failover"}) == 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "the application of {{ $labels.formation }} has no primary; run `failover status`"
+
+      - alert: FailoverApplicationNotEligible
+        expr: failover_application_eligible{job="failover"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the application on {{ $labels.node }} is not in sync, and cannot be promoted"
+
       - alert: FailoverEntriesGivenUp
         expr: increase(messages_lost_total{job="failover"}[1h]) > 0
         labels: { severity: critical }

@@ -115,4 +115,11 @@ internal static class Mutant
     public static bool EvictLastSpare => Is("evict-last-spare");
     public static bool AwaitTimedOut => Is("await-timed-out");
     public static bool SilentSnapshot => Is("silent-snapshot");
+    public static bool PromoteIneligible => Is("promote-ineligible");
+    public static bool PromoteAlone => Is("promote-alone");
+    public static bool ShrinkBeforeServing => Is("shrink-before-serving");
+    public static bool UnwaitBeforeLeaving => Is("unwait-before-leaving");
+    public static bool JoinBeforeCatchUp => Is("join-before-catch-up");
+    public static bool ForgetPendingWrite => Is("forget-pending-write");
+    public static bool FollowAnyPrimary => Is("follow-any-primary");
 }

@@ -247,6 +247,7 @@ internal static class HeartbeatCodec
             SyncTicks = report.SyncTime.Ticks,
             DataLimit = report.DataLimit,
             Profile = MemberCodec.ToWire(report.Profile),
+            Application = report.Application is { } application ? ApplicationCodec.ToWire(application) : null,
             InCluster = report.HasCluster,
             RequestsLinkCheck = report.RequestsLinkCheck,
         };
@@ -310,6 +311,7 @@ internal static class HeartbeatCodec
             SyncTime = new TimeSpan(wire.SyncTicks),
             DataLimit = wire.DataLimit,
             Profile = MemberCodec.FromWire(wire.Profile),
+            Application = wire.Application is { } application ? ApplicationCodec.FromWire(application) : null,
             HasCluster = wire.InCluster,
             RequestsLinkCheck = wire.RequestsLinkCheck,
             WorkingLinks = wire.WorkingLinks.Count == 0 ? [] : [.. wire.WorkingLinks.Select(peer => new NodeId(peer))],

@@ -164,6 +164,9 @@ internal sealed record Demote(NodeId From, Epoch Epoch) : IWireMessage;
 /// <summary>The sender's application is not primary, and will not be promoted in this epoch or an older one.</summary>
 internal sealed record Demoted(NodeId From, Epoch Epoch) : IWireMessage;
 
+/// <summary>Asks the receiver to replace its application's data with a copy from this primary. It confirms with the same message.</summary>
+internal sealed record Reinit(NodeId Primary) : IWireMessage;
+
 /// <summary>An application message for an actor that runs on the primary.</summary>
 /// <param name="Epoch">The newest epoch that the sender knows. The actor runs on the primary of this epoch or a later one.</param>
 /// <param name="Serializer">The Akka.NET serializer's identifier.</param>

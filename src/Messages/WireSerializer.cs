@@ -22,6 +22,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     private const string NextPartManifest = "N";
     private const string DemoteManifest = "S";
     private const string DemotedManifest = "T";
+    private const string ReinitManifest = "C";
     private const string ActorMessageManifest = "E";
     private const string ActorFlushManifest = "G";
     private const string WatchManifest = "W";
@@ -51,6 +52,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             NextPart => NextPartManifest,
             Demote => DemoteManifest,
             Demoted => DemotedManifest,
+            Reinit => ReinitManifest,
             ActorMessage => ActorMessageManifest,
             ActorFlush => ActorFlushManifest,
             WatchMessage => WatchManifest,
@@ -75,6 +77,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
             NextPart m => new Wire.NextPartPb { Id = m.Id },
             Demote m => DemotionCodec.ToWire(m.From, m.Epoch),
             Demoted m => DemotionCodec.ToWire(m.From, m.Epoch),
+            Reinit m => new Wire.ReinitPb { Primary = m.Primary.Value },
             WatchMessage m => new Wire.WatchPb
             {
                 Session = m.Session,
@@ -118,6 +121,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
                 NextPartManifest => new NextPart(Wire.NextPartPb.Parser.ParseFrom(bytes).Id),
                 DemoteManifest => DemotionCodec.Asked(Wire.DemotionPb.Parser.ParseFrom(bytes)),
                 DemotedManifest => DemotionCodec.Done(Wire.DemotionPb.Parser.ParseFrom(bytes)),
+                ReinitManifest => new Reinit(new(Wire.ReinitPb.Parser.ParseFrom(bytes).Primary)),
                 ActorMessageManifest => ActorCodec.FromWire(Wire.ActorMessagePb.Parser.ParseFrom(bytes)),
                 ActorFlushManifest => ActorCodec.FromWire(Wire.ActorFlushPb.Parser.ParseFrom(bytes)),
                 WatchManifest => ToWatch(Wire.WatchPb.Parser.ParseFrom(bytes)),

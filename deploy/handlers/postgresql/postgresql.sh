@@ -1,14 +1,11 @@
 # Functions shared by the handler scripts.
 directory=$(dirname "$0")
 . "$directory/handler.conf"
-. "$directory/../in-sync.sh"
+. "$directory/../common.sh"
 PATH=$bin:$PATH
 PGCONNECT_TIMEOUT=3
 export PATH PGCONNECT_TIMEOUT
 port=$(port_of "$FAILOVER_NODE")
-
-# `rejoin` holds this lock while it copies or rewinds the data.
-exec 9>"$data.lock"
 
 # Runs SQL on this node's server and prints the result or the error, but no warnings. A statement that times out is retried by the
 # handler's next run.
@@ -62,7 +59,7 @@ configure() {
 start() {
     remove_stale_locks
     touch "$data/standby.signal"
-    configure synchronous_standby_names ""
+    configure synchronous_standby_names '"no standby chosen yet"'
     configure wal_log_hints on # For pg_rewind, which starts the server itself.
     # Retain WAL for a standby that is down or copying, up to a quarter of the free disk space.
     spare=$(df -Pm "$data/pg_wal/" | awk 'NR == 2 { print int($4 / 4) }')
@@ -72,10 +69,20 @@ start() {
         [ "$(state)" != stopped ] || fail "$(tail -n 1 "$data.log")"
 }
 
-# Tests whether this server is streaming from the primary.
-follows() {
-    [ "$(sql -c "select sender_host, sender_port from pg_stat_wal_receiver where status = 'streaming'")" = \
-        "$FAILOVER_PRIMARY_HOST|$(port_of "$FAILOVER_PRIMARY")" ]
+# Each promotion adds a file to this list.
+timelines() { echo "$data"/pg_wal/*.history; }
+
+# A standby that has diverged connects briefly, and claims a position of its own timeline. So only WAL that was sent to it counts.
+report() {
+    seen=$(sql -c "select case when pg_is_in_recovery()
+        then 'role=standby position=' || greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - pg_lsn '0/0'
+        else concat('role=primary position=', pg_current_wal_flush_lsn() - pg_lsn '0/0', (
+            select string_agg(' standby=' || application_name || ':' || least(sent_lsn, flush_lsn) - pg_lsn '0/0', '')
+            from pg_stat_replication
+            where state = 'streaming' and flush_lsn is not null and strpos(' $FAILOVER_OTHERS', ' ' || application_name || '=') > 0))
+        end") || seen=role=stopped
+    if has_data; then eligible=yes; else eligible=no; fi
+    echo "failover-report: $seen eligible=$eligible synchronous=yes"
 }
 
 # Also succeeds if the server has already exited.

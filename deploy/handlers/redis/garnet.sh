@@ -4,6 +4,10 @@ leads() { on "$@" cluster nodes | grep -q 'myself.* 0-16383'; }
 
 pause() { on "$@" cluster delslotsrange 0 16383 >/dev/null || true; }
 
+# Garnet has no minimum number of replicas, and REPLICAOF always starts a new synchronization.
+require_replicas() { :; }
+forget_master() { :; }
+
 promote() {
     case $(role "$@") in
     slave*) tell "$@" cluster failover takeover ;;

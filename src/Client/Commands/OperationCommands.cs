@@ -51,8 +51,9 @@ internal static class OperationCommands
             Plain("bootstrap", "Create a new, empty formation without waiting for the missing voters"),
             Plain("rebalance", "Distribute primaries evenly across nodes, using as few switchovers as possible"),
             Plain("upgrade", "Enable a new release's features once all nodes run it; prevents rolling back"),
-            Plain("pause", "Pause automatic failover; nothing else is affected"),
+            Plain("pause", "Pause automatic failover, and keep handlers from starting or stopping their servers"),
             Plain("resume", "Resume automatic failover"),
+            OnNode("reinit", "Replace the data of a standby's application with a copy from the primary", HttpMethod.Post, "reinit"),
             OptionFactory.Command(
                 "maintenance",
                 "Enable or disable maintenance mode for a node",

@@ -15,7 +15,7 @@ internal static class Garnet
     /// <summary>The version that the handler was tested with.</summary>
     private const string Version = "2.2.13";
 
-    /// <summary>The key in which the handler records the epoch and the in-sync nodes, the primary first.</summary>
+    /// <summary>The key in which the primary records the epoch and the in-sync nodes, the primary first.</summary>
     public const string InSync = "application-in-sync";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -49,8 +49,8 @@ internal static class Garnet
     /// <param name="dotnet">The program that installs it; null if there is none.</param>
     public static async Task<string> FindAsync(string? dotnet, CommandEnvironment environment, CancellationToken cancel)
     {
-        if (InPath("redis-cli") is null || InPath("curl") is null)
-            throw new CommandException("--garnet needs redis-cli and curl: apt-get install redis-tools curl");
+        if (InPath("redis-cli") is null)
+            throw new CommandException("--garnet needs redis-cli: apt-get install redis-tools");
         if (InPath("garnet-server") is { } found)
             return found;
         var folder = Path.Combine(

@@ -17,7 +17,9 @@ internal static class DecisionView
             : decision.From is null ? $"→ {decision.To}"
             : $"{decision.From} → {decision.To}";
         var epoch = decision.Epoch > 0 ? $"epoch {decision.Epoch}" : "";
-        var took = decision.PhasesMs is null ? "" : $"{Steps(decision.PhasesMs).Sum(step => step.Milliseconds):0.0} ms";
+        var took = decision.PhasesMs is null
+            ? ""
+            : $"{(Steps(decision.PhasesMs).Any(IsUnknown) ? "> " : "")}{Steps(decision.PhasesMs).Sum(step => step.Milliseconds):0.0} ms";
         return $"{decision.Time.ToLocalTime().ToString(time)}  {decision.Kind, -15}  {partition + change, -14}  {epoch, -10} {took, 9}  {decision.Reason}";
     }
 
@@ -26,7 +28,7 @@ internal static class DecisionView
         decision.PhasesMs is null
             ? decision.Evidence
             : decision.Evidence.Append(
-                string.Join(", ", Steps(decision.PhasesMs).Select(step => $"{step.Name} {step.Milliseconds:0.0} ms"))
+                string.Join(", ", Steps(decision.PhasesMs).Select(step => $"{step.Name} {(IsUnknown(step) ? "unknown" : $"{step.Milliseconds:0.0} ms")}"))
             );
 
     /// <summary>
@@ -42,6 +44,9 @@ internal static class DecisionView
                 || decision != decisions[^1]
             )
         );
+
+    /// <summary>The Monitor records no detection time if it does not know when the primary stopped serving.</summary>
+    private static bool IsUnknown((string Name, double Milliseconds) step) => step is ("detected", 0);
 
     private static IEnumerable<(string Name, double Milliseconds)> Steps(IReadOnlyDictionary<string, double> phases) =>
         Phases.Where(phases.ContainsKey).Select(name => (name, phases[name]));

@@ -20,6 +20,7 @@ internal static class StatusView
             new Text(Headline(cluster)),
             .. cluster.Site is { } site ? [new Text(Line(site))] : Array.Empty<Text>(),
             .. cluster.Leases is { } leases ? [new Text(Line(leases))] : Array.Empty<Text>(),
+            .. Applications(cluster).Select(line => new Text(line)),
             .. Faults(cluster).Select(fault => new Text(fault, Bad)),
             .. (cluster.Notices ?? []).Select(notice => new Text($"notice: {notice}")),
             TableOf(cluster, isFull: width >= FullWidth),
@@ -55,6 +56,14 @@ internal static class StatusView
 
     private static string Line(IReadOnlyDictionary<string, string?> leases) =>
         $"leases: {string.Join(", ", leases.Select(lease => $"{lease.Key} on {lease.Value ?? "no node"}"))}";
+
+    private static IEnumerable<string> Applications(ClusterDocument cluster) =>
+        from node in cluster.Nodes
+        let application = node.Application
+        where application is not null
+        select $"application on {node.Node}: {application.Role}, "
+            + (application.Serving ? "serving" : application.Eligible ? "eligible" : "not eligible")
+            + (application.Lag is { } lag ? $", lag {lag}" : "");
 
     private static string Headline(ClusterDocument cluster)
     {

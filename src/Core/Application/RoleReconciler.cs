@@ -45,7 +45,11 @@ internal closed record RoleReconcilerInput
     public sealed record Demoted(NodeId Node, Epoch Epoch) : RoleReconcilerInput;
 
     /// <param name="Failure">The error; null if the application now has the requested role.</param>
-    public sealed record RunEnded(string? Failure) : RoleReconcilerInput;
+    public sealed record RunEnded(string? Failure) : RoleReconcilerInput
+    {
+        /// <summary>The run has left a primary running on purpose, so no demotion may be confirmed.</summary>
+        public bool IsStillPrimary { get; init; }
+    }
 }
 
 internal closed record RoleReconcilerEffect
@@ -113,7 +117,7 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
             case RoleReconcilerInput.Demoted:
                 break;
             case RoleReconcilerInput.RunEnded ended:
-                OnRunEnded(ended.Failure, now);
+                OnRunEnded(ended, now);
                 break;
             default:
                 throw new UnreachableException($"Unhandled input: {input}");
@@ -152,9 +156,9 @@ internal sealed class RoleReconciler(RoleReconcilerOptions options)
 
     private TimeSpan SettleOf(NodeId node) => options.Settle.AtLeast(LimitsOf(node).NoticesWithin);
 
-    private void OnRunEnded(string? failure, Instant now)
+    private void OnRunEnded(RoleReconcilerInput.RunEnded ended, Instant now)
     {
-        Is = failure is null && !_aborted ? _running : null;
+        Is = ended is { Failure: null, IsStillPrimary: false } && !_aborted ? _running : null;
         // An aborted run does not delay the next one.
         _again = _aborted ? now : now + options.Repeat;
         (_running, _aborted) = (null, false);

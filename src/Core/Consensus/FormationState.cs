@@ -8,7 +8,7 @@ namespace Failover.Core.Consensus;
 /// <param name="Version">Incremented by every committed change.</param>
 /// <param name="Voters">The nodes whose acceptors form majorities, sorted.</param>
 /// <param name="Views">One view per partition.</param>
-/// <param name="Paused">Automatic failover is disabled. Nothing else is affected.</param>
+/// <param name="Paused">Automatic failover is disabled, and handlers that report leave their servers alone.</param>
 /// <param name="Maintenance">Nodes that must not be made primary.</param>
 /// <param name="History">The newest decisions, oldest first, at most <see cref="HistoryLimit"/>.</param>
 internal sealed record FormationState(
@@ -176,7 +176,7 @@ internal sealed record HistoryEvent(
 }
 
 /// <summary>The durations of the consecutive phases of a failover or switchover, in milliseconds.</summary>
-/// <param name="Detected">From the last sign of life to the suspicion.</param>
+/// <param name="Detected">From the last sign of life to the suspicion; 0 if that is unknown.</param>
 /// <param name="Decided">From the suspicion, or the release of the lease, to the committed view.</param>
 /// <param name="Promoted">From the committed view's arrival at the new primary to its barrier's commit.</param>
 internal sealed record PhaseTimes(double Detected, double Decided, double Promoted)

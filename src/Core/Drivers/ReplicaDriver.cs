@@ -52,6 +52,7 @@ internal sealed class ReplicaDriver(
         replica.Wall = nodeStatus.Wall;
         replica.SlowNodes = nodeStatus.SlowNodes;
         replica.Register = nodeStatus.Register;
+        replica.Application = nodeStatus.ApplicationReport;
         // A write is only queued here, and reading the disk's clock for each one would be wasted.
         if (input is not ReplicaInput.Write)
             MeasureDisk(hasSynced: input is ReplicaInput.Persisted);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Execution;
@@ -125,6 +126,13 @@ internal sealed class Replica
     {
         get => _context.Register;
         set => _context.Register = value;
+    }
+
+    /// <inheritdoc cref="NodeReport.Application"/>
+    internal ApplicationReport? Application
+    {
+        get => _context.Application;
+        set => _context.Application = value;
     }
 
     internal LatencyMeters? Latencies

@@ -1,3 +1,4 @@
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Execution;
@@ -46,6 +47,9 @@ internal sealed class ReplicaContext(ReplicaOptions options, ReplicaData data, P
 
     /// <inheritdoc cref="Voting.SharedNodeStatus.Register"/>
     public FormationState? Register { get; set; }
+
+    /// <inheritdoc cref="Voting.NodeReport.Application"/>
+    public ApplicationReport? Application { get; set; }
 
     /// <summary>Null unless the formation is one of two sites.</summary>
     public SiteState? Site { get; set; }

@@ -28,15 +28,17 @@ internal sealed class SwitchoverState(ReplicaContext context)
     public ReplicaId? ChooseTarget(ReplicaInput.Switchover request, PrimaryState primary)
     {
         var to = request.To;
-        var target = primary
+        var inSync = primary
             .Followers.All.Where(f =>
                 f is { InSync: true, Removing: false, IsUnresponsive: false } && (to is null || f.Id.Node == to)
             )
-            .MaxBy(f => (!context.IsSlow(f.Id.Node), f.Match));
+            .ToArray();
+        var target = inSync.Where(f => ApplicationAllows(f.Id.Node)).MaxBy(f => (!context.IsSlow(f.Id.Node), f.Match));
         var refusal =
             context.Role != ReplicaRole.Primary ? "the primary is already changing"
             : to == context.Options.Self.Node ? $"{to} is already the primary"
             : target is not null ? null
+            : inSync is not [] ? $"the application is not in sync on {ListFormatting.List(inSync.Select(f => f.Id.Node))}"
             : to is null ? "no standby is in sync"
             : $"{to} is not in sync";
         if (refusal is null)
@@ -44,6 +46,12 @@ internal sealed class SwitchoverState(ReplicaContext context)
         context.Refuse(request.Token, RefusalKind.Conflict, refusal);
         return null;
     }
+
+    /// <summary>Whoever asks for a switchover may have stale evidence. This node writes the set while its application serves.</summary>
+    private bool ApplicationAllows(NodeId node) =>
+        context.Options.Partition.Value != 0
+        || context.Application is not { Serves: true, Set: { } set }
+        || set.Allows(node);
 
     public void Start(ReplicaInput.Switchover request, ReplicaId target, PrimaryState primary)
     {

@@ -1,3 +1,4 @@
+using Failover.Core.Application;
 using Failover.Core.Membership;
 using Failover.Core.Memory;
 using Failover.Core.Replication;
@@ -62,6 +63,9 @@ internal sealed record NodeReport(
     /// <summary>The services and actors that the node has registered. Null from a node of release 0.4.0.</summary>
     internal IReadOnlyList<Registration>? Registrations { get; init; }
 
+    /// <summary>Null unless it has a handler that reports.</summary>
+    internal ApplicationReport? Application { get; init; }
+
     /// <summary>Lasting conditions on this node that need an operator.</summary>
     internal ImmutableArray<string> Alarms { get; init; } = [];
 
@@ -101,6 +105,7 @@ internal sealed record NodeReport(
                     reported.Signs,
                     reported.IsStopping
                 )
+            || Application != reported.Application
             || Replicas.Length != reported.Replicas.Length
         )
             return true;

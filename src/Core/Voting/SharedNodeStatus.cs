@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Failover.Core.Application;
 using Failover.Core.Detection;
 using Failover.Core.Execution;
 using Failover.Core.Leases;
@@ -225,6 +226,20 @@ internal sealed class SharedNodeStatus(int partitions)
     {
         get => _application;
         set => _application = value;
+    }
+
+    /// <inheritdoc cref="NodeReport.Application"/>
+    internal ApplicationReport? ApplicationReport
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <inheritdoc cref="ApplicationReplication.IsLeftStopped"/>
+    internal bool ApplicationIsLeftStopped
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>The handler has had its first chance to start the application, as primary or as standby of a known primary.</summary>

@@ -280,6 +280,7 @@ internal sealed partial class Voter
             Settings = _context.Options.Settings,
             Profile = _context.Options.Profile,
             Registrations = _context.Options.Registrations,
+            Application = _context.NodeStatus.ApplicationReport,
             HasCluster = _context.NodeStatus.HasCluster,
             RequestsLinkCheck = _dataLinks.RequestsCheck,
             WorkingLinks = _dataLinks.Working,

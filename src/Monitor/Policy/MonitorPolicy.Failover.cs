@@ -48,6 +48,7 @@ internal sealed partial class MonitorPolicy
             !state.Paused
             && _context.MayDecide(now)
             && MayDecide(partition, now)
+            && !_diagnosis.MayOnlyBePaused(partition, view, now)
             && _damping.MayFailOver(partition, view, now)
         )
             FailOver(state, partition, view, reasons, now, effects);

@@ -1,3 +1,5 @@
+using Failover.Core.Application;
+using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Voting;
 
@@ -58,6 +60,12 @@ internal sealed class PolicyContext(PolicyOptions options)
         _nodes.GetValueOrDefault(replica.Node)?.Report?.Of(partition) is { } report && report.Replica == replica
             ? report
             : null;
+
+    /// <summary>The operator's application follows partition 0.</summary>
+    public ApplicationEvidence ApplicationIn(PartitionId partition, View view) =>
+        partition.Value == 0
+            ? new(view.Primary.Node, _nodes.Values.Where(n => n.Node == view.Primary.Node || IsUp(n.Node)).Select(n => n.Report))
+            : ApplicationEvidence.None;
 
     /// <returns>Null unless the node is so much slower than its peers that it should leave the write path.</returns>
     public string? WhySlow(NodeId node) =>

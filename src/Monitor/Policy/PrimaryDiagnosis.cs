@@ -1,3 +1,4 @@
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Replication;
@@ -7,6 +8,7 @@ namespace Failover.Monitor.Policy;
 
 /// <summary>Why a primary counts as down.</summary>
 /// <param name="Reason">In one sentence.</param>
+/// <param name="LastSign">When it stopped serving. Null if that is unknown, as when its node's heartbeats continue or have resumed.</param>
 /// <param name="ProcessIsGone">The replica has lost its in-memory state, and cannot be in sync.</param>
 /// <param name="IsPlanned">It shut down gracefully. The promotion is recorded as a switchover, which does not count as flapping.</param>
 internal sealed record PrimaryFailure(
@@ -49,8 +51,8 @@ internal sealed class PrimaryDiagnosis(PolicyContext context)
             return new PrimaryFailure(
                 $"{node} lost its data",
                 [$"{node} reports {replica.Replica}, but the view expects {view.Primary}"],
-                assessment.Since,
-                true
+                LastSign: null,
+                ProcessIsGone: true
             );
         if (
             replica.Epoch == view.Epoch
@@ -59,14 +61,14 @@ internal sealed class PrimaryDiagnosis(PolicyContext context)
             return new PrimaryFailure(
                 $"the data connections of {node} are broken",
                 [$"{node} has stepped down: it reaches no other replica, while the other nodes reach each other"],
-                assessment.Since,
+                LastSign: null,
                 ProcessIsGone: false
             );
         if (replica.Epoch == view.Epoch && replica.Role == ReplicaRole.Candidate)
             return new PrimaryFailure(
                 observed.Report.WasStopped ? $"{node} was stopped and started again" : $"{node} was restarted",
                 [$"{node} is running as incarnation {observed.Report.Incarnation} and has not been promoted since"],
-                assessment.Since,
+                LastSign: null,
                 ProcessIsGone: false,
                 observed.Report.WasStopped
             );
@@ -74,8 +76,8 @@ internal sealed class PrimaryDiagnosis(PolicyContext context)
             return new PrimaryFailure(
                 $"{node} gave up its role",
                 [replica.Fault ?? "no reason was reported"],
-                assessment.Since,
-                true
+                LastSign: null,
+                ProcessIsGone: true
             );
         if (replica.Idle >= context.HungAfter(node))
             return new PrimaryFailure(
@@ -84,10 +86,24 @@ internal sealed class PrimaryDiagnosis(PolicyContext context)
                     $"its replica has made no progress for {replica.Idle.TotalSeconds:0.0} s, although its heartbeats continue",
                     .. replica.Fault is { } fault ? [fault] : Array.Empty<string>(),
                 ],
-                assessment.Since,
-                false
+                LastSign: null,
+                ProcessIsGone: false
             );
         return null;
+    }
+
+    /// <summary>Whether a silent primary is still within the <see cref="ApplicationReport.ToleratedPause"/>.</summary>
+    public bool MayOnlyBePaused(PartitionId partition, View view, Instant now)
+    {
+        if (
+            partition.Value != 0
+            || context.Nodes.GetValueOrDefault(view.Primary.Node)
+                is not { Assessment: { Verdict: Verdict.Suspected, Since: { } since }, Report.Application.Serves: true }
+            || now - since >= ApplicationReport.ToleratedPause
+        )
+            return false;
+        context.WakeAt(since + ApplicationReport.ToleratedPause);
+        return true;
     }
 
     /// <summary>

@@ -1,9 +1,10 @@
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Replication;
 
 namespace Failover.Monitor.Policy;
 
-/// <summary>Moves the primary role away from a node that is slow, or whose application is unhealthy. As in a switchover, no request fails.</summary>
+/// <summary>Moves the primary role away from a node that is slow, or whose application is unhealthy or not eligible. As in a switchover, no request fails.</summary>
 internal sealed class PrimaryEvacuation(
     PolicyContext context,
     FailoverDamping damping,
@@ -35,14 +36,18 @@ internal sealed class PrimaryEvacuation(
             return;
         }
 
-        var (primary, isSlow) = (view.Primary.Node, context.ReportOf(partition, view.Primary) is { Fault: null });
+        var primary = view.Primary.Node;
+        var isSlow = context.ReportOf(partition, view.Primary) is { Fault: null } && !IsRefused(partition, view);
         if (!MayRelieve(primary, now) || state.Paused || !MayMove(partition, view, isSlow, now))
             return;
         var down = new PrimaryFailure(fault, [], null, ProcessIsGone: true);
+        var application = context.ApplicationIn(partition, view);
         ReplicaId[] candidates =
         [
             .. view.InSync.Where(r =>
-                successors.CanLead(state, partition, view, r, down) && context.ReportOf(r.Node) is { IsStopping: false }
+                successors.CanLead(state, partition, view, r, down)
+                && context.ReportOf(r.Node) is { IsStopping: false }
+                && application.WhyIneligible(r.Node) is null
             ),
         ];
         ReplicaId[] fast = [.. candidates.Where(r => context.WhySlow(r.Node) is null)];
@@ -51,7 +56,9 @@ internal sealed class PrimaryEvacuation(
         if (isSlow ? fast is [] : candidates is [])
             return;
 
-        var eligible = fast is [] ? candidates : fast;
+        var usable = fast is [] ? candidates : fast;
+        var rank = usable.Min(r => application.RankOf(r.Node));
+        var eligible = Array.FindAll(usable, r => application.RankOf(r.Node) == rank);
         var least = eligible.Min(r => context.Registrations.Missing(r.Node, partition));
         var best = Array.FindAll(eligible, r => context.Registrations.Missing(r.Node, partition) == least);
         // A slow node's partitions are spread over the others, which have already stored all its entries.
@@ -74,19 +81,27 @@ internal sealed class PrimaryEvacuation(
     public string? FaultOfPrimary(PartitionId partition, View view) =>
         context.ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
         && report.Epoch == view.Epoch
-            ? report.Fault ?? (context.IsRecovering(view.Primary.Node) ? null : context.WhySlow(view.Primary.Node))
+            ? report.Fault
+                ?? (IsRefused(partition, view) ? "its application may lack acknowledged writes, and was not promoted" : null)
+                ?? (context.IsRecovering(view.Primary.Node) ? null : context.WhySlow(view.Primary.Node))
             : null;
+
+    private bool IsRefused(PartitionId partition, View view) =>
+        partition.Value == 0
+        && context.ReportOf(view.Primary.Node)?.Application is { State: TermState.Refused } application
+        && application.Term == view.Epoch;
 
     /// <summary>
     /// An unhealthy primary still serves, so waiting is cheap. After an automatic failover the role stays for a back-off period, so that
-    /// a health check that fails on every node does not keep moving it.
+    /// a health check that fails on every node does not keep moving it. An application that is not eligible will never serve, so
+    /// its node does not wait.
     /// </summary>
     private bool MayMove(PartitionId partition, View view, bool isSlow, Instant now)
     {
         var until = now;
         if (_moves.TryGetValue(partition, out var asked) && asked.Epoch == view.Epoch)
             until = asked.Until;
-        if (damping.StaysUntil(partition, view) is { } stays && stays > until)
+        if (damping.StaysUntil(partition, view) is { } stays && stays > until && !IsRefused(partition, view))
             until = stays;
         if (isSlow && damping.UnmeasuredUntil(partition) is { } measured && measured > until)
             until = measured;

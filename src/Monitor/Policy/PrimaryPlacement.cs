@@ -129,6 +129,7 @@ internal sealed class PrimaryPlacement(PolicyContext context, FailoverDamping da
 
     private bool CanTakeOver(FormationState state, PartitionId partition, ReplicaId replica, Instant now) =>
         IsFitFor(replica.Node, SettleTime, now)
+        && context.ApplicationIn(partition, state.Views[partition]).WhyNoSwitchover(replica.Node) is null
         && !state.Maintenance.Contains(replica.Node)
         && state.StageOf(replica.Node) is not (MemberStage.Leaving or MemberStage.Removed)
         && context.ReportOf(partition, replica) is { Role: ReplicaRole.Standby, IsUnconfirmed: false } report

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Replication;
 using Failover.Core.Voting;
@@ -13,21 +14,33 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
     public void EndRecoveryWait(PartitionId partition) => _recoveryWaits.Remove(partition);
 
     /// <summary>
-    /// Confirmed replicas come first, because each has every acknowledged write. Ties prefer replicas that are not isolated, then not
-    /// slow, then the most registrations, then the longest log.
+    /// Confirmed replicas come first, because each has every acknowledged write. Ties prefer replicas that are not isolated, then the best
+    /// application, then not slow, then the most registrations, then the longest log.
     /// </summary>
-    public IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, View view, ReplicaId[] replicas) =>
-        replicas
+    /// <remarks>
+    /// If no node's application is eligible, the store still needs a primary. That node does not promote its application, and hands over
+    /// once an eligible node can take over.
+    /// </remarks>
+    public IOrderedEnumerable<ReplicaId> MostCompleteFirst(PartitionId partition, View view, ReplicaId[] replicas)
+    {
+        var application =
+            context.Options.PolicyRole != PolicyRole.StandIn || RankAlike(replicas)
+                ? context.ApplicationIn(partition, view)
+                : ApplicationEvidence.None;
+        return replicas
             .OrderBy(r => IsUnconfirmed(partition, view, r))
             .ThenBy(r => context.ReportOf(partition, r)!.Unavailability == UnavailabilityCause.Isolated)
+            .ThenBy(r => IsUnconfirmed(partition, view, r) ? default : application.RankOf(r.Node))
             .ThenBy(r => !IsUnconfirmed(partition, view, r) && context.WhySlow(r.Node) is not null)
             .ThenBy(r => IsUnconfirmed(partition, view, r) ? 0 : MissingAmong(replicas, partition, r))
             .ThenByDescending(r => Mutant.AnyLogWins ? default : context.ReportOf(partition, r)!.Last);
+    }
 
     /// <summary>A stand-in of release 0.4.0 ranks by logs alone. If its rivals ranked differently, each could wait for the other.</summary>
+    private bool RankAlike(ReplicaId[] rivals) => Array.TrueForAll(rivals, r => context.Registrations.IsKnown(r.Node));
+
     private int MissingAmong(ReplicaId[] rivals, PartitionId partition, ReplicaId replica) =>
-        context.Registrations.Missing(replica.Node, partition) is > 0 and var missing
-        && Array.TrueForAll(rivals, r => context.Registrations.IsKnown(r.Node))
+        context.Registrations.Missing(replica.Node, partition) is > 0 and var missing && RankAlike(rivals)
             ? missing
             : 0;
 
@@ -133,7 +146,7 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
             && report.Idle < context.HungAfter(replica.Node);
     }
 
-    /// <summary>Prefers a healthy node that is not in maintenance and has the registrations, unless that could lose writes.</summary>
+    /// <summary>Prefers an eligible, healthy node that is not in maintenance and has the registrations, unless that could lose writes.</summary>
     public ReplicaId? BestOf(FormationState state, PartitionId partition, IEnumerable<ReplicaId> replicas)
     {
         var view = state.Views[partition];
@@ -145,8 +158,11 @@ internal sealed class SuccessorSelection(PolicyContext context, PartitionAlarms 
             ),
         ];
         var allHaveEveryWrite = live.All(r => view.Contains(r) && !IsUnconfirmed(partition, view, r));
+        var application = allHaveEveryWrite ? context.ApplicationIn(partition, view) : ApplicationEvidence.None;
         return live.OrderBy(r => view.Contains(r) ? MayHaveMore(partition, view, r).Length : 0)
+            .ThenBy(r => application.WhyIneligible(r.Node) is not null)
             .ThenBy(r => state.Maintenance.Contains(r.Node) || context.ReportOf(partition, r)!.Fault is not null)
+            .ThenBy(r => application.RankOf(r.Node))
             .ThenBy(r => allHaveEveryWrite ? context.Registrations.Missing(r.Node, partition) : 0)
             .ThenByDescending(r => context.ReportOf(partition, r)!.Last)
             .Select(r => (ReplicaId?)r)

@@ -14,6 +14,7 @@ internal sealed class AdminService(NodeContext context, RouterClient router, boo
     private readonly RegisterClient _register = new(context);
     private readonly PrimaryOperations _primaries = new(context, router);
     private readonly MemberOperations _members = new(context);
+    private readonly ReinitOperation _reinit = new(context);
     private readonly RestoreOperation _restore = new(context, hasSite);
 
     public ServiceResult<MembersDocument> Members => MembersDocumentBuilder.Of(context);
@@ -43,6 +44,8 @@ internal sealed class AdminService(NodeContext context, RouterClient router, boo
                 m.Enabled ? $"{m.Node} is in maintenance" : $"{m.Node} is no longer in maintenance",
                 timeout
             ),
+            Operation.Reinit m when !context.IsKnown(m.Node) => UnknownNode(m.Node),
+            Operation.Reinit m => _reinit.Run(m.Node, timeout, cancellation),
             Operation.Rebalance => _primaries.Rebalance(operation.By, timeout, cancellation),
             Operation.Restore m => _restore.Run(m.HighestVersion, m.By, timeout, cancellation),
             Operation.ChangeMembers m => _members.ChangeMembers(m, timeout),

@@ -17,6 +17,9 @@ internal closed record Operation
 
     public sealed record SetPaused(bool Paused) : Operation;
 
+    /// <summary>Replaces the data of a node's application with a copy from the primary.</summary>
+    public sealed record Reinit(NodeId Node) : Operation;
+
     /// <summary>Spreads the partitions' primaries evenly, by as few switchovers as that takes.</summary>
     public sealed record Rebalance : Operation;
 

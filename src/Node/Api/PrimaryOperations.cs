@@ -37,6 +37,20 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
             return new RequestError(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
         var (until, epoch) = (context.Clock.Now + timeout, EpochOf(partition));
         var successors = to is null ? Successors(partition) : [to];
+        if (context.ApplicationIn(partition) is { IsEmpty: false } application && Standbys(partition, to) is [_, ..] standbys)
+        {
+            var ready = standbys.Where(node => application.WhyNoSwitchover(node) is null).ToArray();
+            if (ready is [])
+                return new RequestError(RefusalReason.Conflict, string.Join("; ", standbys.Select(application.WhyNoSwitchover)));
+            successors =
+            [
+                .. ready
+                    .OrderBy(node => !context.IsFit(node) || context.StateCache.State!.Maintenance.Contains(node))
+                    .ThenBy(node => (uint)Array.IndexOf(successors, node))
+                    .ThenBy(application.RankOf),
+            ];
+        }
+
         var result = await AskPrimary(partition, successors[0], reason, by, timeout, cancellation)
             .ConfigureAwait(false);
         // Only the primary knows whether a standby responds, so it may refuse the preferred one.
@@ -159,9 +173,9 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
     /// <summary>The healthy targets to try, in order. Null leaves the choice to the primary, which does not know the standbys' faults.</summary>
     private NodeId?[] Successors(PartitionId partition)
     {
-        if (context.StateCache.State is not { } state || state.ViewOf(partition) is not { } view)
+        if (context.StateCache.State is not { } state)
             return [null];
-        var others = view.InSync.Select(r => r.Node).Where(n => n != view.Primary.Node).ToArray();
+        var others = Standbys(partition, named: null);
         var fit = others.Where(n => context.IsFit(n) && !state.Maintenance.Contains(n)).ToArray();
         var registrations = context.Registrations();
         if (fit is [] || !registrations.In(partition).Any())
@@ -173,6 +187,12 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
                 .OrderBy(node => context.LiveReport(node) is { IsStopping: true }),
         ];
     }
+
+    /// <summary>The in-sync standbys, or only the named one.</summary>
+    private NodeId[] Standbys(PartitionId partition, NodeId? named) =>
+        context.StateCache.State?.ViewOf(partition) is { } view
+            ? [.. view.InSync.Select(r => r.Node).Where(n => n != view.Primary.Node && n == (named ?? n))]
+            : [];
 
     private Epoch? EpochOf(PartitionId partition) => context.StateCache.State?.ViewOf(partition)?.Epoch;
 

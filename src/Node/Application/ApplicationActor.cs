@@ -38,6 +38,9 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
     private IActorRef? _stopsFor;
     private bool _mayBePrimary;
 
+    /// <summary>The last run has left the application primary without this node's lease: in a pause, or in the failsafe mode.</summary>
+    private bool _isStillPrimary;
+
     public ApplicationActor(ApplicationSetup setup)
     {
         _setup = setup;
@@ -50,6 +53,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         Receive<OperatorEvent>(_ => { });
         Receive<Demote>(m => Drive(new RoleReconcilerInput.Asked(m.From, m.Epoch)));
         Receive<Demoted>(m => Drive(new RoleReconcilerInput.Demoted(m.From, m.Epoch)));
+        Receive<Reinit>(OnReinit);
         Receive<Ended>(m => OnEnded(m.Failure));
         Receive<TakeDown>(_ => OnTakeDown());
     }
@@ -91,6 +95,18 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
     /// <summary>Whether this is the operator's application, whose state the node publishes.</summary>
     private bool IsOperators => _setup.Partition.Value == 0;
+
+    /// <summary>The report of the application that this actor runs; null unless it is the operator's and reports.</summary>
+    private ApplicationReport? Report => IsOperators ? _setup.NodeStatus.ApplicationReport : null;
+
+    private void OnReinit(Reinit request)
+    {
+        if (_desired is not { Role: ApplicationRole.Standby } || _desired.Primary != request.Primary)
+            return;
+        _setup.RequestCopy();
+        Say($"replacing the application's data with a copy from {request.Primary}, as an operator asked");
+        Sender.Tell(request);
+    }
 
     private void OnTakeDown()
     {
@@ -144,7 +160,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         return new DesiredRole(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, primary);
     }
 
-    /// <summary>A process pause lets the lease lapse briefly. Only a lapse as long as the lease demotes the application.</summary>
+    /// <summary>A process pause lets the lease lapse briefly. Only a lapse that allows a successor demotes the application.</summary>
     private bool Leads(ReplicaStatus line)
     {
         if (
@@ -156,7 +172,8 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         var lease = _setup.NodeStatus.LeaseOf(_setup.Partition).Current;
         if (lease.Epoch == line.Epoch && lease.HeldUntil is { } until)
             _held = (lease.Epoch, until);
-        return _held.In == line.Epoch && (_setup.Clock.Now < _held.Until + _setup.Lease || _setup.IsAlone());
+        var lapse = Report is null ? _setup.Lease : _setup.Lease.AtLeast(ApplicationReport.ToleratedPause);
+        return _held.In == line.Epoch && (_setup.Clock.Now < _held.Until + lapse || _setup.IsAlone());
     }
 
     private ImmutableArray<NodeId> Others() =>
@@ -169,11 +186,13 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         _reconciler.Step(input, _setup.Clock.Now, _effects);
         // Before the handler runs: it may ask this node for its role.
         if (IsOperators)
-            _setup.NodeStatus.Application = _reconciler.Is is { } role ? Name(role.Role) : "changing";
+            _setup.NodeStatus.Application = CurrentRole is { } role ? Name(role) : "changing";
         foreach (var effect in _effects)
             Perform(effect);
         _effects.Clear();
     }
+
+    private ApplicationRole? CurrentRole => _isStillPrimary ? ApplicationRole.Primary : _reconciler.Is?.Role;
 
     private void Perform(RoleReconcilerEffect effect)
     {
@@ -206,7 +225,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
     private void Start(DesiredRole desired)
     {
-        if (_reconciler.Is is null)
+        if (CurrentRole is null)
             Say($"switching the application to {Describe(desired)}");
         _mayBePrimary |= desired.Role == ApplicationRole.Primary;
         var abort = new CancellationTokenSource();
@@ -219,12 +238,17 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
         var (desired, before) = (_running!, _reconciler.Is);
         var took = _setup.Clock.Now - _runningSince;
         _running = null;
-        _mayBePrimary &= desired.Role == ApplicationRole.Primary || failure is not null;
-        Drive(new RoleReconcilerInput.RunEnded(failure));
+        var wasStillPrimary = _isStillPrimary;
+        // A node that stops during a pause does not wait for a demotion.
+        _isStillPrimary =
+            (desired.Role, failure, Report?.Server.Role) is (ApplicationRole.Standby, null, ServerRole.Primary)
+            && !(_stopsFor is not null && _setup.StateCache.State is { Paused: true });
+        _mayBePrimary &= desired.Role == ApplicationRole.Primary || failure is not null || _isStillPrimary;
+        Drive(new RoleReconcilerInput.RunEnded(failure) { IsStillPrimary = _isStillPrimary });
         if (IsOperators)
         {
             _setup.Metrics.ApplicationRun(Name(desired.Role), failure is null, took);
-            _setup.Metrics.ApplicationRole(_reconciler.Is?.Role);
+            _setup.Metrics.ApplicationRole(CurrentRole);
             // A standby site passes no primary to its handlers.
             if (desired.Primary is not null || _setup.StateCache.State?.Site is { IsActive: false })
                 _setup.NodeStatus.ApplicationHasStarted = true;
@@ -238,7 +262,9 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
             _health.Failed(failure);
         if (failure is not null)
             Say($"failed to switch the application to {Describe(desired)}: {failure}", LogLevel.WarningLevel);
-        else if (before != desired)
+        else if (_isStillPrimary && !wasStillPrimary)
+            Say("the application remains primary without this node's lease", LogLevel.WarningLevel);
+        else if (before != desired && !_isStillPrimary)
             Say($"the application is {Describe(desired)}, after {took.TotalMilliseconds:0} ms");
         if (!IsOperators || _health.Fault == _setup.NodeStatus.HandlerFault)
             return;
@@ -265,7 +291,7 @@ internal sealed class ApplicationActor : ReceiveActor, IWithTimers
 
 /// <summary>The dependencies of an application actor.</summary>
 /// <param name="Lease">How long the application stays primary after the lease has expired.</param>
-/// <param name="Run">Calls the handler: see <see cref="ApplicationHandler.Run"/>.</param>
+/// <param name="Run">Applies a role. Returns null on success, and otherwise the error.</param>
 internal sealed record ApplicationSetup(
     NodeId Self,
     RoleReconcilerOptions Reconciler,
@@ -286,4 +312,7 @@ internal sealed record ApplicationSetup(
 
     /// <summary>Whether no other node can become primary, however long this one is paused.</summary>
     public Func<bool> IsAlone { get; init; } = () => false;
+
+    /// <summary>Makes the handler replace the application's data.</summary>
+    public Action RequestCopy { get; init; } = () => { };
 }

@@ -25,13 +25,16 @@ internal sealed class ApplicationHandler
     /// <summary>Null if HTTP does not use TLS.</summary>
     public HandlerCaFile? CaFile { get; init; }
 
-    /// <returns>Null if the application now has the desired role; otherwise the error.</returns>
-    public Task<string?> Run(DesiredRole desired, CancellationToken abort)
+    /// <param name="set">Null if it has not been read.</param>
+    public Task<StepResult> Run(DesiredRole desired, ApplicationStep.Call call, EligibleSet? set, CancellationToken abort)
     {
-        var isPrimary = desired.Role == ApplicationRole.Primary;
+        var isPrimary = call.Role == ApplicationRole.Primary;
         List<(string, string)> environment =
         [
             ("FAILOVER_ROLE", isPrimary ? "primary" : "standby"),
+            ("FAILOVER_ACTION", call.Action.ToString().ToLowerInvariant()),
+            ("FAILOVER_SYNC", string.Join(' ', call.Sync)),
+            ("FAILOVER_ELIGIBLE", string.Join(' ', set?.Nodes ?? [])),
             ("FAILOVER_EPOCH", desired.Epoch.ToString()),
             ("FAILOVER_PRIMARY", desired.Primary?.Value ?? ""),
             ("FAILOVER_PRIMARY_HOST", HostOf(desired.Primary)),

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.IO.Pipes;
 using System.Text.Unicode;
+using Failover.Core.Application;
 
 namespace Failover.Node.Application;
 
@@ -54,8 +55,8 @@ internal sealed class ExternalCommand
     /// <summary>Runs the program once. If it exits in time, its background processes keep running.</summary>
     /// <param name="abort">Kills the program and its descendants, as the exit of this process also does.</param>
     /// <param name="environment">Added to the environment of this process.</param>
-    /// <returns>Null on success; otherwise a one-line error.</returns>
-    public async Task<string?> Run(CancellationToken abort, params (string Name, string Value)[] environment)
+    /// <returns>A one-line error unless it succeeds, and the last report that it printed.</returns>
+    public async Task<StepResult> Run(CancellationToken abort, params (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", Become, .. _argv]) { RedirectStandardOutput = true };
         foreach (var (name, value) in environment.Append(("FAILOVER_NODE", _node.Value)))
@@ -72,10 +73,10 @@ internal sealed class ExternalCommand
             await process.WaitForExitAsync(limit.Token);
             program.Detach();
             if (process.ExitCode == 0)
-                return null;
+                return ResultOf(null, await output.TailAsync());
             // A child such as tee may still be forwarding output, but another may hold the pipe open indefinitely.
             await Task.WhenAny(output.Reading, Task.Delay(Soon, limit.Token));
-            return $"exit {process.ExitCode}{LastLine(await output.TailAsync())}";
+            return ResultOf($"exit {process.ExitCode}", await output.TailAsync());
         }
         catch (OperationCanceledException)
         {
@@ -88,7 +89,7 @@ internal sealed class ExternalCommand
             var why = abort.IsCancellationRequested
                 ? "terminated because the role was lost"
                 : string.Create(CultureInfo.InvariantCulture, $"timed out after {_timeout.TotalSeconds:0.###} s");
-            return why + LastLine(await output.TailAsync());
+            return ResultOf(why, await output.TailAsync());
         }
         finally
         {
@@ -96,14 +97,24 @@ internal sealed class ExternalCommand
         }
     }
 
-    /// <returns>The last line, prefixed with a colon; empty if nothing was printed.</returns>
-    private static string LastLine(string output)
+    private static StepResult ResultOf(string? failure, string output)
     {
         // Escape sequences would act on the terminal that shows the status.
-        var line = output
+        var lines = output
             .Split('\n', '\r')
             .Select(l => string.Concat(l.Select(c => char.IsControl(c) ? ' ' : c)).Trim())
-            .LastOrDefault(l => l.Length > 0);
+            .Where(l => l.Length > 0)
+            .ToLookup(l => l.StartsWith(HandlerReport.Prefix, StringComparison.Ordinal));
+        var printed = lines[true].LastOrDefault();
+        var report = printed is null ? null : HandlerReport.Parse(printed);
+        if (failure is not null)
+            return new(failure + Quote(lines[false].LastOrDefault())) { Report = report };
+        return printed is not null && report is null ? new($"invalid report{Quote(printed)}") : new(Failure: null) { Report = report };
+    }
+
+    /// <returns>The line, prefixed with a colon; empty if there is none.</returns>
+    private static string Quote(string? line)
+    {
         Utf8.FromUtf16(line, new byte[ReasonBytes], out var fits, out _);
         return line is null ? "" : $": '{line[..fits]}'";
     }

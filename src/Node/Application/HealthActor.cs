@@ -62,7 +62,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private void OnChecked(Checked result)
     {
         var before = _health.Fault;
-        if (result.Failure is not { } reason)
+        if (result.Failure is not { } reason || _nodeStatus.ApplicationIsLeftStopped)
             _health.Passed();
         else if (result.Counts)
             _health.Failed(reason);

@@ -40,6 +40,13 @@ function drawMemory(node) {
     h('dl', {}, node.memory.flatMap(share => [h('dt', {}, capitalized(share.share)), h('dd', {}, use(share))])));
 }
 
+function drawApplication({ application }) {
+  if (!application) return null;
+  const { role, serving, eligible, lag } = application;
+  const facts = [role, serving ? 'serving' : eligible ? 'eligible' : 'not eligible', lag !== null && `lag ${count(lag)}`];
+  return h('p', {}, `Application: ${facts.filter(Boolean).join(', ')}`);
+}
+
 function drawNode(node, cluster, history, now) {
   const { word, tone } = stateOf(node, cluster, history, now);
   const isSelf = node.node === cluster.self, isPrimary = isServingPrimary(node, cluster);
@@ -55,6 +62,7 @@ function drawNode(node, cluster, history, now) {
     h('h3', {}, node.http && !isSelf && isUp(node) ? h('a', { href: pageOf(node) }, node.node) : node.node, isPrimary ? h('mark', {}, 'Primary') : null),
     h('p', {}, word === 'primary' ? `Serving in epoch ${cluster.partitions[0].epoch}` : capitalized(word), node.slow ? ' · Slow' : '', node.maintenance ? ' · In maintenance' : ''),
     h('small', {}, facts.filter(Boolean).join(' · ')),
+    drawApplication(node),
     drawMemory(node),
     buttons.length ? h('details', {}, h('summary', {}, 'Actions'), h('div', { class: 'buttons' }, buttons)) : null);
 }

@@ -12,11 +12,13 @@ namespace Failover.Node.Hosting;
 
 /// <summary>Starts and stops what follows a partition's primary: primary services, the operator's application and its health check.</summary>
 /// <param name="httpCertificate">Null if HTTP does not use TLS.</param>
+/// <param name="wasPaused">Whether the formation's state on this node's disk is paused.</param>
 internal sealed partial class ApplicationLifecycle(
     NodeRuntime runtime,
     IActorRef voter,
     PrimaryServices services,
-    CertificateFile? httpCertificate
+    CertificateFile? httpCertificate,
+    bool wasPaused
 )
 {
     /// <summary>Restarts the services after a lapse of the lease that <see cref="ServiceTerms"/> has stopped waiting for.</summary>
@@ -36,6 +38,8 @@ internal sealed partial class ApplicationLifecycle(
     );
     private readonly ILogger _log = runtime.Log;
     private readonly ConcurrentQueue<(PartitionId Partition, IActorRef Actor)> _applications = [];
+    private readonly TaskCompletionSource<INodeService> _store = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isStopping;
 
     /// <summary>How long a successor must wait for this node, whatever its own settings are.</summary>
     public static NodeLimits LimitsOf(NodeSettings settings, PrimaryServices services) =>
@@ -50,9 +54,13 @@ internal sealed partial class ApplicationLifecycle(
     /// <summary>Starts following a partition's primary, whether or not this node has a replica of it.</summary>
     public void Follow(PartitionId partition) => _applications.Enqueue((partition, StartApplication(partition)));
 
+    /// <summary>Gives the handlers access to the store, whose service is created after the actors.</summary>
+    public void Connect(INodeService store) => _store.SetResult(store);
+
     /// <summary>Demotes all services and the operator's application during a shutdown, after the node has given up its roles.</summary>
     public async Task DemoteAll()
     {
+        _isStopping = true;
         await Task.WhenAll(_applications.Select(application => Demote(application.Partition, application.Actor)));
         await runtime
             .Proxies.WhenForwarded()
@@ -102,7 +110,7 @@ internal sealed partial class ApplicationLifecycle(
             settings.Command,
             settings.Timeout
         );
-        Func<Task<string?>> check = () => command.Run(CancellationToken.None);
+        Func<Task<string?>> check = async () => (await command.Run(CancellationToken.None)).Failure;
         var hasHandler = _settings.HasData && _settings.Handler is not null;
         runtime.StartCritical(
             Props.Create(() =>
@@ -165,6 +173,7 @@ internal sealed partial class ApplicationLifecycle(
             {
                 CaFile = CaFile(),
             };
+        var runs = handler is null ? null : new HandlerRuns(runtime, voter, handler, _store.Task, wasPaused);
         var terms = new ServiceTerms(
             new ServiceSetup(
                 runtime.NodeStatus.LeaseOf(partition),
@@ -202,6 +211,7 @@ internal sealed partial class ApplicationLifecycle(
         {
             Partition = partition,
             IsAlone = IsAlone,
+            RequestCopy = () => runs?.RequestCopy(),
         };
         return runtime.StartCritical(Props.Create(() => new ApplicationActor(setup)), ActorNames.Following(partition));
 
@@ -219,7 +229,7 @@ internal sealed partial class ApplicationLifecycle(
             // The services may depend on the handler's application: they start after its promotion, and stop before its demotion.
             if (desired.Role == ApplicationRole.Standby)
                 await terms.End();
-            var failure = handler is null ? null : await handler.Run(desired, abort);
+            var failure = runs is null ? null : await runs.Run(desired, _isStopping, abort);
             if (desired.Role == ApplicationRole.Primary && failure is null && !LocalServices().IsEmpty)
                 await terms.Begin(desired.Epoch);
             return failure;

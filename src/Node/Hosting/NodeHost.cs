@@ -129,6 +129,7 @@ internal sealed partial class NodeHost(
             Sites = _actors.Sites,
             Isolation = Isolation,
         };
+        _actors.Application.Connect(_service);
         Redis = new RedisConnections(
             _service,
             settings,

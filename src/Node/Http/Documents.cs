@@ -69,7 +69,8 @@ internal sealed record NodeDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Zone = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Stage = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Slow = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<MemoryDocument>? Memory = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<MemoryDocument>? Memory = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ApplicationDocument? Application = null);
 
 /// <summary>One share of a node's memory budget.</summary>
 internal sealed record MemoryDocument(string Share, long UsedBytes, long LimitBytes);
@@ -105,7 +106,7 @@ internal sealed record ProcessDocument(string Status, string Node);
 
 internal sealed record RoleDocument(
     string Node, int Partition, string Role, string Assigned, long Epoch, PositionDocument? Position, long? Lag, bool InSync,
-    bool Serving);
+    bool Serving, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ApplicationDocument? Application = null);
 
 internal sealed record SystemStatus(
     string Status, string? Formation, long Version, bool AutomaticFailover, string? Monitor, string? Leader, long Epoch,

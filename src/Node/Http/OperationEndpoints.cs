@@ -16,6 +16,9 @@ internal static class OperationEndpoints
         );
         operations.MapPost("/pause", (HttpRequest request) => Ask(request, new Operation.SetPaused(true)));
         operations.MapPost("/resume", (HttpRequest request) => Ask(request, new Operation.SetPaused(false)));
+        operations.MapPost("/reinit/{node}", (HttpRequest request, string node) =>
+            Ask(request, new Operation.Reinit(Node(node)))
+        );
         const string maintenance = "/maintenance/{node}";
         operations.MapPost(maintenance, (HttpRequest request, string node) =>
             Ask(request, new Operation.SetMaintenance(Node(node), true))

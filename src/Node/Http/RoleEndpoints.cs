@@ -24,8 +24,9 @@ internal static class RoleEndpoints
         checks.MapMethods("/kv-store/v1/health", Methods, StoreHealth).Produces<StoreHealth>();
         checks.MapMethods("/liveness", Methods, Liveness).Produces<ProcessDocument>();
         checks.MapMethods("/readiness", Methods, Readiness).Produces<ProcessDocument>();
-        foreach (var path in (string[])["/primary", "/leader", "/read-write"])
+        foreach (var path in (string[])["/primary", "/leader"])
             checks.MapMethods(path, Methods, Primary).Produces<RoleDocument>();
+        checks.MapMethods("/read-write", Methods, ReadWrite).Produces<RoleDocument>();
         foreach (var path in (string[])["/standby", "/replica"])
             checks.MapMethods(path, Methods, Standby).Produces<RoleDocument>();
         checks.MapMethods("/read-only", Methods, ReadOnly).Produces<RoleDocument>();
@@ -55,7 +56,12 @@ internal static class RoleEndpoints
             .. context.RequestServices.GetService<DirectoryWatch>()?.Problem is { } disk ? new[] { disk } : [],
             .. await OfTheProgram(context, "failover"),
         ];
-        IReadOnlyList<string> degraded = [.. Views.Degraded(now), .. await OfTheProgram(context, AdvisoryTag)];
+        IReadOnlyList<string> degraded =
+        [
+            .. Views.Degraded(now),
+            .. RoleChecks.Of(now, node.Self, default).ApplicationProblem is { } application ? new[] { application } : [],
+            .. await OfTheProgram(context, AdvisoryTag),
+        ];
         var alarms = Views.NullIfEmpty(now.Alarms);
         if (reasons is [])
         {
@@ -150,11 +156,23 @@ internal static class RoleEndpoints
             && Stopwatch.GetElapsedTime(startedAt) < settings.Lease.Duration
         )
             await Task.Delay(PollInterval, cancellation);
-        return Role(node, partition, "primary", check => check.IsPrimary);
+        return Role(node, partition, "primary", check => lease is null ? check.AcceptsWrites : check.IsPrimary);
     }
 
+    /// <summary>Also passes while the application serves without this node's lease, in the failsafe mode. So it is no lock.</summary>
+    private static async Task<IResult> ReadWrite(
+        INodeService node,
+        NodeSettings settings,
+        uint? partition,
+        string? lease,
+        CancellationToken cancellation
+    ) =>
+        (partition ?? 0, lease) is (0, null) && RoleChecks.Of(node.Current, node.Self, default) is { Application.Serving: true } check
+            ? TypedResults.Ok(check.Describe(default))
+            : await Primary(node, settings, partition, lease, cancellation);
+
     private static IResult Standby(INodeService node, uint? partition, uint? lag) =>
-        Role(node, partition, "standby", check => check.IsStandby(lag));
+        Role(node, partition, "standby", check => check.ServesReads(lag));
 
     private static IResult ReadOnly(
         INodeService node,
@@ -163,7 +181,7 @@ internal static class RoleEndpoints
         uint? lag,
         bool? all
     ) =>
-        all is not true ? Role(node, partition, "readable", check => check.IsPrimary || check.IsStandby(lag))
+        all is not true ? Role(node, partition, "readable", check => check.AcceptsWrites || check.ServesReads(lag))
         : readiness.IsReady(node.Current, node.Self) ? TypedResults.Ok(Process("ready", node))
         : new Problem(503, "not-readable", $"the replicas of {node.Self} are not in sync")
         {
@@ -171,7 +189,7 @@ internal static class RoleEndpoints
         };
 
     private static IResult Sync(INodeService node, uint? partition) =>
-        Role(node, partition, "sync", check => check.IsSync);
+        Role(node, partition, "sync", check => check.ServesReads(lag: null));
 
     private static IResult Role(INodeService node, uint? partition, string wanted, Func<RoleChecks, bool> holds)
     {
@@ -186,6 +204,7 @@ internal static class RoleEndpoints
             wanted,
             role,
             $"{role.Node} is {role.Role} of partition {role.Partition}, {place}; the partition is {serving}"
+                + (check.ApplicationProblem is { } problem ? $"; {problem}" : "")
         );
     }
 

@@ -85,7 +85,7 @@ internal static class Views
             Milliseconds(node.HeartbeatAge), double.IsFinite(node.Phi) ? Math.Round(node.Phi, 2) : double.MaxValue,
             node.Probe, node.Maintenance, node.Version, node.Replicas,
             node.IsStopped, Milliseconds(node.RoundTrip, 2), node.Zone, node.Stage is "active" ? null : node.Stage, node.Slow,
-            node.Counters?.Memory?.Select(share => new MemoryDocument(share.Name, share.Used, share.Limit)).ToArray());
+            node.Counters?.Memory?.Select(share => new MemoryDocument(share.Name, share.Used, share.Limit)).ToArray(), node.Application);
 
     private static PartitionDocument Partition(PartitionView partition) =>
         new(partition.Partition.Value, partition.Epoch.Value, partition.Primary?.Value, Names(partition.InSync), partition.Answers);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Memory;
 using Failover.Core.Voting;
@@ -58,6 +59,12 @@ internal sealed record NodeContext(
         PeerStatuses.Peers.GetValueOrDefault(node) is { Verdict: Core.Detection.Verdict.Alive } status
             ? status.Report
             : null;
+
+    /// <summary>The operator's application follows partition 0.</summary>
+    public ApplicationEvidence ApplicationIn(PartitionId partition) =>
+        partition.Value == 0 && StateCache.State?.ViewOf(partition)?.Primary.Node is { } primary
+            ? new(primary, PeerStatuses.Peers.Select(peer => peer.Key == primary ? peer.Value.Report : LiveReport(peer.Key)))
+            : ApplicationEvidence.None;
 
     public RegistrationTable Registrations() =>
         new(PeerStatuses.Peers.Values.Select(peer => peer.Report), StateCache.Partitions ?? 1);

@@ -95,6 +95,9 @@ internal sealed record NodeView(
     /// <summary>The evidence that it is slow; null if it is not.</summary>
     public string? Slow { get; init; }
 
+    /// <summary>Null unless it is reachable, and has a handler that reports.</summary>
+    public ApplicationDocument? Application { get; init; }
+
     /// <inheritdoc cref="NodeAlarms"/>
     public ImmutableArray<string> Alarms { get; init; } = [];
 }

@@ -44,7 +44,8 @@ internal sealed class NodeSnapshotBuilder
     private NodeSnapshot Snapshot()
     {
         var state = _context.StateCache.State;
-        var nodes = Names(state).Select(node => Node(state, node)).ToImmutableArray();
+        var application = new ApplicationStatus(_context.ApplicationIn(default), state?.ViewOf(default)?.Primary.Node);
+        var nodes = Names(state).Select(node => Node(state, node, application)).ToImmutableArray();
         ImmutableArray<PartitionView> partitions = state is null
             ? []
             : [.. state.Views.Select(v => Partition(v.Key, v.Value))];
@@ -96,6 +97,9 @@ internal sealed class NodeSnapshotBuilder
                     : (string[])[],
                 .. Faults(),
                 .. leases.Alarms,
+                .. state?.Site is { IsActive: false }
+                    ? []
+                    : application.Alarms(nodes.Where(n => n.Roles.Contains(NodeInfo.DataRole)).Select(n => n.Node).Where(Lives)),
                 .. IsKeptOut() ? [] : _context.Directory.Standing.Refusals,
             ],
             Copies = state?.Copies ?? 0,
@@ -128,7 +132,7 @@ internal sealed class NodeSnapshotBuilder
         return null;
     }
 
-    private NodeView Node(FormationState? state, NodeId node)
+    private NodeView Node(FormationState? state, NodeId node, ApplicationStatus application)
     {
         var info = _context.Directory.Find(node);
         var peerStatus = _context.PeerStatuses.Peers.GetValueOrDefault(node);
@@ -160,6 +164,7 @@ internal sealed class NodeSnapshotBuilder
             Counters = peerStatus?.Report?.Counters,
             RoundTrip = peerStatus is { Verdict: Verdict.Alive } ? peerStatus.RoundTrip : null,
             Slow = slow,
+            Application = Lives(node) ? application.Of(node) : null,
             Alarms =
             [
                 .. NodeAlarms.Of(peerStatus?.Report),

@@ -390,6 +390,7 @@ internal static class MutantTable
             "The replicas of a partition are spread over the zones",
             "Monitor.Policy.PlacementTests.Copies_of_a_lost_zone_are_rebuilt_in_the_others_and_spread_again_when_it_returns"),
 
+        .. ApplicationMutants.All,
         .. SiteMutants.All,
     ];
 }

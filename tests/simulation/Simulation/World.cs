@@ -1,3 +1,4 @@
+using Failover.Simulation.Application;
 using Failover.Simulation.Checks;
 using Failover.Simulation.Clients;
 using Failover.Simulation.Infrastructure;
@@ -80,6 +81,7 @@ internal sealed class World
         ExecutionRandom = random.Fork();
         Everyone = [.. Machines, .. Outsiders];
         _byName = Machines.ToDictionary(m => m.Name);
+        Application = scenario.HasApplication ? new(this) : null;
     }
 
     public Scenario Scenario { get; }
@@ -131,6 +133,8 @@ internal sealed class World
     public RollingUpgrade Upgrade { get; }
 
     public Workload Workload { get; }
+
+    public ReplicatedApplication? Application { get; }
 
     public ProgressCheck Progress { get; }
 
@@ -240,6 +244,7 @@ internal sealed class World
         }
 
         Workload.Start();
+        Application?.Tick();
         Intruders.Plan();
         new FaultSchedule(this).Plan();
         if (Scenario.ReadsFromDeposed)

@@ -69,6 +69,13 @@ internal static class Formations
                 }
         );
 
+    /// <summary>The same formation, in which app1's handler reports this.</summary>
+    public static NodeSnapshot WithApplication(NodeSnapshot now, ApplicationDocument application) =>
+        now with
+        {
+            Nodes = [.. now.Nodes.Select(n => n.Node.Value == "app1" ? n with { Application = application } : n)],
+        };
+
     private static NodeView Node(string name, int port, string role, params ReplicaDocument[] replicas) =>
         new(
             new NodeId(name),

@@ -15,7 +15,7 @@ public abstract class HandledServers : IAsyncDisposable
 
     protected string Folder => _folder.Path;
 
-    private LocalFormation Formation => _formation ?? throw new InvalidOperationException("not started");
+    public LocalFormation Formation => _formation ?? throw new InvalidOperationException("not started");
 
     /// <summary>Their version and language, where these may differ from run to run.</summary>
     public string Kind { get; protected set; } = "-";
@@ -88,9 +88,10 @@ public abstract class HandledServers : IAsyncDisposable
 
     protected IEnumerable<string> Nodes => _ports.Keys;
 
-    protected int PortOf(string node) => _ports[node];
+    public int PortOf(string node) => _ports[node];
 
-    protected abstract int ServerOf(string node);
+    /// <returns>The process ID.</returns>
+    public abstract int ServerOf(string node);
 
     /// <summary>Whether a line of a log is worth showing.</summary>
     protected virtual bool IsRelevant(string line) => true;

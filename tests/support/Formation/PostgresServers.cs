@@ -73,6 +73,13 @@ public sealed class PostgresServers : HandledServers
     /// <summary>Deletes the write-ahead log of a killed server, so that crash recovery fails.</summary>
     public void LoseWal(string node) => Array.ForEach(Directory.GetFiles($"{Folder}/{node}/pg_wal"), File.Delete);
 
+    /// <summary>Shuts a server down, as an operator would.</summary>
+    public Task Stop(string node) => _servers[node].Stop();
+
+    public bool Runs(string node) => File.Exists($"{Folder}/{node}/postmaster.pid");
+
+    public bool HasFormerData(string node) => Directory.Exists($"{Folder}/{node}.former");
+
     public override async Task Add(string node, int number)
     {
         try
@@ -105,7 +112,7 @@ public sealed class PostgresServers : HandledServers
             .Split('|')
             .Any(line.Contains);
 
-    protected override int ServerOf(string node) =>
+    public override int ServerOf(string node) =>
         int.Parse(File.ReadLines($"{Folder}/{node}/postmaster.pid").First(), CultureInfo.InvariantCulture);
 
     protected override async Task StopServers()

@@ -57,7 +57,7 @@ public sealed class RedisServers : HandledServers
                 .Select(line => int.Parse(line, CultureInfo.InvariantCulture)),
         ];
 
-    protected override int ServerOf(string node) => _servers[node].Id;
+    public override int ServerOf(string node) => _servers[node].Id;
 
     protected override async Task StopServers()
     {

@@ -65,7 +65,7 @@ public sealed class SecureClientTests : IDisposable
             openssl pkcs12 -export -in node-0/tls.crt -inkey node-0/tls.key -passout pass: -out node.pfx
             cp -r {{AppContext.BaseDirectory}}/deploy/handlers .
             echo 'port_of() { echo {{port}}; }' > handlers/redis/handler.conf
-            echo '{{folder}}/handlers/redis/become-primary && dotnet {{CommandLine.Assembly}} put promoted yes' > promote
+            echo '{{folder}}/handlers/redis/become-primary && if [ $FAILOVER_ACTION = promote ]; then dotnet {{CommandLine.Assembly}} put promoted yes; fi' > promote
             """
         );
         using var redis = Process.Start(

@@ -60,6 +60,29 @@ public sealed class ServerHandlerTests
         Assert.True(stopped.ExitCode == 0, stopped.Error);
     }
 
+    /// <summary>A script that waits on a pipe stands in for <c>rejoin</c>.</summary>
+    [Fact]
+    public async Task No_second_rejoin_starts_while_one_is_waiting()
+    {
+        const string script = """
+            cd "$(mktemp -d)"
+            trap 'rm -r "$PWD"' EXIT
+            cp -r "$0/deploy/handlers" .
+            mkfifo release
+            exec 3<>release
+            echo "data=$PWD/data socket=$PWD" >>handlers/postgresql/handler.conf
+            echo 'echo started; read -r _ <&3' >handlers/postgresql/rejoin
+            export FAILOVER_NODE=app1 FAILOVER_ACTION=follow FAILOVER_ELIGIBLE=app2 FAILOVER_OTHERS=
+            for _ in 1 2 3; do handlers/postgresql/become-standby >/dev/null; done
+            printf '\n\n\n' >&3
+            flock data.lock cat data.log
+            """;
+
+        var run = await CommandLine.Run("sh", ["-ec", script, AppContext.BaseDirectory], MaxWait);
+
+        Assert.Equal("started\n", run.Succeeded().Output);
+    }
+
     /// <summary>A script stands in for redis-cli.</summary>
     [Theory]
     [InlineData("6.0.16", "7.0.15", "redis-cli 6.0.16 is too old: the handler needs 6.2 or newer\n")]
@@ -80,17 +103,16 @@ public sealed class ServerHandlerTests
         Assert.Equal((said, said is "" ? 0 : 1), (health.Output, health.ExitCode));
     }
 
-    /// <summary>Scripts stand in for curl, with an empty map, and for redis-cli.</summary>
+    /// <summary>A script stands in for redis-cli.</summary>
     [Fact]
     public async Task A_Redis_with_data_of_its_own_in_another_database_is_not_made_a_replica()
     {
         const string script = """
             bin=$(mktemp -d)
             trap 'rm -r "$bin"' EXIT
-            echo 'echo \"reason\":\"not-found\"' >"$bin/curl"
             echo 'case $6$7 in role) echo slave ;; dbsize) echo 0 ;; infokeyspace) echo db3:keys=1 ;; *) echo master_replid:$3 ;; esac' >"$bin/redis-cli"
             chmod +x "$bin"/*
-            export FAILOVER_NODE=app1 FAILOVER_OTHERS=app2=127.0.0.2 FAILOVER_EPOCH=1 FAILOVER_TOKEN= FAILOVER_ENDPOINTS=
+            export FAILOVER_NODE=app1 FAILOVER_OTHERS=app2=127.0.0.2 FAILOVER_ACTION=observe FAILOVER_ELIGIBLE=
             PATH=$bin:$PATH deploy/handlers/redis/become-primary
             """;
 
@@ -119,7 +141,8 @@ public sealed class ServerHandlerTests
 
         servers.Kill(first);
         await servers.Alone();
-        await servers.Add(second, 102);
+        // Redis rejects writes until it has stopped counting on the replica, which follows the change of the set.
+        await Until(() => Takes(servers, second, 102), "the primary continues alone");
         await servers.BringBack(first);
         Assert.Equal((second, first), await servers.BothInSync());
 

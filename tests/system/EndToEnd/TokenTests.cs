@@ -27,7 +27,6 @@ public sealed class TokenTests
             "1 app1\n",
             await With($"\uFEFF{Token}\r", "dotnet", CommandLine.Assembly, "get", "application-in-sync")
         );
-        Assert.Equal("app1\n", await With(Token, "sh", "-c", ". deploy/handlers/in-sync.sh; recall; echo $in_sync"));
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.UTF8));
         Assert.Equal(HttpStatusCode.OK, await Ask(Token, Encoding.Latin1));
         Assert.Equal(HttpStatusCode.Unauthorized, await Ask(Token.Replace('ü', 'ö'), Encoding.Latin1));

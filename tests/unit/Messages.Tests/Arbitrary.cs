@@ -1,4 +1,5 @@
 using Failover.Core;
+using Failover.Core.Application;
 using Failover.Core.Consensus;
 using Failover.Core.Detection;
 using Failover.Core.Leases;
@@ -154,6 +155,7 @@ internal static class Arbitrary
         from node in Node
         from epoch in Number
         select (IWireMessage)new Demoted(node, new Epoch(epoch)),
+        Node.Select(node => (IWireMessage)new Reinit(node)),
         from epoch in Number
         from serializer in Gen.Choose(-1, 10_000)
         from manifest in Text
@@ -237,6 +239,19 @@ internal static class Arbitrary
             Registrations = signs
                 ? null
                 : texts.Select((text, i) => new Registration((RegistrationKind)(i % 3), text)).ToArray(),
+            Application = signs
+                ? null
+                : new(
+                    new(ServerRole.Primary, stopped ? null : texts.Length)
+                    {
+                        IsPromotable = stopped,
+                        IsSynchronous = !stopped,
+                        Standbys = [new(node, 7)],
+                    },
+                    stopped ? null : new(new(3), [node], 9),
+                    new(4),
+                    TermState.Serving
+                ),
             Alarms = texts,
             Warnings = texts.Add("warning"),
         };

@@ -4,6 +4,7 @@ using Failover.Core.Membership;
 using Failover.Core.Routing;
 using Failover.Core.Voting;
 using Failover.Monitor.Policy;
+using Failover.Simulation.Application;
 using Failover.Simulation.Clients;
 using Failover.Simulation.Scenarios;
 
@@ -49,6 +50,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
                 : null;
         _world = world;
         _machine = machine;
+        Handler = machine.HasData && world.Application is { } application ? new(world, this, application) : null;
         StartedAt = world.Now;
         NodeStatus = new SharedNodeStatus(world.Scenario.Partitions);
         Profile = new(world.ZoneOf(machine), machine.HasData, MayMonitor: true)
@@ -64,7 +66,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
             Voters = Voters,
             SupportedLevels = machine.SupportedLevels,
             Profile = Profile,
-            Registrations = world.Scenario.HasRegistrations ? DrawRegistrations(world.Random) : null,
+            Registrations = world.Scenario.HasRegistrations ? DrawRegistrations(world.Random) : Handler is null ? null : [],
             Lease = settings.Lease,
             Detection = settings.Detection,
             SlowNodeProbation = TimeSpan.FromSeconds(2),
@@ -99,6 +101,8 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
     public Settings Settings { get; }
 
     public ServiceDriver? Service { get; }
+
+    public HandlerDriver? Handler { get; }
 
     public FormationState? State => _voter.Voter.State;
 
@@ -143,6 +147,7 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
         Tell(AdmissionInput.DeadlineReached.Instance);
         Tell(VoterInput.DeadlineReached.Instance);
         Service?.Look();
+        Handler?.Look();
     }
 
     public void Tell(VoterInput input)

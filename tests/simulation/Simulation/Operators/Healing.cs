@@ -28,6 +28,7 @@ internal sealed class Healing(World world)
         world.Monitors.StopAll();
         world.Monitors.Place();
         OperatorTidiesUp();
+        world.Application?.DemandProgress();
         world.Progress.DemandProgress();
         if (_loss.LoseForGood())
             world.Progress.DemandProgress();

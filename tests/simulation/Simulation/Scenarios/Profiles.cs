@@ -32,6 +32,7 @@ internal static class Profiles
         new("upgrade", "A rolling upgrade, in which some nodes roll back", Upgrade),
         new("wall-clocks", "One wall clock is wrong during full outages", WallClocks),
         new("switchovers", "The primary moves several times a second over links with different latencies", Switchovers),
+        new("application", "Handlers keep a database's servers in their roles, while servers, replication, promotions and nodes fail", Handlers),
     ];
 
     private static void Mixed(ScenarioBuilder b)
@@ -99,6 +100,14 @@ internal static class Profiles
             b.Faults(1, CrashAll);
         if (b.Scenario is { Nodes: 3, Durable: true } && b.OneIn(20))
             b.OutageWithTwoClocks();
+    }
+
+    private static void Handlers(ScenarioBuilder b)
+    {
+        b.Nodes(b.Random.Pick([3, 3, 4]), monitors: b.Random.Below(2));
+        b.Set(s => s with { HasApplication = true, Durable = true, OneStaysDead = false, Clients = 1, FaultsFor = Ms(12_000) });
+        b.Faults(8, Crash, Crash, Pause, Pause, CutOff, CutPair, CutOneWay, Switchover, Switchover);
+        b.Faults(3, CrashAll, ForcedFailover, PauseFormation, MonitorAbsent, MonitorMoves, Resets);
     }
 
     private static void Crashes(ScenarioBuilder b)

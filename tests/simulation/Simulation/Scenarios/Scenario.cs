@@ -79,6 +79,9 @@ internal sealed record Scenario
     /// <summary>Each process draws what it has registered, and the Monitor moves primaries accordingly.</summary>
     public bool HasRegistrations { get; init; }
 
+    /// <summary>Each data node has a handler that reports, and a server of a <see cref="Application.ReplicatedApplication"/>.</summary>
+    public bool HasApplication { get; init; }
+
     /// <summary>The first primary sends a heartbeat a second, and relies on each grant for much longer than the others would.</summary>
     public bool HasLongLease { get; init; }
 

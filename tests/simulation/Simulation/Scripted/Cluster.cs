@@ -56,6 +56,7 @@ internal sealed class Cluster
         World.Monitors.MoveTo(Monitor);
         Until(() => World.Progress.WhatIsWrong() is null);
         Until(() => World.Machines.All(m => m.Process?.State is { Members.Count: > 0 }));
+        Until(() => World.Application is not { IsWell: false });
         SwitchOver(A);
         Write();
 

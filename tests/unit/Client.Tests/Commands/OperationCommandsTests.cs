@@ -11,6 +11,7 @@ public sealed class OperationCommandsTests
     [InlineData("DELETE", "/maintenance/app1", "", "maintenance", "disable", "app1")]
     [InlineData("POST", "/bootstrap", "", "bootstrap")]
     [InlineData("POST", "/rebalance", "", "rebalance")]
+    [InlineData("POST", "/reinit/app2", "", "reinit", "app2")]
     [InlineData("PUT", "/voters/app1", "", "voters", "add", "app1")]
     [InlineData("DELETE", "/voters/app1", "", "voters", "remove", "app1", "--yes")]
     [InlineData("POST", "/pause", "", "pause")]

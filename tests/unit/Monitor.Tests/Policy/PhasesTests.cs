@@ -22,6 +22,26 @@ public sealed class PhasesTests : PolicyStories
         Spelled.Equal([], Hears(Report(ReplicaB, ReplicaRole.Primary, epoch: 2)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_heartbeats_of_a_restarted_or_hung_primary_do_not_tell_when_it_stopped(bool isHung)
+    {
+        var state = GivenFormation();
+        Hears(Report(ReplicaB, ReplicaRole.Standby, last: 10));
+        var report = isHung
+            ? With(Report(ReplicaA, ReplicaRole.Primary), r => r with { Idle = Ms(3_000) })
+            : Report(ReplicaA, ReplicaRole.Candidate);
+        var observed = new PolicyInput.NodeObserved(A, report, new(Core.Detection.Verdict.Alive, [], Now - Ms(5)));
+        var change = Assert.IsType<PolicyEffect.Propose>(Assert.Single(Step(observed))).Change;
+        Ended(change, new ProposalOutcome.Done(Next(state, change)));
+
+        Spelled.Equal(
+            [Propose(new Change.RecordPhases(P0, new(2), new PhaseTimes(0, 0, 0)))],
+            Hears(Report(ReplicaB, ReplicaRole.Primary, epoch: 2))
+        );
+    }
+
     [Fact]
     public void A_late_report_of_the_old_primary_ends_nothing()
     {

@@ -28,11 +28,13 @@ public sealed class ApplicationHandlerTests : TestKit
             Recoveries: 1
         );
 
-        var failure = await new ApplicationHandler(self, settings, "", directory).Run(
+        var result = await new ApplicationHandler(self, settings, "", directory).Run(
             new DesiredRole(ApplicationRole.Standby, new Epoch(1), other),
+            new ApplicationStep.Call(ApplicationRole.Standby, HandlerAction.Follow, []),
+            set: null,
             CancellationToken.None
         );
 
-        Assert.Equal("exit 1: '2001:db8::2 app2=2001:db8::2'", failure);
+        Assert.Equal("exit 1: '2001:db8::2 app2=2001:db8::2'", result.Failure);
     }
 }

@@ -1,3 +1,4 @@
+using Failover.Core.Application;
 using Failover.Node.Application;
 using Failover.Node.Configuration;
 
@@ -22,6 +23,18 @@ public sealed class ExternalCommandTests
         string script,
         string? expected
     ) => Assert.Equal(expected, await Run(Timeout, "sh", "-c", script));
+
+    [Theory]
+    [InlineData("echo failover-report: role=stopped; echo failover-report: role=standby; echo done", null, true)]
+    [InlineData("echo broken; echo failover-report: role=standby; exit 1", "exit 1: 'broken'", true)]
+    [InlineData("echo failover-report: role=master", "invalid report: 'failover-report: role=master'", false)]
+    [InlineData("echo role=standby", null, false)]
+    public async Task The_last_report_is_read_and_is_not_the_reason(string script, string? failure, bool isStandby)
+    {
+        var result = await Program(Timeout, "sh", "-c", script).Run(CancellationToken.None);
+
+        Assert.Equal((failure, isStandby ? new HandlerReport(ServerRole.Standby) : null), (result.Failure, result.Report));
+    }
 
     [Fact]
     public async Task A_reason_is_cut_to_200_bytes() =>
@@ -55,7 +68,7 @@ public sealed class ExternalCommandTests
         SpinWait.SpinUntil(() => File.Exists(pids), Timeout);
         await abort.CancelAsync();
 
-        Assert.Equal("terminated because the role was lost", await run);
+        Assert.Equal("terminated because the role was lost", (await run).Failure);
         Assert.All((await File.ReadAllTextAsync(pids)).Trim().Split(), pid =>
             Assert.True(SpinWait.SpinUntil(() => !Runs(pid), Timeout), pid)
         );
@@ -90,6 +103,6 @@ public sealed class ExternalCommandTests
     private static ExternalCommand Program(TimeSpan timeout, params string[] argv) =>
         new("failover.health.command", new NodeId("app1"), [.. argv], timeout);
 
-    private static Task<string?> Run(TimeSpan timeout, params string[] argv) =>
-        Program(timeout, argv).Run(CancellationToken.None, ("FAILOVER_ROLE", "primary"));
+    private static async Task<string?> Run(TimeSpan timeout, params string[] argv) =>
+        (await Program(timeout, argv).Run(CancellationToken.None, ("FAILOVER_ROLE", "primary"))).Failure;
 }

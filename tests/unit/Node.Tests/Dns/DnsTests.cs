@@ -54,6 +54,19 @@ public sealed class DnsTests : IAsyncLifetime
         Assert.Equal(($"{node}.orders.failover.", 5432), (service.Target.Value, service.Port));
     }
 
+    [Theory]
+    [InlineData("primary", false, 0)]
+    [InlineData("primary", true, 1)]
+    [InlineData("standby", false, 1)]
+    [InlineData("standby", true, 2)]
+    public async Task An_application_is_named_only_once_it_serves_or_is_eligible(string role, bool isReady, int records)
+    {
+        var formation = role == "primary" ? Formations.Serving() : Formations.With(view: p => p with { Primary = null });
+        _node.Current = Formations.WithApplication(formation, new(role, isReady && role == "primary", isReady, 9, null));
+
+        Assert.Equal(records, (await _client.QueryAsync($"{role}.orders.failover", QueryType.A)).Answers.Count);
+    }
+
     [Fact]
     public async Task The_primary_of_another_partition_does_not_stand_in_for_that_of_the_first()
     {

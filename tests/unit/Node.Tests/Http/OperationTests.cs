@@ -81,6 +81,7 @@ public sealed class OperationTests : HttpTests
         var app2 = new NodeId("app2");
         await Asks("POST", "/bootstrap", new Operation.Bootstrap());
         await Asks("POST", "/rebalance", new Operation.Rebalance());
+        await Asks("POST", "/reinit/app2", new Operation.Reinit(new("app2")));
         await Asks("POST", "/pause", new Operation.SetPaused(true));
         await Asks("POST", "/resume", new Operation.SetPaused(false));
         await Asks("POST", "/maintenance/app2", new Operation.SetMaintenance(app2, true));

@@ -34,7 +34,7 @@ public sealed partial class RouteRoleTests : HttpTests, IDisposable
         (
             SavedTokens.Admin,
             "GET /config, POST /switchover, POST /failover, POST /bootstrap, POST /rebalance, POST /upgrade, POST /restore, POST /pause, "
-                + "POST /resume, POST /maintenance/1, DELETE /maintenance/1, PUT /voters/1, DELETE /voters/1, PUT /nodes/1, "
+                + "POST /resume, POST /reinit/1, POST /maintenance/1, DELETE /maintenance/1, PUT /voters/1, DELETE /voters/1, PUT /nodes/1, "
                 + "DELETE /nodes/1, POST /recovery/1, POST /members/1/leave, POST /members/1/down, POST /members/down-unreachable, "
                 + "POST /site/grant, POST /site/takeover, POST /site/handover, GET /site/log/1, GET /site/snapshot/1, GET /actors"
         ),
