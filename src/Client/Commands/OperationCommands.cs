@@ -53,7 +53,12 @@ internal static class OperationCommands
             Plain("upgrade", "Enable a new release's features once all nodes run it; prevents rolling back"),
             Plain("pause", "Pause automatic failover, and keep handlers from starting or stopping their servers"),
             Plain("resume", "Resume automatic failover"),
-            OnNode("reinit", "Replace the data of a standby's application with a copy from the primary", HttpMethod.Post, "reinit"),
+            OnNode(
+                "reinit",
+                "Replace the data of a standby's application with a copy from the primary",
+                HttpMethod.Post,
+                "reinit"
+            ),
             OptionFactory.Command(
                 "maintenance",
                 "Enable or disable maintenance mode for a node",

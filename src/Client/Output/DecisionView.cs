@@ -28,7 +28,11 @@ internal static class DecisionView
         decision.PhasesMs is null
             ? decision.Evidence
             : decision.Evidence.Append(
-                string.Join(", ", Steps(decision.PhasesMs).Select(step => $"{step.Name} {(IsUnknown(step) ? "unknown" : $"{step.Milliseconds:0.0} ms")}"))
+                string.Join(
+                    ", ",
+                    Steps(decision.PhasesMs)
+                        .Select(step => $"{step.Name} {(IsUnknown(step) ? "unknown" : $"{step.Milliseconds:0.0} ms")}")
+                )
             );
 
     /// <summary>

@@ -62,7 +62,11 @@ internal static class StatusView
         let application = node.Application
         where application is not null
         select $"application on {node.Node}: {application.Role}, "
-            + (application.Serving ? "serving" : application.Eligible ? "eligible" : "not eligible")
+            + (
+                application.Serving ? "serving"
+                : application.Eligible ? "eligible"
+                : "not eligible"
+            )
             + (application.Lag is { } lag ? $", lag {lag}" : "");
 
     private static string Headline(ClusterDocument cluster)

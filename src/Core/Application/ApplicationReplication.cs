@@ -71,7 +71,8 @@ internal sealed class ApplicationReplication(NodeId self)
             _isUncertain &= result.Failure is not null;
         // A handler that fails may not get to its report. One that succeeds without any does not report at all.
         if (run.Current is Call)
-            _server = result.Report ?? (result.Failure is null || _server is null ? null : new HandlerReport(ServerRole.Stopped));
+            _server = result.Report
+                ?? (result.Failure is null || _server is null ? null : new HandlerReport(ServerRole.Stopped));
         return Next(run);
     }
 
@@ -213,7 +214,11 @@ internal sealed class ApplicationReplication(NodeId self)
         }
 
         // Waiting for a standby that is far behind, or that has diverged and only connects briefly, would stall the writes.
-        var arrivals = server.Standbys.Where(s => s.Position >= _earlier).Select(s => s.Node).Except(Awaited()).ToArray();
+        var arrivals = server
+            .Standbys.Where(s => s.Position >= _earlier)
+            .Select(s => s.Node)
+            .Except(Awaited())
+            .ToArray();
         ImmutableArray<NodeId> next = [.. Awaited().Concat(arrivals).Order()];
         if (!next.SequenceEqual(awaited))
         {
@@ -238,7 +243,10 @@ internal sealed class ApplicationReplication(NodeId self)
     /// <returns>The write that stores these standbys, and those that have caught up; null if the set already has exactly them.</returns>
     private Write? Admit(HandlerReport server, ImmutableArray<NodeId> kept)
     {
-        var ready = _joining.Where(join => server.PositionOf(join.Key) >= join.Value).Select(join => join.Key).ToArray();
+        var ready = _joining
+            .Where(join => server.PositionOf(join.Key) >= join.Value)
+            .Select(join => join.Key)
+            .ToArray();
         foreach (var node in ready)
             _joining.Remove(node);
         return kept.Union(ready).ToArray() is var next && next.SequenceEqual(Set.Standbys) ? null : Store(next);
@@ -252,7 +260,8 @@ internal sealed class ApplicationReplication(NodeId self)
 
     private ImmutableArray<NodeId> Awaited() => [.. Set.Standbys.Union(_joining.Keys).Order()];
 
-    private HandlerReport? Leading() => _result is { Failure: null, Report: { Role: ServerRole.Primary } up } ? up : null;
+    private HandlerReport? Leading() =>
+        _result is { Failure: null, Report: { Role: ServerRole.Primary } up } ? up : null;
 
     /// <summary>The set stays as it is, so that any other member can take over.</summary>
     private End Fail(string? failure)

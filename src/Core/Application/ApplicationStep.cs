@@ -33,7 +33,8 @@ internal closed record ApplicationStep
 
     /// <summary>Run the handler for this role.</summary>
     /// <param name="Sync">The standbys that a primary's writes must wait for.</param>
-    public sealed record Call(ApplicationRole Role, HandlerAction Action, ImmutableArray<NodeId> Sync) : ApplicationStep;
+    public sealed record Call(ApplicationRole Role, HandlerAction Action, ImmutableArray<NodeId> Sync)
+        : ApplicationStep;
 
     /// <param name="Failure">Null if the run has succeeded.</param>
     public sealed record End(string? Failure) : ApplicationStep;

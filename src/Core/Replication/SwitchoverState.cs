@@ -38,7 +38,8 @@ internal sealed class SwitchoverState(ReplicaContext context)
             context.Role != ReplicaRole.Primary ? "the primary is already changing"
             : to == context.Options.Self.Node ? $"{to} is already the primary"
             : target is not null ? null
-            : inSync is not [] ? $"the application is not in sync on {ListFormatting.List(inSync.Select(f => f.Id.Node))}"
+            : inSync is not []
+                ? $"the application is not in sync on {ListFormatting.List(inSync.Select(f => f.Id.Node))}"
             : to is null ? "no standby is in sync"
             : $"{to} is not in sync";
         if (refusal is null)

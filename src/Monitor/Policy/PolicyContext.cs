@@ -64,7 +64,10 @@ internal sealed class PolicyContext(PolicyOptions options)
     /// <summary>The operator's application follows partition 0.</summary>
     public ApplicationEvidence ApplicationIn(PartitionId partition, View view) =>
         partition.Value == 0
-            ? new(view.Primary.Node, _nodes.Values.Where(n => n.Node == view.Primary.Node || IsUp(n.Node)).Select(n => n.Report))
+            ? new(
+                view.Primary.Node,
+                _nodes.Values.Where(n => n.Node == view.Primary.Node || IsUp(n.Node)).Select(n => n.Report)
+            )
             : ApplicationEvidence.None;
 
     /// <returns>Null unless the node is so much slower than its peers that it should leave the write path.</returns>

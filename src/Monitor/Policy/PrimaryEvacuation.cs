@@ -82,7 +82,11 @@ internal sealed class PrimaryEvacuation(
         context.ReportOf(partition, view.Primary) is { Role: ReplicaRole.Primary, Released: false } report
         && report.Epoch == view.Epoch
             ? report.Fault
-                ?? (IsRefused(partition, view) ? "its application may lack acknowledged writes, and was not promoted" : null)
+                ?? (
+                    IsRefused(partition, view)
+                        ? "its application may lack acknowledged writes, and was not promoted"
+                        : null
+                )
                 ?? (context.IsRecovering(view.Primary.Node) ? null : context.WhySlow(view.Primary.Node))
             : null;
 

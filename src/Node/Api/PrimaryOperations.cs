@@ -37,11 +37,17 @@ internal sealed class PrimaryOperations(NodeContext context, RouterClient router
             return new RequestError(RefusalReason.UnknownNode, $"there is no node {target} in the formation");
         var (until, epoch) = (context.Clock.Now + timeout, EpochOf(partition));
         var successors = to is null ? Successors(partition) : [to];
-        if (context.ApplicationIn(partition) is { IsEmpty: false } application && Standbys(partition, to) is [_, ..] standbys)
+        if (
+            context.ApplicationIn(partition) is { IsEmpty: false } application
+            && Standbys(partition, to) is [_, ..] standbys
+        )
         {
             var ready = standbys.Where(node => application.WhyNoSwitchover(node) is null).ToArray();
             if (ready is [])
-                return new RequestError(RefusalReason.Conflict, string.Join("; ", standbys.Select(application.WhyNoSwitchover)));
+                return new RequestError(
+                    RefusalReason.Conflict,
+                    string.Join("; ", standbys.Select(application.WhyNoSwitchover))
+                );
             successors =
             [
                 .. ready

@@ -13,7 +13,8 @@ internal sealed class ReinitOperation(NodeContext context)
         application.Set?.Nodes is [var last] && last == node && node != primary ? $"{node} is the last eligible node"
         : node == primary ? $"{node} is the primary"
         : application.ReportOf(node) is null ? $"{node} is unreachable, or has no handler that reports"
-        : application.ReportOf(primary) is { Serves: false } ? $"the application on {primary} does not serve, so it cannot be copied"
+        : application.ReportOf(primary) is { Serves: false }
+            ? $"the application on {primary} does not serve, so it cannot be copied"
         : null;
 
     public async Task<ServiceResult<OperationDone>> Run(NodeId node, TimeSpan timeout, CancellationToken cancellation)
@@ -22,13 +23,19 @@ internal sealed class ReinitOperation(NodeContext context)
             return new RequestError(RefusalReason.NoPrimary, "the formation's state is not known yet");
         if (WhyNot(node, primary, context.ApplicationIn(default)) is { } refusal)
             return new RequestError(RefusalReason.Conflict, refusal);
-        var unconfirmed = new RequestError(RefusalReason.Unreachable, $"{node} did not confirm; its log shows whether it copies");
+        var unconfirmed = new RequestError(
+            RefusalReason.Unreachable,
+            $"{node} did not confirm; its log shows whether it copies"
+        );
         if (context.Directory.Actor(node, ActorNames.Application) is not { } actor)
             return unconfirmed;
         try
         {
             await actor.Ask<Reinit>(new Reinit(primary), timeout, cancellation).ConfigureAwait(false);
-            return RegisterClient.Done(state, message: $"{node} is replacing its application's data with a copy from {primary}");
+            return RegisterClient.Done(
+                state,
+                message: $"{node} is replacing its application's data with a copy from {primary}"
+            );
         }
         catch (AskTimeoutException)
         {

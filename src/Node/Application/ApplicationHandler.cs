@@ -26,7 +26,12 @@ internal sealed class ApplicationHandler
     public HandlerCaFile? CaFile { get; init; }
 
     /// <param name="set">Null if it has not been read.</param>
-    public Task<StepResult> Run(DesiredRole desired, ApplicationStep.Call call, EligibleSet? set, CancellationToken abort)
+    public Task<StepResult> Run(
+        DesiredRole desired,
+        ApplicationStep.Call call,
+        EligibleSet? set,
+        CancellationToken abort
+    )
     {
         var isPrimary = call.Role == ApplicationRole.Primary;
         List<(string, string)> environment =

@@ -109,7 +109,9 @@ internal sealed class ExternalCommand
         var report = printed is null ? null : HandlerReport.Parse(printed);
         if (failure is not null)
             return new(failure + Quote(lines[false].LastOrDefault())) { Report = report };
-        return printed is not null && report is null ? new($"invalid report{Quote(printed)}") : new(Failure: null) { Report = report };
+        return printed is not null && report is null
+            ? new($"invalid report{Quote(printed)}")
+            : new(Failure: null) { Report = report };
     }
 
     /// <returns>The line, prefixed with a colon; empty if there is none.</returns>

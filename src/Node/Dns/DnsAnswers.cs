@@ -108,14 +108,17 @@ internal sealed class DnsAnswers(NodeSettings settings, INodeService node)
         // An application follows partition 0.
         var first = now.Partitions.FirstOrDefault();
         var data = now.Nodes.Where(n => n.Roles.Contains(NodeInfo.DataRole));
-        var primary = data.FirstOrDefault(n => n.Node == first?.Primary && (n.Application?.Serving ?? first.Serving))?.Node;
+        var primary = data.FirstOrDefault(n =>
+            n.Node == first?.Primary && (n.Application?.Serving ?? first.Serving)
+        )?.Node;
         var named = now.Nodes.Where(n => n.Node.Value.Equals(label, StringComparison.OrdinalIgnoreCase)).ToArray();
         return (label, named) switch
         {
             // A node that is called master keeps its name, which is also the target of its SRV records.
             ("primary", _) or ("master", []) => data.Where(n => n.Node == primary),
             ("standby", _) => data.Where(n =>
-                n.Node != primary && n is { Reachability: "reachable", Application: null or { Role: "standby", Eligible: true } }
+                n.Node != primary
+                && n is { Reachability: "reachable", Application: null or { Role: "standby", Eligible: true } }
             ),
             (_, []) => null,
             _ => named,

@@ -38,7 +38,9 @@ internal sealed partial class ApplicationLifecycle(
     );
     private readonly ILogger _log = runtime.Log;
     private readonly ConcurrentQueue<(PartitionId Partition, IActorRef Actor)> _applications = [];
-    private readonly TaskCompletionSource<INodeService> _store = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<INodeService> _store = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private volatile bool _isStopping;
 
     /// <summary>How long a successor must wait for this node, whatever its own settings are.</summary>

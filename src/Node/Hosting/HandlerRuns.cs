@@ -33,7 +33,9 @@ internal sealed class HandlerRuns(
             desired,
             new RunConditions
             {
-                IsPaused = runtime.StateCache.State is { } state ? state is { Paused: true, Site: not { IsActive: false } } : wasPaused,
+                IsPaused = runtime.StateCache.State is { } state
+                    ? state is { Paused: true, Site: not { IsActive: false } }
+                    : wasPaused,
                 NeedsLease = isStopping || runtime.Settings.Site is not null,
                 PrimaryServes =
                     desired.Primary is { } primary

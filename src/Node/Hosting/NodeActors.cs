@@ -112,7 +112,13 @@ internal sealed partial class NodeActors : IDisposable
             _partitionHost = _runtime.StartCritical(_replicas.Actor, "partition-host");
             _voter = StartVoter(votes, services);
             _heartbeats = ListenForHeartbeats();
-            Application = new ApplicationLifecycle(_runtime, _voter, services, httpCertificate, wasPaused: remembered is { Paused: true });
+            Application = new ApplicationLifecycle(
+                _runtime,
+                _voter,
+                services,
+                httpCertificate,
+                wasPaused: remembered is { Paused: true }
+            );
             _replicas.HostFirstReplicas(_voter, votes);
         }
 

@@ -59,7 +59,9 @@ internal static class RoleEndpoints
         IReadOnlyList<string> degraded =
         [
             .. Views.Degraded(now),
-            .. RoleChecks.Of(now, node.Self, default).ApplicationProblem is { } application ? new[] { application } : [],
+            .. RoleChecks.Of(now, node.Self, default).ApplicationProblem is { } application
+                ? new[] { application }
+                : [],
             .. await OfTheProgram(context, AdvisoryTag),
         ];
         var alarms = Views.NullIfEmpty(now.Alarms);
@@ -167,7 +169,8 @@ internal static class RoleEndpoints
         string? lease,
         CancellationToken cancellation
     ) =>
-        (partition ?? 0, lease) is (0, null) && RoleChecks.Of(node.Current, node.Self, default) is { Application.Serving: true } check
+        (partition ?? 0, lease) is (0, null)
+        && RoleChecks.Of(node.Current, node.Self, default) is { Application.Serving: true } check
             ? TypedResults.Ok(check.Describe(default))
             : await Primary(node, settings, partition, lease, cancellation);
 

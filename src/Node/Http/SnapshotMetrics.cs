@@ -173,9 +173,27 @@ internal sealed class SnapshotMetrics
     private void AddApplication(INodeService node)
     {
         var own = _now.Nodes.Where(n => n.Node == node.Self).Select(n => n.Application).OfType<ApplicationDocument>();
-        Gauge("failover_application_serving", "Whether this node's application is the primary and accepts writes (1) or not (0).", own, a => a.Serving ? 1 : 0, ("node", _ => node.Self.Value));
-        Gauge("failover_application_eligible", "Whether this node's application has every acknowledged write and may be promoted (1) or not (0).", own, a => a.Eligible ? 1 : 0, ("node", _ => node.Self.Value));
-        Gauge("failover_application_lag", "How far this node's application is behind its primary; in bytes with the included handlers.", own, a => a.Lag, ("node", _ => node.Self.Value));
+        Gauge(
+            "failover_application_serving",
+            "Whether this node's application is the primary and accepts writes (1) or not (0).",
+            own,
+            a => a.Serving ? 1 : 0,
+            ("node", _ => node.Self.Value)
+        );
+        Gauge(
+            "failover_application_eligible",
+            "Whether this node's application has every acknowledged write and may be promoted (1) or not (0).",
+            own,
+            a => a.Eligible ? 1 : 0,
+            ("node", _ => node.Self.Value)
+        );
+        Gauge(
+            "failover_application_lag",
+            "How far this node's application is behind its primary; in bytes with the included handlers.",
+            own,
+            a => a.Lag,
+            ("node", _ => node.Self.Value)
+        );
     }
 
     private void AddSite(SiteDocument site)

@@ -63,7 +63,10 @@ internal sealed record NodeContext(
     /// <summary>The operator's application follows partition 0.</summary>
     public ApplicationEvidence ApplicationIn(PartitionId partition) =>
         partition.Value == 0 && StateCache.State?.ViewOf(partition)?.Primary.Node is { } primary
-            ? new(primary, PeerStatuses.Peers.Select(peer => peer.Key == primary ? peer.Value.Report : LiveReport(peer.Key)))
+            ? new(
+                primary,
+                PeerStatuses.Peers.Select(peer => peer.Key == primary ? peer.Value.Report : LiveReport(peer.Key))
+            )
             : ApplicationEvidence.None;
 
     public RegistrationTable Registrations() =>

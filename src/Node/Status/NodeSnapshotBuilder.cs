@@ -99,7 +99,9 @@ internal sealed class NodeSnapshotBuilder
                 .. leases.Alarms,
                 .. state?.Site is { IsActive: false }
                     ? []
-                    : application.Alarms(nodes.Where(n => n.Roles.Contains(NodeInfo.DataRole)).Select(n => n.Node).Where(Lives)),
+                    : application.Alarms(
+                        nodes.Where(n => n.Roles.Contains(NodeInfo.DataRole)).Select(n => n.Node).Where(Lives)
+                    ),
                 .. IsKeptOut() ? [] : _context.Directory.Standing.Refusals,
             ],
             Copies = state?.Copies ?? 0,

@@ -38,7 +38,10 @@ public sealed class ApplicationEvidenceTests
         formation.Kill(standby);
         await AfterRuns(formation, primary, "standby", runs: 2);
         await servers.Add(primary, 2);
-        Assert.Equal((true, false), (await Serves(formation, primary, "read-write"), await Serves(formation, primary, "primary")));
+        Assert.Equal(
+            (true, false),
+            (await Serves(formation, primary, "read-write"), await Serves(formation, primary, "primary"))
+        );
     }
 
     [InstalledFact(RedisServers.Package, RedisServers.Program)]
@@ -58,7 +61,9 @@ public sealed class ApplicationEvidenceTests
         Assert.Equal("min-replicas-to-write\n1\n", await Redis(primary, "config", "get", "min-replicas-to-write"));
 
         async Task<string> Redis(string node, params string[] command) =>
-            (await CommandLine.Run("redis-cli", ["-p", $"{servers.PortOf(node)}", .. command], MaxWait)).Succeeded().Output;
+            (await CommandLine.Run("redis-cli", ["-p", $"{servers.PortOf(node)}", .. command], MaxWait))
+                .Succeeded()
+                .Output;
     }
 
     private static async Task<bool> Serves(LocalFormation formation, string node, string check)
@@ -76,7 +81,12 @@ public sealed class ApplicationEvidenceTests
         async Task<int> Count() =>
             (await formation.Http.GetStringAsync($"{formation.Node(node).Http}/metrics"))
                 .Split('\n')
-                .Where(line => line.StartsWith($"failover_application_run_duration_seconds_count{{role=\"{role}\"", StringComparison.Ordinal))
+                .Where(line =>
+                    line.StartsWith(
+                        $"failover_application_run_duration_seconds_count{{role=\"{role}\"",
+                        StringComparison.Ordinal
+                    )
+                )
                 .Sum(line => int.Parse(line.Split(' ')[1], provider: null));
     }
 }

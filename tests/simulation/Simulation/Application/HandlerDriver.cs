@@ -45,7 +45,11 @@ internal sealed class HandlerDriver(World world, Process process, ReplicatedAppl
         )
             return new(ApplicationRole.Primary, own.Epoch, Machine.Name);
         var view = process.State?.ViewOf(default);
-        return new(ApplicationRole.Standby, view?.Epoch ?? Epoch.None, view?.Primary.Node == Machine.Name ? null : view?.Primary.Node);
+        return new(
+            ApplicationRole.Standby,
+            view?.Epoch ?? Epoch.None,
+            view?.Primary.Node == Machine.Name ? null : view?.Primary.Node
+        );
     }
 
     private void Tell(RoleReconcilerInput input)
@@ -71,7 +75,9 @@ internal sealed class HandlerDriver(World world, Process process, ReplicatedAppl
         var conditions = new RunConditions
         {
             IsPaused = process.State is { Paused: true },
-            PrimaryServes = desired.Primary is { } primary && process.ReportOf(primary) is { Application: null or { Serves: true } },
+            PrimaryServes =
+                desired.Primary is { } primary
+                && process.ReportOf(primary) is { Application: null or { Serves: true } },
         };
         Execute(desired, _replication.Begin(desired, conditions));
     }
@@ -117,7 +123,9 @@ internal sealed class HandlerDriver(World world, Process process, ReplicatedAppl
         if (world.Now < world.Scenario.FaultsFor && application.Random.Chance(0.1))
         {
             // A write can commit after its caller has given up.
-            world.After(application.Random.Between(TimeSpan.Zero, _storeTimeout * 8), () => application.TryStore(write.Set));
+            world.After(application.Random.Between(TimeSpan.Zero, _storeTimeout * 8), () =>
+                application.TryStore(write.Set)
+            );
             return new("timed out");
         }
 
@@ -134,13 +142,17 @@ internal sealed class HandlerDriver(World world, Process process, ReplicatedAppl
         Tell(
             new RoleReconcilerInput.RunEnded(failure)
             {
-                IsStillPrimary = desired.Role == ApplicationRole.Standby && _replication.Report?.Server.Role == ServerRole.Primary,
+                IsStillPrimary =
+                    desired.Role == ApplicationRole.Standby && _replication.Report?.Server.Role == ServerRole.Primary,
             }
         );
     }
 
     private TimeSpan Delay() =>
         TimeSpan.FromMilliseconds(
-            application.Random.Between(1, world.Now < world.Scenario.FaultsFor && application.Random.Chance(0.05) ? 1_000 : 10)
+            application.Random.Between(
+                1,
+                world.Now < world.Scenario.FaultsFor && application.Random.Chance(0.05) ? 1_000 : 10
+            )
         );
 }

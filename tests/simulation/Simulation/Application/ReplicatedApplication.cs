@@ -86,7 +86,10 @@ internal sealed class ReplicatedApplication(World world)
         foreach (var server in _servers)
             server.ReplicationFailsUntil = server.PromotionFailsUntil = TimeSpan.Zero;
         if (!world.RunUntil(world.Now + _recoveryTime, () => IsWell))
-            throw new Violation(ProgressRule, $"the set is {Set}, and the servers are {string.Join(", ", _servers.Select(s => s.Role))}");
+            throw new Violation(
+                ProgressRule,
+                $"the set is {Set}, and the servers are {string.Join(", ", _servers.Select(s => s.Role))}"
+            );
     }
 
     private Server[] StandbysOf(Server primary) =>

@@ -66,7 +66,10 @@ internal sealed partial class Process : IVoterHost, IPolicyHost, IAdmissionHost,
             Voters = Voters,
             SupportedLevels = machine.SupportedLevels,
             Profile = Profile,
-            Registrations = world.Scenario.HasRegistrations ? DrawRegistrations(world.Random) : Handler is null ? null : [],
+            Registrations =
+                world.Scenario.HasRegistrations ? DrawRegistrations(world.Random)
+                : Handler is null ? null
+                : [],
             Lease = settings.Lease,
             Detection = settings.Detection,
             SlowNodeProbation = TimeSpan.FromSeconds(2),

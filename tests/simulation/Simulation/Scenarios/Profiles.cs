@@ -105,7 +105,16 @@ internal static class Profiles
     private static void Handlers(ScenarioBuilder b)
     {
         b.Nodes(b.Random.Pick([3, 3, 4]), monitors: b.Random.Below(2));
-        b.Set(s => s with { HasApplication = true, Durable = true, OneStaysDead = false, Clients = 1, FaultsFor = Ms(12_000) });
+        b.Set(s =>
+            s with
+            {
+                HasApplication = true,
+                Durable = true,
+                OneStaysDead = false,
+                Clients = 1,
+                FaultsFor = Ms(12_000),
+            }
+        );
         b.Faults(8, Crash, Crash, Pause, Pause, CutOff, CutPair, CutOneWay, Switchover, Switchover);
         b.Faults(3, CrashAll, ForcedFailover, PauseFormation, MonitorAbsent, MonitorMoves, Resets);
     }

@@ -248,7 +248,8 @@ public sealed class ApplicationReplicationTests
     }
 
     private void Serves(long position, params string[] standbys) =>
-        _prints = $"role=primary synchronous=yes position={position}{string.Concat(standbys.Select(s => $" standby={s}"))}";
+        _prints =
+            $"role=primary synchronous=yes position={position}{string.Concat(standbys.Select(s => $" standby={s}"))}";
 
     private List<string> Primary(RunConditions? conditions = null) =>
         Run(new(ApplicationRole.Primary, new(2), B), conditions ?? new());

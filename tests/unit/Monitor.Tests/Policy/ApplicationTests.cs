@@ -53,7 +53,10 @@ public sealed class ApplicationTests : PolicyStories
     [Theory]
     [InlineData(true, "c")]
     [InlineData(false, "b")]
-    public void A_failed_promotion_returns_to_the_last_good_primary_unless_that_has_failed_too(bool wasGood, string next)
+    public void A_failed_promotion_returns_to_the_last_good_primary_unless_that_has_failed_too(
+        bool wasGood,
+        string next
+    )
     {
         Hears(Of(ReplicaB, ServerRole.Standby, "1 a c b", position: 9));
         Hears(Of(ReplicaC, ServerRole.Stopped, "1 a c b", wasGood ? TermState.HandedOver : TermState.Failed));

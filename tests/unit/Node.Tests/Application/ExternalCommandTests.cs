@@ -33,7 +33,10 @@ public sealed class ExternalCommandTests
     {
         var result = await Program(Timeout, "sh", "-c", script).Run(CancellationToken.None);
 
-        Assert.Equal((failure, isStandby ? new HandlerReport(ServerRole.Standby) : null), (result.Failure, result.Report));
+        Assert.Equal(
+            (failure, isStandby ? new HandlerReport(ServerRole.Standby) : null),
+            (result.Failure, result.Report)
+        );
     }
 
     [Fact]

@@ -17,7 +17,10 @@ public sealed class ReinitTests
     {
         var evidence = new ApplicationEvidence(
             new("a"),
-            [Report("a", ServerRole.Primary, serves ? TermState.Serving : TermState.Failed), Report("b", ServerRole.Standby, TermState.None)]
+            [
+                Report("a", ServerRole.Primary, serves ? TermState.Serving : TermState.Failed),
+                Report("b", ServerRole.Standby, TermState.None),
+            ]
         );
 
         Assert.Equal(refusal, ReinitOperation.WhyNot(new(node), new("a"), evidence));

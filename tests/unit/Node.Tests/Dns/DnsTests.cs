@@ -61,8 +61,12 @@ public sealed class DnsTests : IAsyncLifetime
     [InlineData("standby", true, 2)]
     public async Task An_application_is_named_only_once_it_serves_or_is_eligible(string role, bool isReady, int records)
     {
-        var formation = role == "primary" ? Formations.Serving() : Formations.With(view: p => p with { Primary = null });
-        _node.Current = Formations.WithApplication(formation, new(role, isReady && role == "primary", isReady, 9, null));
+        var formation =
+            role == "primary" ? Formations.Serving() : Formations.With(view: p => p with { Primary = null });
+        _node.Current = Formations.WithApplication(
+            formation,
+            new(role, isReady && role == "primary", isReady, 9, null)
+        );
 
         Assert.Equal(records, (await _client.QueryAsync($"{role}.orders.failover", QueryType.A)).Answers.Count);
     }

@@ -42,11 +42,26 @@ public sealed class RoleTests : HttpTests
             "it is still being promoted" => Formations.With(own: r => r with { Reported = "promoting" }),
             "it is a standby in sync" => Formations.Standby(),
             "it joins" => Formations.Standby(inSync: false, reported: "joining", lag: 10),
-            "its application serves" => Formations.WithApplication(Formations.Serving(), new("primary", true, true, 9, null)),
-            "its application is not promoted yet" => Formations.WithApplication(Formations.Serving(), new("standby", false, true, 9, null)),
-            "its application serves without a majority" => Formations.WithApplication(Formations.With(view: p => p with { Serving = false }), new("primary", true, true, 9, null)),
-            "its application is an eligible standby" => Formations.WithApplication(Formations.Standby(), new("standby", false, true, 9, 0)),
-            "its application is a stale standby" => Formations.WithApplication(Formations.Standby(), new("standby", false, false, 1, 8)),
+            "its application serves" => Formations.WithApplication(
+                Formations.Serving(),
+                new("primary", true, true, 9, null)
+            ),
+            "its application is not promoted yet" => Formations.WithApplication(
+                Formations.Serving(),
+                new("standby", false, true, 9, null)
+            ),
+            "its application serves without a majority" => Formations.WithApplication(
+                Formations.With(view: p => p with { Serving = false }),
+                new("primary", true, true, 9, null)
+            ),
+            "its application is an eligible standby" => Formations.WithApplication(
+                Formations.Standby(),
+                new("standby", false, true, 9, 0)
+            ),
+            "its application is a stale standby" => Formations.WithApplication(
+                Formations.Standby(),
+                new("standby", false, false, 1, 8)
+            ),
             _ => NodeSnapshot.Unknown,
         };
 
