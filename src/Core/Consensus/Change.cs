@@ -49,6 +49,7 @@ internal closed record Change
             : this switch
             {
                 Confirm => new ChangeResult.Unchanged(state),
+                Create change when change.Formation == state.Formation => new ChangeResult.Unchanged(state),
                 Create => new ChangeResult.Refused("the formation already exists"),
                 OfFormation change => FormationRules.Apply(change, state, author),
                 OfView change => ViewRules.Apply(change, state, author),

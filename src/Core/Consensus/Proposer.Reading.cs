@@ -97,14 +97,18 @@ internal sealed partial class Proposer
     /// state, the others may be empty through disk loss: only promises from all voters prove that no later state exists. Once any node
     /// knows of a committed state, empty voters prove nothing.
     /// </summary>
+    /// <remarks>
+    /// A bootstrap that finds its own first state goes on with the majority that it needed to begin. Otherwise a rival's ballot between
+    /// two accepts would block a forced bootstrap until the missing voter returns.
+    /// </remarks>
     private bool BootstrapBase(out FormationState? state)
     {
-        state = _promises.Values.Select(p => p.State).FirstOrDefault(s => s is not null);
+        state = NewestFirst.Select(p => p.Value.State).FirstOrDefault(s => s is not null);
         if (_promises.Values.Any(p => p.State is { Version: > 1 }))
             return false;
         if ((_formation is not null || _promises.Values.Any(p => p.IsBootstrapped)) && !Mutant.EmptyMajority)
             return false;
-        return state is null
+        return state is null || (_current?.Change is Change.Create own && own.Formation == state.Formation)
             ? _voterConfiguration.IsMajority(_promises.ContainsKey)
             : VoterConfigurationOf(state).All.All(_promises.ContainsKey);
     }

@@ -49,11 +49,12 @@ internal sealed class Cluster
     public Machine Monitor => World.Machines[World.Scenario.Nodes - 1];
 
     /// <summary>Starts all nodes, and returns once <see cref="A"/> is the primary and every replica has one write.</summary>
-    public void Start()
+    public void Start(Action<Cluster>? duringBootstrap = null)
     {
         World.Start();
         Until(() => World.Machines.All(m => m.Process is not null));
         World.Monitors.MoveTo(Monitor);
+        duringBootstrap?.Invoke(this);
         Until(() => World.Progress.WhatIsWrong() is null);
         Until(() => World.Machines.All(m => m.Process?.State is { Members.Count: > 0 }));
         Until(() => World.Application is not { IsWell: false });

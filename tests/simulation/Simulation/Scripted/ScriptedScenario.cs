@@ -39,6 +39,9 @@ internal sealed record ScriptedScenario(Scenario Setup, Action<Cluster> Steps)
     /// <summary>Runs before the nodes start.</summary>
     public Action<Cluster>? Before { get; init; }
 
+    /// <summary>Runs once the nodes have started, before the formation exists.</summary>
+    public Action<Cluster>? DuringBootstrap { get; init; }
+
     /// <summary>The scenarios by name: every static property of this type in the assembly.</summary>
     public static IReadOnlyDictionary<string, ScriptedScenario> All =>
         field ??= typeof(ScriptedScenario)
@@ -57,7 +60,7 @@ internal sealed record ScriptedScenario(Scenario Setup, Action<Cluster> Steps)
         {
             var cluster = new Cluster(Setup with { Seed = seed }, log);
             Before?.Invoke(cluster);
-            cluster.Start();
+            cluster.Start(DuringBootstrap);
             Steps(cluster);
             cluster.Finish();
             return null;

@@ -32,7 +32,17 @@ public sealed class ChangeTests
 
     [Fact]
     public void A_formation_is_founded_only_once() =>
-        Refuses("the formation already exists", Bootstrap.ApplyTo(State(1, FirstView), SignedByM));
+        Refuses(
+            "the formation already exists",
+            (Bootstrap with { Formation = new(Guid.AllBitsSet) }).ApplyTo(State(1, FirstView), SignedByM)
+        );
+
+    [Fact]
+    public void A_bootstrap_that_finds_its_own_state_has_succeeded() =>
+        Spelled.Same(
+            new ChangeResult.Unchanged(State(1, FirstView)),
+            Bootstrap.ApplyTo(State(1, FirstView), SignedByM)
+        );
 
     [Fact]
     public void Nothing_but_founding_happens_before_a_formation_exists()

@@ -42,6 +42,24 @@ public sealed class ForgetfulVoterTests : ProposerStories
         Spelled.Equal([Bootstrapped, Bootstrapped, Bootstrapped], Accepts(Forgets(C)));
     }
 
+    [Fact]
+    public void A_bootstrap_finishes_its_own_first_state_with_a_majority()
+    {
+        Propose(Create);
+        Forgets(A);
+
+        Spelled.Equal([Bootstrapped, Bootstrapped, Bootstrapped], Accepts(Promises(B, 1, Bootstrapped)));
+    }
+
+    [Fact]
+    public void A_bootstrap_needs_all_voters_to_finish_another_ones_first_state()
+    {
+        Propose(Create);
+        Forgets(A);
+
+        Assert.Empty(Accepts(Promises(B, 1, Bootstrapped with { Formation = new(Guid.AllBitsSet) })));
+    }
+
     private ImmutableArray<ProposerEffect> Forgets(NodeId from) =>
         Step(
             new ProposerInput.Answered(

@@ -18,6 +18,25 @@ internal static class RecoveryScenarios
             c.Write();
         });
 
+    /// <summary>Only the proposer's own voter accepts the first state, and then another voter is lost.</summary>
+    public static ScriptedScenario A_bootstrap_is_interrupted_between_two_accepts =>
+        new(ThreeNodes, c => c.Write())
+        {
+            DuringBootstrap = c =>
+            {
+                var accepts = c.Messages.Hold(m =>
+                    m is { IsRemote: true, Body: RegisterMessage.Accept { State: not null } }
+                );
+                c.Until(() => accepts.HasMatched);
+                c.Crash(c.B);
+                c.RunFor(Ms(10));
+                accepts.Drop();
+
+                c.Within(Ms(3_000), "a majority completes its bootstrap", () => c.World.Register.Newest is not null);
+                c.Restart(c.B);
+            },
+        };
+
     /// <summary>The promotion was decided on the log of the earlier process.</summary>
     public static ScriptedScenario The_target_of_a_switchover_restarts_with_a_shorter_log => new(ThreeNodes, c =>
         {
