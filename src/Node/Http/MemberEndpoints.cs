@@ -11,12 +11,13 @@ internal static class MemberEndpoints
     public static void MapMembers(this IEndpointRouteBuilder api)
     {
         var members = api.MapGroup("/members").AsCommands().ProducesProblem(404);
+        var guard = new LeaveGuard();
         members.MapPost("/{node}/leave", (string node, INodeService service, [FromServices] NodeSystem system) =>
             TakeOut(
                 node,
                 service,
                 Cluster.Get(system.Actors),
-                (c, a) => Leave(c, a, service.Current, new(node)),
+                (c, a) => guard.Leave(c, a, service.Current, new(node)),
                 "leaves the cluster"
             )
         );
@@ -32,35 +33,6 @@ internal static class MemberEndpoints
                 addresses.Count == 0 ? "no member is unreachable" : $"declared down: {string.Join(", ", addresses)}"
             );
         });
-    }
-
-    /// <summary>A node that has left does not restart by itself, so its partitions would stay unavailable.</summary>
-    private static void Leave(Cluster cluster, Address address, NodeSnapshot now, NodeId node)
-    {
-        var elsewhere = (
-            from other in now.Nodes
-            where
-                other.Node != node
-                && other is { Reachability: "reachable", IsStopped: false, Status: not ("leaving" or "exiting") }
-            from replica in other.Replicas
-            where replica is { Assigned: "primary" or "standby", Reported: not "failed" }
-            select replica.Partition
-        ).ToHashSet();
-        PartitionId[] alone =
-        [
-            .. now
-                .Partitions.Where(p => p.InSync.Contains(node) && !elsewhere.Contains(p.Partition.Value))
-                .Select(p => p.Partition),
-        ];
-        if (alone is not [])
-            throw new ProblemException(
-                new Problem(
-                    409,
-                    "conflict",
-                    $"{node} has the last in-sync replica of {HealthMessages.Partitions(alone)}; wait until another node is in sync, or stop its process to accept the outage"
-                )
-            );
-        cluster.Leave(address);
     }
 
     private static MessageDocument TakeOut(

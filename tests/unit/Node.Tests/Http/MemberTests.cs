@@ -93,6 +93,42 @@ public sealed class MemberTests : HttpTests
         Assert.Equal(MemberStatus.Up, cluster.SelfMember.Status);
     }
 
+    /// <summary>The node's snapshot stays as it was, as it does for a moment in production.</summary>
+    [Fact]
+    public async Task Of_two_in_sync_replicas_that_leave_at_once_the_second_is_refused()
+    {
+        using var other = ActorSystem.Create("failover", Alone);
+        var (first, second) = (Cluster.Get(_system), Cluster.Get(other));
+        await first.JoinAsync(first.SelfAddress);
+        await second.JoinAsync(first.SelfAddress);
+        Service.Current = Service.Current with
+        {
+            Nodes =
+            [
+                Service.Current.Nodes[1] with
+                {
+                    Address = $"{first.SelfAddress}",
+                },
+                Service.Current.Nodes[2] with
+                {
+                    Address = $"{second.SelfAddress}",
+                },
+            ],
+        };
+
+        var answers = await Task.WhenAll(
+            Send(HttpMethod.Post, "/members/app1/leave"),
+            Send(HttpMethod.Post, "/members/app2/leave")
+        );
+
+        var refusal = await IsProblem(Assert.Single(answers, answer => !answer.IsSuccessStatusCode), 409, "conflict");
+        Assert.Contains(
+            "has the last in-sync replica",
+            refusal.GetProperty("detail").GetString(),
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [InlineData("leave")]
     [InlineData("down")]
