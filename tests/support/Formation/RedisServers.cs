@@ -27,6 +27,16 @@ public sealed class RedisServers : HandledServers
         return base.BringBack(node);
     }
 
+    /// <summary>Kills and starts only the server, which saves nothing.</summary>
+    public async Task RestartEmpty(string node)
+    {
+        _servers[node].Kill();
+        await _servers[node].WaitForExitAsync();
+        // A full synchronization leaves a snapshot, even without `save`.
+        File.Delete(Path.Combine(Folder, "dump.rdb"));
+        StartServer(node);
+    }
+
     public override async Task Add(string node, int number)
     {
         string answer;

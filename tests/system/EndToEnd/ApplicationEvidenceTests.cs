@@ -45,7 +45,7 @@ public sealed class ApplicationEvidenceTests
     }
 
     [InstalledFact(RedisServers.Package, RedisServers.Program)]
-    public async Task A_Redis_replica_that_is_connected_but_stalled_stops_being_eligible()
+    public async Task A_stalled_Redis_replica_stops_being_eligible_but_keeps_its_data_if_the_master_restarts_empty()
     {
         await using var servers = new RedisServers();
         await servers.Start();
@@ -59,6 +59,22 @@ public sealed class ApplicationEvidenceTests
         await Redis(standby, "client", "unpause");
         await servers.BothInSync();
         Assert.Equal("min-replicas-to-write\n1\n", await Redis(primary, "config", "get", "min-replicas-to-write"));
+
+        await servers.Add(primary, 1);
+        await Redis(primary, "wait", "1", "5000");
+        await Redis(standby, "client", "pause", "60000", "write");
+        await servers.Alone();
+        await servers.RestartEmpty(primary);
+        await Redis(standby, "client", "unpause");
+        await Until(
+            async () =>
+                (await servers.Formation.Run("status")).Output.Contains(
+                    $"the server of {standby} has writes",
+                    StringComparison.Ordinal
+                ),
+            "the empty server is refused"
+        );
+        Assert.Equal([1], await servers.NumbersAt(standby));
 
         async Task<string> Redis(string node, params string[] command) =>
             (await CommandLine.Run("redis-cli", ["-p", $"{servers.PortOf(node)}", .. command], MaxWait))
