@@ -22,7 +22,7 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
     private const string NextPartManifest = "N";
     private const string DemoteManifest = "S";
     private const string DemotedManifest = "T";
-    private const string ReinitManifest = "C";
+    private const string ReinitManifest = "J";
     private const string ActorMessageManifest = "E";
     private const string ActorFlushManifest = "G";
     private const string WatchManifest = "W";

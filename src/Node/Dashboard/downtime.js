@@ -7,8 +7,9 @@ const totalMs = event => event.phasesMs ? Object.values(event.phasesMs).reduce((
 const isInterruption = event => event.phasesMs?.drained === undefined
   && (['failover', 'forced'].includes(event.kind) || (event.kind === 'switchover' && event.reason.includes(' was stopped')));
 
-// `detected` is 0 if the Monitor does not know when the previous primary stopped serving.
-const measuredMs = event => event.phasesMs?.detected > 0 ? totalMs(event) : null;
+// The phases begin at the previous primary's last heartbeat. That is when it stopped serving only if the heartbeats ended with it:
+// a restarted or hung primary sends them during the outage. Without any heartbeat, `detected` is 0.
+const measuredMs = event => event.phasesMs?.detected > 0 && / (is gone|is silent|was stopped)($| \()/.test(event.reason) ? totalMs(event) : null;
 
 // A node knows of gaps only while it has samples: for the last hour, and not from before it started.
 const observedSince = (samples, now) => samples.length ? Date.parse(samples[0].at) : now.getTime();

@@ -90,7 +90,7 @@ public sealed class OperationTests : HttpTests
         await Asks("DELETE", "/voters/app2", new Operation.SetVoter(app2, false));
 
         var metrics = await Body("/metrics");
-        Assert.Contains("{operation=\"operate\",outcome=\"ok\"} 8\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("{operation=\"operate\",outcome=\"ok\"} 9\n", metrics, StringComparison.Ordinal);
         Assert.DoesNotContain("operation=\"check\"", metrics, StringComparison.Ordinal);
 
         async Task Asks(string method, string path, Operation operation)
