@@ -64,6 +64,8 @@ public abstract class HandledServers : IAsyncDisposable
     {
         // A server can catch up before its restarted node does, and only a node in the in-sync set can take over.
         await Formation.Until("monitor1", c => c.InSync().Length == 2, "both nodes are in sync", Timeout);
+        // During a promotion the set still has the former primary, which is dropped unless it follows in time.
+        await Formation.Until("monitor1", ApplicationServes, "the primary's server serves", Timeout);
         var nodes = await InSync(nodes => nodes.Length == 2);
         return (nodes[0], nodes[1]);
     }
@@ -143,6 +145,14 @@ public abstract class HandledServers : IAsyncDisposable
             ? output
             : throw new IOException($"{string.Join(' ', command)}: {output}{await error}");
     }
+
+    private static bool ApplicationServes(JsonElement cluster) =>
+        cluster
+            .GetProperty("nodes")
+            .EnumerateArray()
+            .Any(node =>
+                node.TryGetProperty("application", out var server) && server.GetProperty("serving").GetBoolean()
+            );
 
     private async Task<string[]> InSync(Func<string[], bool> expected)
     {
