@@ -62,7 +62,7 @@ internal sealed class ApplicationEvidence
         var report = ReportOf(node);
         return (
             WhyIneligible(node) is not null,
-            report is { State: TermState.Failed or TermState.Refused } ? report.Term : Epoch.None,
+            report is { State: TermState.Failed or TermState.Refused or TermState.Lost } ? report.Term : Epoch.None,
             report?.State != TermState.HandedOver,
             report?.Server.Role == ServerRole.Stopped,
             -(report?.Server.Position ?? 0)

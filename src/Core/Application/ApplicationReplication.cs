@@ -268,7 +268,14 @@ internal sealed class ApplicationReplication(NodeId self)
     {
         _joining.Clear();
         if (Report is not { Serves: true })
-            (_state, _earlier) = (_server is { IsPromotable: false } ? TermState.Refused : TermState.Failed, null);
+        {
+            _earlier = null;
+            _state =
+                _server is { IsPromotable: false } ? TermState.Refused
+                : _state is TermState.Serving or TermState.Lost ? TermState.Lost
+                : TermState.Failed;
+        }
+
         return new End(failure);
     }
 }

@@ -16,6 +16,9 @@ internal enum TermState
 
     /// <summary>Its server was serving until it was demoted.</summary>
     HandedOver,
+
+    /// <summary>Its server was serving in this term, and has failed since.</summary>
+    Lost,
 }
 
 /// <summary>A node's evidence about the operator's application. Heartbeats carry it, so it may be stale.</summary>

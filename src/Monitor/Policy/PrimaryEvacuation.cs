@@ -90,22 +90,30 @@ internal sealed class PrimaryEvacuation(
                 ?? (context.IsRecovering(view.Primary.Node) ? null : context.WhySlow(view.Primary.Node))
             : null;
 
-    private bool IsRefused(PartitionId partition, View view) =>
+    private bool IsRefused(PartitionId partition, View view) => ApplicationTerm(partition, view) == TermState.Refused;
+
+    private TermState ApplicationTerm(PartitionId partition, View view) =>
         partition.Value == 0
-        && context.ReportOf(view.Primary.Node)?.Application is { State: TermState.Refused } application
-        && application.Term == view.Epoch;
+        && context.ReportOf(view.Primary.Node)?.Application is { } application
+        && application.Term == view.Epoch
+            ? application.State
+            : TermState.None;
 
     /// <summary>
     /// An unhealthy primary still serves, so waiting is cheap. After an automatic failover the role stays for a back-off period, so that
-    /// a health check that fails on every node does not keep moving it. An application that is not eligible will never serve, so
-    /// its node does not wait.
+    /// a health check that fails on every node does not keep moving it. That does not apply to an application that is not eligible,
+    /// or that has served and then failed: waiting would only prolong its outage.
     /// </summary>
     private bool MayMove(PartitionId partition, View view, bool isSlow, Instant now)
     {
         var until = now;
         if (_moves.TryGetValue(partition, out var asked) && asked.Epoch == view.Epoch)
             until = asked.Until;
-        if (damping.StaysUntil(partition, view) is { } stays && stays > until && !IsRefused(partition, view))
+        if (
+            damping.StaysUntil(partition, view) is { } stays
+            && stays > until
+            && ApplicationTerm(partition, view) is not (TermState.Refused or TermState.Lost)
+        )
             until = stays;
         if (isSlow && damping.UnmeasuredUntil(partition) is { } measured && measured > until)
             until = measured;

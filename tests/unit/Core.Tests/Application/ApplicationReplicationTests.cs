@@ -45,6 +45,19 @@ public sealed class ApplicationReplicationTests
         Assert.Equal(TermState.Failed, _replication.Report!.State);
     }
 
+    [Fact]
+    public void A_server_that_fails_after_serving_is_lost_for_the_rest_of_its_term()
+    {
+        Serves(10);
+        Primary();
+        (_fails, _prints) = ("Primary Promote", "role=stopped");
+
+        Primary();
+        Primary();
+
+        Assert.Equal(TermState.Lost, _replication.Report!.State);
+    }
+
     [Theory]
     [InlineData("1 a c")]
     [InlineData("3 c b")]

@@ -50,6 +50,23 @@ public sealed class ApplicationTests : PolicyStories
         Assert.Equal(A, MovedTo(Learns(Next(promoted, new Change.AddInSync(P0, new(2), ReplicaA)))));
     }
 
+    /// <summary>A promotion may fail on every node. A server that has served shows that it does not.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_successor_whose_server_fails_waits_for_the_back_off_only_if_it_has_never_served(bool hasServed)
+    {
+        var change = Assert.IsType<PolicyEffect.Propose>(Assert.Single(FindsDead(A))).Change;
+        Ended(change, new ProposalOutcome.Done(Next(_state, change)));
+        Hears(Of(ReplicaC, ServerRole.Standby, "2 b c", epoch: 2));
+        var state = hasServed ? TermState.Lost : TermState.Failed;
+        var report = Of(ReplicaB, ServerRole.Stopped, "2 b c", state, epoch: 2, role: ReplicaRole.Primary);
+
+        var effects = Hears(With(report, r => r with { Fault = "stopped" }));
+
+        Assert.Equal(hasServed, effects.OfType<PolicyEffect.MoveAway>().Any());
+    }
+
     [Theory]
     [InlineData(true, "c")]
     [InlineData(false, "b")]
